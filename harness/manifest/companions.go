@@ -11,6 +11,7 @@ import (
 // autoscalers and PodDisruptionBudgets. It skips workloads without a selector, which are Kustomize
 // patches.
 func (f *Set) indexWorkloads(all []Object, namespace string) {
+	f.entryPoints = indexEntryPoints(all, namespace)
 	referred := map[string]bool{}
 	for _, ro := range f.Rollouts {
 		referred[ro.GetNamespace()+"/"+StringAt(ro.Object, "spec", "workloadRef", "name")] = true

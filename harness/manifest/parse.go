@@ -108,7 +108,7 @@ var clusterSecretLabel = regexp.MustCompile(`argocd\.argoproj\.io/secret-type\W+
 // parsed in full.
 var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet",
 	"PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet",
-	"HelmRelease", "Kustomization", "GitRepository", "HelmChart"}
+	"HelmRelease", "Kustomization", "GitRepository", "HelmChart", "Service"}
 
 // kindOf returns the value of a "kind:" line if it is a plain word, or "".
 func kindOf(line []byte) string {
@@ -144,7 +144,8 @@ func (d document) headerOnly(namesOnly bool) document {
 		return d
 	}
 	if slices.Contains(bulkyKinds, kind) ||
-		namesOnly && kind != "" && !slices.Contains(behaviourKinds, kind) && !strings.HasSuffix(kind, "List") {
+		namesOnly && kind != "" && !slices.Contains(behaviourKinds, kind) && !slices.Contains(routeKinds, kind) &&
+			!strings.HasSuffix(kind, "List") {
 		return document{d.line, head}
 	}
 	return d

@@ -116,7 +116,8 @@ type Set struct {
 	scalers map[string][]Autoscaler
 	// pdbs indexes PodDisruptionBudgets by namespace and by one label of their selector, if it has
 	// any.
-	pdbs map[[3]string][]Object
+	pdbs        map[[3]string][]Object
+	entryPoints entryPoints
 	// filesByName maps the name of a workload to the files that define it.
 	filesByName map[string][]string
 }

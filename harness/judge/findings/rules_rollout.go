@@ -63,6 +63,13 @@ var rolloutRules = []Rule{
 		Remedy: "Apply the fix in the finding, or upgrade Argo Rollouts if the finding names a release.",
 	},
 	{
+		ID: "update-and-scale", Title: "One sync that changes the pod template and replicas causes an outage",
+		Explanation: "Reckon applies a new pod template and another replica count in one write, as a sync does when it " +
+			"overwrites what an autoscaler set. The controller then scales the stable ReplicaSet down as far as " +
+			"maxUnavailable allows, before any new pod is ready. The rule reports traffic that reaches no ready pod.",
+		Remedy: "Lower maxUnavailable, so that it stays below every replica count that the Rollout may have.",
+	},
+	{
 		ID: "blue-green-rollback", Title: "A blue-green rollback harms traffic or does not take effect",
 		Explanation: "Reckon simulates a blue-green update and then a rollback. The rule reports an active Service that " +
 			"selects too few ready pods, or that still selects the version that was rolled back.",

@@ -1,6 +1,10 @@
 package rollouts
 
-import "math"
+import (
+	"math"
+
+	"k8s.io/utils/ptr"
+)
 
 // basic reports whether the canary has no traffic routing, so that pod counts set the weights.
 func (s *Spec) basic() bool { return s.Routing == RoutingNone }
@@ -9,7 +13,8 @@ func (s *Spec) basic() bool { return s.Routing == RoutingNone }
 // default to 25 %. If both are 0, one pod may be unavailable. utils/replicaset/replicaset.go:407
 // (v1.8.2)
 func (s *Spec) surgeAndUnavailable() (surge, unavailable int) {
-	surge, unavailable = (s.Replicas+3)/4, s.Replicas/4
+	surge = (s.Replicas*ptr.Deref(s.MaxSurgePercent, 25) + 99) / 100
+	unavailable = s.Replicas * ptr.Deref(s.MaxUnavailablePercent, 25) / 100
 	if s.MaxSurge != nil {
 		surge = *s.MaxSurge
 	}

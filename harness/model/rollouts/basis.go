@@ -73,6 +73,7 @@ const (
 	RulePreviewReplicaCount        Rule = "previewReplicaCount"
 	RuleBlueGreenPause             Rule = "blueGreenPause"
 	RuleBlueGreenPauseCompleted    Rule = "completedBlueGreenPause"
+	RuleBlueGreenRemoveAbort       Rule = "blueGreenRemoveAbort"
 	RuleFastTrack                  Rule = "fastTrack"
 	RuleScaleUpPreviewCheckPoint   Rule = "scaleUpPreviewCheckPoint"
 	RuleScaleDownDelayAtFullSize   Rule = "delayAtFullSize"
@@ -182,6 +183,7 @@ var ruleSources = map[Rule]ruleSource{
 	RulePreviewReplicaCount:        {"utils/replicaset/replicaset.go", "the preview has previewReplicaCount pods until it is approved"},
 	RuleBlueGreenPause:             {bgGo, "reconcileBlueGreenPause"},
 	RuleBlueGreenPauseCompleted:    {pauseGo, "CompletedBlueGreenPause"},
+	RuleBlueGreenRemoveAbort:       {bgGo, "inside rollbackWindow or after promote --full, the same reconcile clears an abort"},
 	RuleFastTrack:                  {bgGo, "isBlueGreenFastTracked skips the pause"},
 	RuleScaleUpPreviewCheckPoint:   {bgGo, "an approved preview scales to full size, and so does a version that supersedes it"},
 	RuleScaleDownDelayAtFullSize:   {bgGo, "an old ReplicaSet has spec.replicas pods during its scale-down delay"},

@@ -133,7 +133,11 @@ func (m *Machine) OnStateChange(look func(*World)) {
 func (m *Machine) DecidingRules() []Rule {
 	out := []Rule{cmp.Or(m.by.rule, ruleOf(m.by.branch)), heldBy[m.by.held]}
 	if IsInRollbackWindow(m.world.ReplicaSets, m.world.TemplateVersion, m.world.Status.StableVersion, m.spec.RollbackWindowRevisions) {
-		out = append(out, RuleRollbackWindowSkipsSteps)
+		skips := RuleRollbackWindowSkipsSteps
+		if m.spec.BlueGreen != nil {
+			skips = RuleFastTrack
+		}
+		out = append(out, skips)
 	}
 	return slices.DeleteFunc(out, func(r Rule) bool { return m.rules.Basis(r).Line == 0 })
 }

@@ -44,6 +44,8 @@ type RolloutMove struct {
 	Count   int
 	Steps   []CanaryStep
 	Spec    *Spec
+	// Replicas, if set, makes a MoveDeploy change spec.replicas in the same write.
+	Replicas *int
 	// UntilWeight is the canary weight at which the next move starts immediately. It models an operator
 	// who reacts to a watch event, even if the weight lasts for only one reconcile.
 	UntilWeight *int
@@ -53,6 +55,9 @@ type RolloutMove struct {
 func (mv RolloutMove) String() string {
 	switch mv.Kind {
 	case MoveDeploy:
+		if mv.Replicas != nil {
+			return fmt.Sprintf("%s %s with %d replicas", mv.Kind, mv.Version, *mv.Replicas)
+		}
 		return fmt.Sprintf("%s %s", mv.Kind, mv.Version)
 	case MoveAllowReadyPods:
 		return fmt.Sprintf("%s %s %d", mv.Kind, mv.Version, mv.Count)
@@ -93,6 +98,9 @@ func (m *Machine) Apply(mv RolloutMove) {
 	switch mv.Kind {
 	case MoveNone:
 	case MoveDeploy:
+		if mv.Replicas != nil {
+			m.SetReplicas(*mv.Replicas)
+		}
 		m.Deploy(mv.Version)
 	case MoveAllowReadyPods:
 		m.MakePodsAvailable(mv.Version, mv.Count)

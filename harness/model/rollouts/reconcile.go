@@ -195,7 +195,8 @@ func (p *reconciler) reconcileServices() {
 // ensureService switches a selector once the ReplicaSet has an available pod. When it first adopts
 // the Service, all pods must be available. rollout/service.go:293 (v1.8.2)
 func (p *reconciler) ensureService(svc *Service, name string, rs *ReplicaSet, check bool) {
-	if p.m.spec.Routing != RoutingServices || rs == nil || svc.Selector == rs.Version {
+	modelled := p.m.spec.Routing == RoutingServices || p.m.spec.TrafficEntersStableService && name == "stable"
+	if !modelled || rs == nil || svc.Selector == rs.Version {
 		return
 	}
 	if check && (rs.Available == 0 || !svc.ManagedByController && !rs.fullyAvailable()) {

@@ -32,7 +32,8 @@ type CanaryScale struct {
 	MatchTrafficWeight bool
 }
 
-// CanaryStep is one step of the canary strategy. Exactly one field is set.
+// CanaryStep is one step of the canary strategy. SetCanaryScale may accompany SetWeight or Pause.
+// Otherwise exactly one field is set.
 type CanaryStep struct {
 	SetWeight      *int
 	Pause          *Pause
@@ -83,6 +84,8 @@ func AnalysisStep() CanaryStep { return CanaryStep{Analysis: true} }
 // String formats the step in the syntax of the *.test corpus files.
 func (s CanaryStep) String() string {
 	switch {
+	case s.SetCanaryScale != nil && (s.SetWeight != nil || s.Pause != nil):
+		return CanaryStep{SetWeight: s.SetWeight, Pause: s.Pause}.String() + "+" + CanaryStep{SetCanaryScale: s.SetCanaryScale}.String()
 	case s.SetWeight != nil:
 		return strconv.Itoa(*s.SetWeight)
 	case s.Pause != nil && s.Pause.Indefinite:
@@ -154,6 +157,14 @@ type Spec struct {
 	ProgressDeadlineAbort   bool
 	// MaxSurge and MaxUnavailable are in pods. They default to 25 % if nil.
 	MaxSurge, MaxUnavailable *int
+	// MaxSurgePercent and MaxUnavailablePercent are their alternatives that follow spec.replicas.
+	MaxSurgePercent, MaxUnavailablePercent *int
+	// TrafficEntersStableService is true for a canary without traffic routing whose clients use its
+	// stableService. The controller pins that Service to the stable pods, so they get all traffic.
+	TrafficEntersStableService bool
+	// TemplateFromWorkloadRef is true if the pod template is in another object, so that no single
+	// write can change both it and spec.replicas.
+	TemplateFromWorkloadRef bool
 }
 
 // BlueGreen holds the fields specific to the blue-green strategy. The model assumes both an active

@@ -95,7 +95,7 @@ func readRollout(f *manifest.Set, ro manifest.Object) rolloutEntry {
 	if ro.InvalidReason != "" {
 		return out
 	}
-	of, replicas, err := normalizeRollout(ro)
+	of, replicas, err := normalizeRollout(f, ro)
 	if err != nil {
 		out.problem = err.Error()
 		return out

@@ -27,10 +27,11 @@ type candidateFix struct {
 	*normalizedSpec
 }
 
-// Kinds of fixes that are not named after a single field.
+// Kinds of fixes that other code refers to.
 const (
-	surgeFixKind   = "maxUnavailable"
-	weightsFixKind = "setWeight"
+	stableServiceFixKind = "stableService"
+	surgeFixKind         = "maxUnavailable"
+	weightsFixKind       = "setWeight"
 )
 
 const (
@@ -104,6 +105,11 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 		out = append(out, candidateFix{editOf(strategy+name, now, "delete it"),
 			proposedFix{"remove " + name, cost, []render.Edit{{Op: render.EditDelete, Field: strategy + name}}},
 			name, of.withCanary(change)})
+	}
+	if c.TrafficRouting == nil && c.StableService != "" {
+		remove(stableServiceFixKind, "set without trafficRouting",
+			"the Service selects both versions, so pod counts split the traffic; to keep it on the stable pods, add trafficRouting instead",
+			func(c *v1alpha1.CanaryStrategy) { c.StableService = "" })
 	}
 	if t := c.ReplicaProgressThreshold; t != nil {
 		remove("replicaProgressThreshold", fmt.Sprintf("%d %s", t.Value, t.Type), "each step waits until all its pods are available",

@@ -135,10 +135,13 @@ func (q *query) init(of *parsedSpec) (err error) {
 		}
 	}
 	given := []string{"replicas"}
-	for _, set := range q.ParamOverrides {
-		set = of.moves.Replace(set)
+	sets, applies := of.settingsFor(q.rule)
+	if !applies {
+		return errNotApplicable
+	}
+	for _, set := range sets {
 		name, _, _ := strings.Cut(set, "=")
-		if q.Precondition != "" && of.rollout.SetsParam(name) || strings.Contains(set, midUpdatePlaceholder) {
+		if q.Precondition != "" && of.rollout.SetsParam(name) {
 			return errNotApplicable
 		}
 		q.sets, given = append(q.sets, set), append(given, name)
@@ -253,7 +256,7 @@ func input(version string) scenario.PredictionInput {
 func (s *rule) violations(p judge.Prediction, replicas int) []findings.Violation {
 	var out []findings.Violation
 	for _, g := range p.Guards {
-		if g.PredictedWorst != nil && *g.PredictedWorst > g.Limit && (slices.Contains(defaultGuards, g.ID) || slices.Contains(s.ExtraGuards, g.ID)) {
+		if g.IsPredictedUnsafe() && s.checks(g.ID) {
 			out = append(out, findings.Violation{Guard: g.ID, Worst: *g.PredictedWorst, Limit: g.Limit})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"weak"
@@ -20,7 +21,8 @@ import (
 )
 
 // normalizedSpec is a Rollout spec without names, pod template and analyses, which affect no rule.
-// Rollouts with equal normalized specs are evaluated once.
+// Rollouts with equal normalized specs are evaluated once. A canary without traffic routing keeps its
+// stableService only if traffic enters through it.
 type normalizedSpec struct {
 	spec v1alpha1.RolloutSpec
 	key  specKey
@@ -38,6 +40,8 @@ type parsedSpec struct {
 	rollout *rolloutspec.ParsedRollout
 	err     error
 	moves   *strings.Replacer
+	// hasWorkloadRef and hasShortPause decide how rules apply; see settingsFor.
+	hasWorkloadRef, hasShortPause bool
 	// queries holds a query for each rule ID.
 	queries sync.Map
 }
@@ -47,7 +51,8 @@ func (of *normalizedSpec) parse() *parsedSpec {
 	defer of.mu.Unlock()
 	out := of.parsed.Value()
 	if out == nil {
-		out = &parsedSpec{moves: of.movesReplacer()}
+		out = &parsedSpec{moves: of.movesReplacer(), hasWorkloadRef: of.spec.WorkloadRef != nil,
+			hasShortPause: slices.ContainsFunc(of.steps(), isShortPause)}
 		out.rollout, out.err = parseSpec(of.spec)
 		of.parsed = weak.Make(out)
 	}
@@ -56,7 +61,7 @@ func (of *normalizedSpec) parse() *parsedSpec {
 
 // normalizeRollout returns a Rollout's normalized spec and replica count. It fails if the object
 // does not match the Rollout API type.
-func normalizeRollout(ro manifest.Object) (of *normalizedSpec, replicas int, err error) {
+func normalizeRollout(f *manifest.Set, ro manifest.Object) (of *normalizedSpec, replicas int, err error) {
 	var typed v1alpha1.Rollout
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &typed); err != nil {
 		return nil, 0, err
@@ -68,6 +73,8 @@ func normalizeRollout(ro manifest.Object) (of *normalizedSpec, replicas int, err
 	spec := normalize(typed.Spec)
 	if c := typed.Spec.Strategy.Canary; c != nil && c.TrafficRouting != nil {
 		spec.Strategy.Canary.TrafficRouting = normalizeRouting(*c.TrafficRouting, len(manifest.TrafficRouters(ro)))
+	} else if c != nil && !f.TrafficEntersStableService(ro) {
+		spec.Strategy.Canary.StableService = ""
 	}
 	return newNormalizedSpec(spec), replicas, nil
 }
@@ -90,6 +97,7 @@ func (of *normalizedSpec) steps() []v1alpha1.CanaryStep {
 
 // parseSpec converts a normalized spec to the form that scenarios read.
 func parseSpec(spec v1alpha1.RolloutSpec) (*rolloutspec.ParsedRollout, error) {
+	spec.WorkloadRef = nil // the normalized spec has a template of its own
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Rollout{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "Rollout"},
 		ObjectMeta: metav1.ObjectMeta{Name: anyName}, Spec: spec,
@@ -97,7 +105,11 @@ func parseSpec(spec v1alpha1.RolloutSpec) (*rolloutspec.ParsedRollout, error) {
 	if err != nil {
 		return nil, err
 	}
-	return rolloutspec.ParseRollout(&manifest.Set{}, manifest.Object{Unstructured: &unstructured.Unstructured{Object: content}})
+	out, err := rolloutspec.ParseRollout(&manifest.Set{}, manifest.Object{Unstructured: &unstructured.Unstructured{Object: content}})
+	if c := spec.Strategy.Canary; err == nil && c != nil {
+		out.TrafficEntersStableService = c.TrafficRouting == nil && c.StableService != ""
+	}
+	return out, err
 }
 
 // anyName replaces names in a normalized spec.
@@ -113,6 +125,9 @@ func normalize(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 		RollbackWindow:          spec.RollbackWindow,
 		ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
 		ProgressDeadlineAbort:   spec.ProgressDeadlineAbort,
+	}
+	if spec.WorkloadRef != nil {
+		out.WorkloadRef = &v1alpha1.ObjectRef{Name: anyName}
 	}
 	if c := spec.Strategy.Canary; c != nil {
 		out.Strategy.Canary = normalizeCanary(*c)
@@ -141,16 +156,19 @@ func normalizeCanary(c v1alpha1.CanaryStrategy) *v1alpha1.CanaryStrategy {
 
 // normalizeStep keeps only the type of a step that refers to another object.
 func normalizeStep(step v1alpha1.CanaryStep) v1alpha1.CanaryStep {
-	switch {
-	case step.Analysis != nil:
+	if step.Analysis != nil {
 		step.Analysis = &v1alpha1.RolloutAnalysis{}
-	case step.Experiment != nil:
+	}
+	if step.Experiment != nil {
 		step.Experiment = &v1alpha1.RolloutExperimentStep{}
-	case step.SetHeaderRoute != nil:
+	}
+	if step.SetHeaderRoute != nil {
 		step.SetHeaderRoute = &v1alpha1.SetHeaderRoute{}
-	case step.SetMirrorRoute != nil:
+	}
+	if step.SetMirrorRoute != nil {
 		step.SetMirrorRoute = &v1alpha1.SetMirrorRoute{}
-	case step.Plugin != nil:
+	}
+	if step.Plugin != nil {
 		step.Plugin = &v1alpha1.PluginStep{Name: anyName}
 	}
 	return step

@@ -8,15 +8,17 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
 // Placeholders that a rule can use in its parameters and expected final values. They are expanded
 // for each Rollout.
 const (
-	replicasPlaceholder   = "{replicas}"        // the replica count
-	scaledUpPlaceholder   = "{scaled replicas}" // 1.5 times the replica count, up to maxScaleReplicas
-	fullUpdatePlaceholder = "{full update}"     // the actions that update a Rollout and promote it to the end
-	midUpdatePlaceholder  = "{partial update}"  // the actions that take an update to its last weight below 100, if any
+	replicasPlaceholder   = "{replicas}"         // the replica count
+	scaledUpPlaceholder   = "{scaled replicas}"  // 1.5 times the replica count, up to maxScaleReplicas
+	resizedPlaceholder    = "{resized replicas}" // the replica count that a sync applies with a new version
+	fullUpdatePlaceholder = "{full update}"      // the actions that update a Rollout and promote it to the end
+	midUpdatePlaceholder  = "{partial update}"   // the actions that take an update to its last weight below 100, if any
 )
 
 // maxScaleReplicas is the highest replica count to which the "rollout" scenario can scale a
@@ -29,7 +31,29 @@ func expandSizes(text string, replicas int) string {
 		return text
 	}
 	text = strings.ReplaceAll(text, replicasPlaceholder, strconv.Itoa(replicas))
+	text = strings.ReplaceAll(text, resizedPlaceholder, strconv.Itoa(rollout.TypicalResize(replicas)))
 	return strings.ReplaceAll(text, scaledUpPlaceholder, strconv.Itoa(min(replicas*3/2, maxScaleReplicas)))
+}
+
+// settingsFor returns a rule's parameter settings with the placeholders for moves expanded, and
+// whether the Rollout can make those moves.
+func (of *parsedSpec) settingsFor(s *rule) (sets []string, applies bool) {
+	sets = lists.Map(s.ParamOverrides, of.moves.Replace)
+	written := strings.Join(s.ParamOverrides, " ")
+	if strings.Contains(strings.Join(sets, " "), midUpdatePlaceholder) ||
+		strings.Contains(written, resizedPlaceholder) && of.hasWorkloadRef {
+		return nil, false
+	}
+	if strings.Contains(written, midUpdatePlaceholder) && of.hasShortPause {
+		sets = append(sets, fmt.Sprint("minPauseSeconds=", rollout.MinStateSeconds))
+	}
+	return sets, true
+}
+
+// isShortPause reports whether a step is a pause that could end before a real run has made its next
+// move. The length of a pause does not affect what that move does.
+func isShortPause(step v1alpha1.CanaryStep) bool {
+	return step.Pause != nil && step.Pause.Duration != nil && step.Pause.DurationSeconds() < rollout.MinStateSeconds
 }
 
 // movesReplacer expands the placeholders that depend on the Rollout's steps.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
@@ -21,8 +23,14 @@ func (d *diagnosis) severity(of *normalizedSpec) findings.Severity {
 		return findings.SeverityWarning
 	case d.smallestFix.kind == surgeFixKind && (!isOutage(d.violations[d.replicas()]) || of.emulatesRecreate()):
 		return findings.SeverityWarning // the owner chose how many pods may be unavailable
+	case d.smallestFix.kind == stableServiceFixKind && d.replicas() == 1 && !slices.ContainsFunc(of.steps(), setsFullWeight):
+		return findings.SeverityWarning // the only stable pod stays until the moment of the promotion
 	}
 	return findings.SeverityError
+}
+
+func setsFullWeight(step v1alpha1.CanaryStep) bool {
+	return step.SetWeight != nil && *step.SetWeight == 100
 }
 
 // isOutage reports whether no traffic at all reaches a ready pod.

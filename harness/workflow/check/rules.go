@@ -23,6 +23,8 @@ type rule struct {
 	// ExtraGuards lists the IDs of safety limits that this rule checks in addition to
 	// defaultGuards.
 	ExtraGuards []string
+	// IgnoredGuards lists the IDs in defaultGuards that this rule does not check.
+	IgnoredGuards []string
 	// Precondition describes a hypothetical change of the manifest, such as "spec.rollbackWindow is
 	// set". A rule that has one applies only to Rollouts without that change, and its findings do
 	// not fail the check.
@@ -89,6 +91,13 @@ var rolloutRules = []rule{
 		ParamOverrides: []string{"script=[{partial update}, scale {scaled replicas}]"},
 	},
 	{
+		ID: "update-and-scale", Subject: "a sync that changes both the pod template and replicas",
+		TriggerEvent: "one sync changes both its pod template and its replicas", Scenario: "rollout",
+		ParamOverrides: []string{"script=[update and scale {resized replicas}]"},
+		// Any update may overload pods at the new replica count, as far as maxUnavailable allows.
+		IgnoredGuards: []string{"overload"},
+	},
+	{
 		ID: "blue-green-rollback", Subject: "a rollback",
 		TriggerEvent: "a blue-green Rollout is rolled back to the previous version",
 		Scenario:     "blue-green", ParamOverrides: []string{"course=rollback"},
@@ -107,6 +116,11 @@ var rolloutRules = []rule{
 // pod serves. Limits on unavailable pods are omitted, because maxUnavailable and the rule's replica
 // count allow those.
 var defaultGuards = []string{"overload", "nowhere", "to-nobody"}
+
+// checks reports whether the rule checks a guard.
+func (s *rule) checks(guard string) bool {
+	return slices.Contains(defaultGuards, guard) && !slices.Contains(s.IgnoredGuards, guard) || slices.Contains(s.ExtraGuards, guard)
+}
 
 // allRules returns the rules for all kinds of workloads.
 func allRules() []rule {

@@ -98,8 +98,9 @@ func (a *evaluator) searchTarget(of *normalizedSpec, replicas int) *rolloutsearc
 		return nil
 	}
 	rules, _ := rollouts.RulesFor(scenario.ModelVersion(a.version))
-	return &rolloutsearch.SearchTarget{Rules: rules, Spec: params.(*rollout.Params).ModelSpec(),
-		ViolationLimits: rolloutsearch.DefaultLimits()}
+	spec := params.(*rollout.Params).ModelSpec()
+	spec.TemplateFromWorkloadRef = of.spec.WorkloadRef != nil
+	return &rolloutsearch.SearchTarget{Rules: rules, Spec: spec, ViolationLimits: rolloutsearch.DefaultLimits()}
 }
 
 // searchAll searches every job to the given depth. It keeps the results only if all jobs finish.

@@ -32,6 +32,12 @@ func (s *Search) PrintResult(page *report.Printer, out Result, status report.Com
 		page.PrintParagraph("", "")
 		s.printFault(page, i+1, w)
 	}
+	for _, w := range out.Information {
+		page.PrintParagraph("", "")
+		page.PrintParagraph("Info: ", fmt.Sprintf("with the script [%s], %s. No change to the Rollout avoids this, "+
+			"so it does not fail the search.", strings.Join(w.Moves, ", "), w.Descriptions[0]))
+		page.PrintParagraph("      Cause: ", strings.Join(w.SourceCitations, "; "))
+	}
 	page.PrintParagraph("", "")
 	page.PrintParagraph("", out.summary())
 	page.PrintParagraph("", status.Line(exitReason))
@@ -49,6 +55,9 @@ func (f Result) headline() (word, sentence, exitReason string) {
 			"the search found " + pluralize(len(f.Faults)+f.OmittedFaultCount, "script") + " with a problem"
 	}
 	none := "no problem"
+	if len(f.Information) > 0 {
+		none = "no problem specific to this Rollout"
+	}
 	if len(f.Versions) > 1 {
 		none = "no new problem on " + f.Versions[1]
 	}

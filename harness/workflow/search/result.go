@@ -30,6 +30,8 @@ type Result struct {
 	// HitMemoryLimit is set if the search stopped before MaxMoves to save memory.
 	HitMemoryLimit bool            `json:"crowded,omitempty"`
 	Faults         []HarmfulScript `json:"faults"`
+	// Information lists controller behaviour that is not specific to the workload. It does not fail the search.
+	Information []HarmfulScript `json:"information,omitempty"`
 	// OmittedFaultCount is the number of further faults. None has fewer moves than those in Faults.
 	OmittedFaultCount int `json:"more"`
 	// ProblemsNotFound lists the problems that were searched for but that no move sequence caused.
@@ -75,7 +77,8 @@ func (s *Search) Run(ctx context.Context) Result {
 		out.ProblemsNotFound = append(out.ProblemsNotFound, rolloutsearch.ViolationDiverges)
 	}
 	out.ProblemsNotFound = slices.DeleteFunc(out.ProblemsNotFound, func(what string) bool {
-		return slices.ContainsFunc(out.Faults, func(w HarmfulScript) bool { return slices.Contains(w.Problems, what) })
+		return slices.ContainsFunc(slices.Concat(out.Faults, out.Information),
+			func(w HarmfulScript) bool { return slices.Contains(w.Problems, what) })
 	})
 	if s.MaxFaults > 0 && len(out.Faults) > s.MaxFaults {
 		out.Faults, out.OmittedFaultCount = out.Faults[:s.MaxFaults], len(out.Faults)-s.MaxFaults

@@ -69,9 +69,7 @@ func findInRollout(ctx context.Context, s *Search) Result {
 	} else {
 		result = r.CompareWithRelease(ctx, rulesOf(s.latest()), s.MaxMoves)
 	}
-	out := Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited,
-		AllStatesExplored: result.Exhaustive, Faults: []HarmfulScript{}}
-	for _, f := range result.Faults {
+	convert := func(f rolloutsearch.HarmfulScript) HarmfulScript {
 		w := HarmfulScript{NearestUnaffectedReleases: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
 			Moves: lists.Map(f.Script, rollout.ScriptMove.String), moves: f.MoveCount()}
 		// Workarounds are tested on a single release, so skip faults that consist only of a
@@ -85,9 +83,10 @@ func findInRollout(ctx context.Context, s *Search) Result {
 		for _, group := range f.AffectedReleases {
 			w.AffectedReleases = append(w.AffectedReleases, string(group))
 		}
-		out.Faults = append(out.Faults, w)
+		return w
 	}
-	return out
+	return Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited, AllStatesExplored: result.Exhaustive,
+		Faults: append([]HarmfulScript{}, lists.Map(result.Faults, convert)...), Information: lists.Map(result.GeneralFaults, convert)}
 }
 
 func rulesOf(version string) rollouts.ReleaseRules {

@@ -44,9 +44,11 @@ func (c *Simulation) restartPods(ScriptMove) {
 	c.do(rollouts.AllowReadyPods(rs.Version, rs.SpecReplicas))
 }
 
-func (c *Simulation) update(ScriptMove) {
+func (c *Simulation) update(move ScriptMove) {
+	c.rejectIf(move.UpdateAndScaleTo != nil && c.manifestSpec.TemplateFromWorkloadRef,
+		"with workloadRef, the template and the replicas are in different objects; use update and then scale")
 	c.updated = fmt.Sprintf("v%d", len(c.versions)+1)
-	c.deploy(c.updated)
+	c.deploy(c.updated, move.UpdateAndScaleTo)
 }
 
 func (c *Simulation) dropLastWeight(ScriptMove) {
@@ -61,7 +63,7 @@ func (c *Simulation) dropLastWeight(ScriptMove) {
 
 func (c *Simulation) rollBack(move ScriptMove) {
 	if version, ok := rollouts.UndoTarget(c.Machine().World().ReplicaSets, move.RollbackRevision); ok {
-		c.deploy(version)
+		c.deploy(version, nil)
 	} else {
 		c.noteNoOp("there is no revision to roll back to, so the move has no effect")
 	}
@@ -92,8 +94,8 @@ func (c *Simulation) finishedUpdateHint() string {
 	return fmt.Sprintf("; the update has already finished, so use `update, until %d` to act earlier", *c.steps[first].SetWeight)
 }
 
-// deploy sets the pod template to version.
-func (c *Simulation) deploy(version string) {
+// deploy sets the pod template to version. If replicas is not nil, the same write sets spec.replicas.
+func (c *Simulation) deploy(version string, replicas *int) {
 	if !slices.Contains(c.versions, version) {
 		c.versions = append(c.versions, version)
 		if sets := c.Machine().World().ReplicaSets; sets[len(sets)-1].CreatedAtSeconds+
@@ -101,7 +103,7 @@ func (c *Simulation) deploy(version string) {
 			c.do(rollouts.AdvanceClock(rollouts.CreationGapSeconds))
 		}
 	}
-	c.do(rollouts.Deploy(version))
+	c.do(rollouts.RolloutMove{Kind: rollouts.MoveDeploy, Version: version, Replicas: replicas})
 }
 
 // reapplyManifest restores every field in which the Rollout differs from the manifest.
@@ -119,7 +121,7 @@ func (c *Simulation) reapplyManifest(ScriptMove) {
 		c.do(rollouts.RolloutMove{Kind: rollouts.MoveEditSpec, Spec: c.manifestSpec})
 	}
 	if c.Machine().World().TemplateVersion != c.updated {
-		c.deploy(c.updated)
+		c.deploy(c.updated, nil)
 	}
 	switch c.modelMoves - made {
 	case 0:

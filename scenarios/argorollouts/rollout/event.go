@@ -11,6 +11,7 @@ const maxEventLength = 70
 // commonEvents names frequent scripts, by their moves without arguments and modifiers.
 var commonEvents = map[string]string{
 	"update":            "an update",
+	updateAndScaleName:  "an update that also changes the replicas",
 	"roll back":         "a rollback",
 	"abort":             "an abort",
 	"promote":           "a promotion",

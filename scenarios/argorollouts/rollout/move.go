@@ -151,6 +151,9 @@ func (m *ScriptMove) parse(phrase string) error {
 		return errorIf(err != nil || n < 1, "roll back to %s: expected a revision number, such as %q", revision, MoveRollBack+" to 12")
 	}
 	verb, rest, _ := strings.Cut(text, " ")
+	if after, ok := strings.CutPrefix(text+" ", updateAndScaleName+" "); ok {
+		verb, rest = updateAndScaleName, after
+	}
 	return m.parsePhrase(verb, slices.DeleteFunc(strings.Fields(rest), func(word string) bool { return slices.Contains(fillers, word) }))
 }
 

@@ -31,6 +31,7 @@ const (
 	MoveAnalysisFails     = "analysis fails"
 	MoveRestartController = "restart controller"
 	untilName             = "until"
+	updateAndScaleName    = "update and scale"
 )
 
 // MoveArguments holds the arguments of a script move, such as the replica count of "scale 20", and the
@@ -42,6 +43,8 @@ type MoveArguments struct {
 	Steps          *rolloutspec.Steps `json:"steps,omitempty"`
 	Wait           *scenario.Duration `json:"wait,omitempty"`
 	SetFields      *SpecEdits         `json:"set,omitempty"`
+	// UpdateAndScaleTo is the replica count that is applied together with the next version.
+	UpdateAndScaleTo *int `json:"update and scale,omitempty"`
 	// HPALoadPercent is the load that an HPA sees, as a percentage of its target at the current replica
 	// count.
 	HPALoadPercent *int `json:"load,omitempty"`
@@ -58,7 +61,7 @@ type MoveArguments struct {
 }
 
 // mappingKeys lists the moves in MoveArguments, in the order in which error messages name them.
-var mappingKeys = []string{"lose", "regain", "scale", "load", "steps", "set", "wait", "controller", untilName}
+var mappingKeys = []string{"lose", "regain", "scale", updateAndScaleName, "load", "steps", "set", "wait", "controller", untilName}
 
 // MoveWriteTarget identifies the part of the Rollout that a move writes when it runs on a user's cluster.
 type MoveWriteTarget int
@@ -208,15 +211,21 @@ var moveTable = []*moveDefinition{
 	},
 	{
 		name: "scale", example: "scale 20", arguments: `( to)? [0-9]+`, live: WritesReplicas, whilePaused: true,
-		help:   "changes `spec.replicas`",
-		isSet:  func(d MoveArguments) bool { return d.ScaleTo != nil },
-		parse:  func(d *MoveArguments, args []string) error { return parseNumber(&d.ScaleTo, args) },
-		format: func(d MoveArguments) string { return fmt.Sprintf("scale %d", *d.ScaleTo) },
-		check: func(m ScriptMove) error {
-			return errorIf(*m.ScaleTo < 0 || *m.ScaleTo > maxReplicas,
-				"scale: %d replicas is out of range, expected 0 to %d", *m.ScaleTo, maxReplicas)
-		},
+		help:     "changes `spec.replicas`",
+		isSet:    func(d MoveArguments) bool { return d.ScaleTo != nil },
+		parse:    func(d *MoveArguments, args []string) error { return parseNumber(&d.ScaleTo, args) },
+		format:   func(d MoveArguments) string { return fmt.Sprintf("scale %d", *d.ScaleTo) },
+		check:    func(m ScriptMove) error { return checkReplicas("scale", *m.ScaleTo) },
 		simulate: func(c *Simulation, m ScriptMove) { c.do(rollouts.Scale(*m.ScaleTo)) },
+	},
+	{
+		name: updateAndScaleName, example: updateAndScaleName + " 2", arguments: `( to)? [0-9]+`,
+		help:     "deploys the next version and changes `spec.replicas` in one write, as a sync does",
+		isSet:    func(d MoveArguments) bool { return d.UpdateAndScaleTo != nil },
+		parse:    func(d *MoveArguments, args []string) error { return parseNumber(&d.UpdateAndScaleTo, args) },
+		format:   func(d MoveArguments) string { return fmt.Sprintf("%s %d", updateAndScaleName, *d.UpdateAndScaleTo) },
+		check:    func(m ScriptMove) error { return checkReplicas(updateAndScaleName, *m.UpdateAndScaleTo) },
+		simulate: (*Simulation).update,
 	},
 	{
 		name: MoveDropLastWeight, live: WritesSteps, simulate: (*Simulation).dropLastWeight,
@@ -322,7 +331,7 @@ var moveTable = []*moveDefinition{
 		name: "steps", example: "{steps: [...]}", live: WritesSteps,
 		help:     "replaces the canary steps",
 		isSet:    func(d MoveArguments) bool { return d.Steps != nil },
-		format:   func(d MoveArguments) string { return "edit steps to " + d.Steps.String() },
+		format:   func(d MoveArguments) string { return "edit steps to " + d.Steps.Title() },
 		simulate: func(c *Simulation, m ScriptMove) { c.editSteps(*m.Steps) },
 	},
 	{
@@ -332,6 +341,19 @@ var moveTable = []*moveDefinition{
 		format: func(d MoveArguments) string { return "set " + d.SetFields.String() },
 		check:  func(m ScriptMove) error { return m.SetFields.check() },
 	},
+}
+
+func checkReplicas(move string, replicas int) error {
+	return errorIf(replicas < 0 || replicas > maxReplicas, "%s: %d replicas is out of range, expected 0 to %d", move, replicas, maxReplicas)
+}
+
+// TypicalResize returns a replica count that a sync might apply together with a new version: a
+// third fewer, as when Git overwrites what an autoscaler set, or one more if that rounds to no change.
+func TypicalResize(replicas int) int {
+	if replicas < 3 {
+		return replicas + 1
+	}
+	return replicas - replicas/3
 }
 
 // patchPaused returns a function that sets spec.paused.

@@ -41,8 +41,17 @@ type Params struct {
 	AbortScaleDownDelay  int               `json:"abortScaleDownDelaySeconds" min:"-1" max:"86400" unset:"-1" doc:"seconds that an aborted canary keeps its pods; -1 leaves it unset, 0 means indefinitely"`
 	QuietPeriod          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long the Rollout must stay unchanged after the last move"`
 	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"also predict the guards for this production replica count, in a note; 0 disables it"`
+	MinPauseSeconds      int               `json:"minPauseSeconds,omitempty" asked:"yes" min:"0" max:"3600" doc:"lengthen shorter timed pauses to this, so that a move can happen during them; 0 disables it"`
 	// LiveRollout is set if the Rollout already existed on a user's cluster.
 	LiveRollout *LiveRollout `json:"found,omitempty" derived:"yes"`
+}
+
+// steps returns the canary steps that the test uses.
+func (p *Params) steps() rolloutspec.Steps {
+	if p.MinPauseSeconds == 0 || p.LiveRollout != nil {
+		return p.Steps
+	}
+	return p.Steps.WithPausesOfAtLeast(time.Duration(p.MinPauseSeconds) * time.Second)
 }
 
 // Script is an ordered list of moves.

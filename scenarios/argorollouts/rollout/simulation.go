@@ -84,7 +84,7 @@ func (p *Params) simulate(rules rollouts.ReleaseRules, pace podTiming) (c *Simul
 		c = resumeSimulation(rollouts.NewSimulator(rollouts.NewMachineFromState(rules, p.ModelSpec(), p.LiveRollout.InitialState)),
 			p.LiveRollout.versions()...)
 	}
-	c.steps, c.initialSteps, c.timing = p.Steps, p.Steps, pace
+	c.steps, c.initialSteps, c.timing = p.steps(), p.steps(), pace
 	if pace.prompt {
 		c.Machine().EnableInstantReadiness()
 	}
@@ -107,7 +107,7 @@ func (c *Simulation) runScript(script Script) {
 		c.simulator.PhaseTitle, c.currentPhase = l.Title, l
 		what, left := c.expiringTimer()
 		c.rejectIf(what != "" && l.lastIndex > 0, "%s ends after %d s, possibly before this move is applied; make it at least %d s",
-			what, left, minStateSeconds)
+			what, left, MinStateSeconds)
 		c.ApplyMove(l.Move)
 		if !l.SkipWait {
 			c.AdvanceUntilInputNeeded(l.UntilWeight)
@@ -196,9 +196,9 @@ func (c *Simulation) ApplyMove(move ScriptMove) {
 	}
 }
 
-// minStateSeconds is how long a pause or scale-down delay must still last for the script to reliably
+// MinStateSeconds is how long a pause or scale-down delay must still last for the script to reliably
 // act before it ends.
-const minStateSeconds = 10
+const MinStateSeconds = 10
 
 // IsTransient reports whether a pause or scale-down delay ends so soon that a real run could not
 // reliably apply the next move before it does.
@@ -207,7 +207,7 @@ func (c *Simulation) IsTransient() bool {
 	return what != ""
 }
 
-// expiringTimer describes the pause or scale-down delay that ends within minStateSeconds, and
+// expiringTimer describes the pause or scale-down delay that ends within MinStateSeconds, and
 // returns the seconds left. It returns "" if there is none.
 func (c *Simulation) expiringTimer() (what string, left int) {
 	what = "the pause"
@@ -216,7 +216,7 @@ func (c *Simulation) expiringTimer() (what string, left int) {
 		what = "the scale-down delay"
 		left, ends = c.Machine().SecondsToNextScaleDown()
 	}
-	if !ends || left >= minStateSeconds {
+	if !ends || left >= MinStateSeconds {
 		return "", 0
 	}
 	return what, left

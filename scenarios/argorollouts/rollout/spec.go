@@ -18,13 +18,13 @@ import (
 // ModelSpec returns the Rollout spec for the model.
 func (p *Params) ModelSpec() rollouts.Spec {
 	out := rollouts.Spec{
-		Replicas: p.Replicas, MinPodsPerReplicaSet: p.MinPodsPerReplicaSet, Steps: p.Steps.ModelSteps(),
+		Replicas: p.Replicas, MinPodsPerReplicaSet: p.MinPodsPerReplicaSet, Steps: p.steps().ModelSteps(),
 		Routing:                 rollouts.Routing(p.Routing),
 		RollbackWindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
 		AbortScaleDownDelaySeconds: runner.NilIfNegative(p.AbortScaleDownDelay),
 	}
 	if p.Script.endsAnalyses() {
-		out.Steps, _ = p.Steps.ModelStepsWithAnalyses()
+		out.Steps, _ = p.steps().ModelStepsWithAnalyses()
 	}
 	if p.UserRollout != nil {
 		p.addManifestFields(&out, p.UserRollout.Spec())
@@ -35,13 +35,13 @@ func (p *Params) ModelSpec() rollouts.Spec {
 // addManifestFields copies the fields that only a user's manifest can set into out.
 func (p *Params) addManifestFields(out *rollouts.Spec, spec *v1alpha1.RolloutSpec) {
 	out.ProgressDeadlineSeconds = int(ptr.Deref(spec.ProgressDeadlineSeconds, 0))
-	out.ProgressDeadlineAbort = spec.ProgressDeadlineAbort
+	out.ProgressDeadlineAbort, out.TemplateFromWorkloadRef = spec.ProgressDeadlineAbort, spec.WorkloadRef != nil
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Steps, out.Routing = nil, ""
 		out.BlueGreen = &rollouts.BlueGreen{RequiresManualPromotion: !ptr.Deref(b.AutoPromotionEnabled, true),
 			AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
 		out.BlueGreen.HasPrePromotionAnalysis = p.UserRollout.HasPrePromotionAnalysis && p.Script.endsAnalyses()
-		out.MaxUnavailable = scaledValue(b.MaxUnavailable, p.Replicas, false)
+		out.MaxUnavailable, out.MaxUnavailablePercent = podsOrPercent(b.MaxUnavailable)
 		if n := b.PreviewReplicaCount; n != nil {
 			out.BlueGreen.PreviewReplicas = new(int(*n))
 		}
@@ -49,7 +49,9 @@ func (p *Params) addManifestFields(out *rollouts.Spec, spec *v1alpha1.RolloutSpe
 	}
 	c := spec.Strategy.Canary
 	out.PingPong = c.PingPong != nil
-	out.MaxSurge, out.MaxUnavailable = scaledValue(c.MaxSurge, p.Replicas, true), scaledValue(c.MaxUnavailable, p.Replicas, false)
+	out.MaxSurge, out.MaxSurgePercent = podsOrPercent(c.MaxSurge)
+	out.MaxUnavailable, out.MaxUnavailablePercent = podsOrPercent(c.MaxUnavailable)
+	out.TrafficEntersStableService = p.UserRollout.TrafficEntersStableService && out.Routing == rollouts.RoutingNone
 	if t := c.ReplicaProgressThreshold; t != nil {
 		kind := rollouts.ThresholdPods
 		if t.Type == v1alpha1.ProgressTypePercentage {
@@ -63,17 +65,16 @@ func (p *Params) addManifestFields(out *rollouts.Spec, spec *v1alpha1.RolloutSpe
 	}
 }
 
-// scaledValue resolves an absolute number or a percentage of replicas. It returns nil if n is
-// unset.
-func scaledValue(n *intstr.IntOrString, replicas int, up bool) *int {
-	if n == nil {
-		return nil
+// podsOrPercent returns n as either a number of pods or a percentage. Both are nil if n is unset.
+func podsOrPercent(n *intstr.IntOrString) (pods, percent *int) {
+	value, err := intstr.GetScaledValueFromIntOrPercent(n, 100, false)
+	switch {
+	case err != nil: // unset, or a value that the controller rejects
+		return nil, nil
+	case n.Type == intstr.String:
+		return nil, &value
 	}
-	out, err := intstr.GetScaledValueFromIntOrPercent(n, replicas, up)
-	if err != nil {
-		return nil // the API server rejects such a value
-	}
-	return &out
+	return &value, nil
 }
 
 // SpecEdits holds the Rollout fields that a set move can change. They are named like the scenario's

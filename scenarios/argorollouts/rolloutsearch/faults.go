@@ -17,6 +17,9 @@ import (
 type SearchResult struct {
 	// Faults is sorted by script length, shortest first.
 	Faults []HarmfulScript
+	// GeneralFaults are those that no change to the Rollout avoids: an abort is lost after
+	// promote --full, and a rollback returns to the previous revision even if that was aborted.
+	GeneralFaults []HarmfulScript
 	// DepthSearched is the number of moves up to which the search is complete. Exhaustive is set if longer
 	// sequences of moves reach no new state.
 	DepthSearched, StatesVisited int
@@ -85,6 +88,11 @@ func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, viola
 			return f.kind() == found.Finding
 		}, g.minimize(found.Finding, found.ShortestMoves))
 		wrong, script := annotate(is, before, steps[len(steps)-1].move), toScript(steps)
+		if is.general {
+			out.GeneralFaults = append(out.GeneralFaults, HarmfulScript{Script: script, Violations: []Violation{wrong}, steps: steps})
+			finish(&out.GeneralFaults[len(out.GeneralFaults)-1])
+			continue
+		}
 		if i := slices.IndexFunc(out.Faults, func(f HarmfulScript) bool { return slices.EqualFunc(f.Script, script, sameMove) }); i >= 0 {
 			out.Faults[i].Violations = append(out.Faults[i].Violations, wrong)
 			continue

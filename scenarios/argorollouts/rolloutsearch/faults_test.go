@@ -82,9 +82,48 @@ func TestUpstreamBugsAreFoundOnAffectedReleasesOnly(t *testing.T) {
 	}
 }
 
+// An abort that is lost after promote --full is lost for any spec, but only a Rollout with a
+// rollbackWindow loses the abort of a rollback.
+func TestGeneralFaultsAreSeparate(t *testing.T) {
+	t.Parallel()
+	opposite := map[string]float64{ViolationOppositeEffect: 0}
+	blueGreen := newTarget(paramsWith(t, `{}`), "v1.8.2", opposite)
+	blueGreen.Spec = rollouts.Spec{Replicas: 2, BlueGreen: &rollouts.BlueGreen{}}
+	for name, c := range map[string]struct {
+		target *SearchTarget
+		faults int
+		source string
+	}{
+		"canary":         {newTarget(paramsWith(t, `{replicas: 2}`), "v1.8.2", opposite), 0, "rollout/canary.go:392 (v1.8.2)"},
+		"rollbackWindow": {newTarget(paramsWith(t, `{replicas: 2, rollbackWindow: 2}`), "v1.8.2", opposite), 1, "rollout/canary.go:392 (v1.8.2)"},
+		"blue-green":     {blueGreen, 0, "rollout/bluegreen.go:277 (v1.8.2)"},
+	} {
+		found := c.target.Search(t.Context(), 4)
+		if len(found.Faults) != c.faults || len(found.GeneralFaults) != 2 || found.GeneralFaults[0].Violations[0].Basis[0].String() != c.source {
+			t.Errorf("%s:\n%s", name, formatResult(found))
+		}
+	}
+}
+
+func TestUpdateThatAlsoScalesIsSearched(t *testing.T) {
+	t.Parallel()
+	r := newTarget(paramsWith(t, `{routing: none, replicas: 6}`), "v1.8.2", map[string]float64{runner.GuardNoReadyPodTraffic: 0})
+	r.Spec.MaxUnavailable = new(4)
+	if found := r.Search(t.Context(), 1); len(found.Faults) != 1 || fmt.Sprint(found.Faults[0].Script) != "[update and scale 4]" {
+		t.Errorf("found:\n%s", formatResult(found))
+	}
+	r.Spec.TemplateFromWorkloadRef = true
+	if found := r.Search(t.Context(), 1); len(found.Faults) > 0 {
+		t.Errorf("with workloadRef:\n%s", formatResult(found))
+	}
+}
+
 func formatResult(a SearchResult) string {
 	var b strings.Builder
-	for _, f := range a.Faults {
+	for i, f := range slices.Concat(a.Faults, a.GeneralFaults) {
+		if i == len(a.Faults) {
+			b.WriteString("    general:\n")
+		}
 		fmt.Fprintf(&b, "    %s\n", f.Script)
 		for _, w := range f.Violations {
 			fmt.Fprintf(&b, "      %s: %s\n", w.ID, w.Description)

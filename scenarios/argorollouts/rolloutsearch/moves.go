@@ -36,12 +36,15 @@ func toScript(steps []timedMove) rollout.Script {
 
 // MovesDescription describes the moves and timings that a search tries.
 const MovesDescription = "update, roll back, promote, promote full, abort, retry, scaling up by 50 % and back, " +
-	"and losing or regaining one or all canary or stable pods. Each move is tried in steady state, " +
+	"an update that also changes the replicas (as the last move), and losing or regaining one or all canary or stable pods. Each move is tried in steady state, " +
 	"immediately after the previous move, and at each canary weight"
 
 // moves returns the moves that can have an effect in this state. replicas is the manifest's replica
 // count.
 func (s *state) moves(replicas int) []rollout.ScriptMove {
+	if s.ended {
+		return nil
+	}
 	m := s.machine()
 	status := m.Status()
 	under := status.StableVersion != status.CurrentVersion
@@ -63,6 +66,9 @@ func (s *state) moves(replicas int) []rollout.ScriptMove {
 			more = replicas
 		}
 		out = append(out, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{ScaleTo: &more}})
+	}
+	if spec := m.Spec(); !under && replicas > 0 && spec.Replicas == replicas && !spec.TemplateFromWorkloadRef {
+		out = append(out, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{UpdateAndScaleTo: new(rollout.TypicalResize(replicas))}})
 	}
 	if under {
 		out = append(out, s.podLossMoves(rollout.RoleCanary, status.CurrentVersion)...)

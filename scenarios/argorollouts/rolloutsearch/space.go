@@ -43,12 +43,19 @@ type branchPoint[S any] struct {
 type ruleViolation struct {
 	id    string
 	rules []rollouts.Rule
+	// general is set for behaviour that does not depend on the Rollout's spec.
+	general bool
 }
 
 // violationKey is the comparable identity of a ruleViolation.
-type violationKey struct{ what, by string }
+type violationKey struct {
+	what, by string
+	general  bool
+}
 
-func (f ruleViolation) kind() violationKey { return violationKey{f.id, fmt.Sprint(f.rules)} }
+func (f ruleViolation) kind() violationKey {
+	return violationKey{f.id, fmt.Sprint(f.rules), f.general}
+}
 
 // maxFrontier limits how many simulated Rollouts the breadth-first search keeps for its next level,
 // which keeps memory below 1 GB.

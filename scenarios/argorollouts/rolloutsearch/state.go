@@ -17,6 +17,9 @@ type state struct {
 	replicas int
 	// aborted holds the versions that were aborted and not promoted since.
 	aborted map[string]bool
+	// ended is set after an update that also changed the replicas. What could follow is like an
+	// ordinary update at another size, and exploring it would nearly double the states.
+	ended bool
 }
 
 // initialState returns a state in which v1 is deployed and ready.
@@ -30,7 +33,8 @@ func unwatched(*rollouts.World) {}
 
 // clone returns an independent copy of the state, without its state change callback.
 func (s *state) clone() *state {
-	out := &state{sim: s.sim.Clone(), excused: maps.Clone(s.excused), replicas: s.replicas, aborted: maps.Clone(s.aborted)}
+	out := &state{sim: s.sim.Clone(), excused: maps.Clone(s.excused), replicas: s.replicas, aborted: maps.Clone(s.aborted),
+		ended: s.ended}
 	out.machine().OnStateChange(unwatched)
 	return out
 }
@@ -39,6 +43,9 @@ func (s *state) machine() *rollouts.Machine { return s.sim.Machine() }
 
 // encode appends the bytes that identify the state for duplicate detection.
 func (s *state) encode(to []byte) []byte {
+	if s.ended {
+		return append(to, "ended"...)
+	}
 	to = s.machine().AppendFingerprint(to, func(version string) int {
 		known := 0
 		if s.aborted[version] {
@@ -63,6 +70,8 @@ func (s *state) applyMove(move rollout.ScriptMove) {
 		put(&s.aborted, status.CurrentVersion, true)
 	case move.ScaleTo != nil:
 		s.replicas = min(s.replicas, *move.ScaleTo)
+	case move.UpdateAndScaleTo != nil:
+		s.replicas, s.ended = min(s.replicas, *move.UpdateAndScaleTo), true
 	case move.MakeUnready != nil:
 		of := status.StableVersion
 		if move.MakeUnready.Role == rollout.RoleCanary {

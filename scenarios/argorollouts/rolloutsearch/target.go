@@ -90,7 +90,7 @@ func (r *SearchTarget) monitor(s *state) *guardMonitor {
 func (w *guardMonitor) observe(at *rollouts.World) {
 	for id, value := range w.meter.Measure(at, w.of.replicas, w.of.effectiveReady).All() {
 		if w.isEnabled(id) && value > w.ViolationLimits[id] && !containsViolation(w.broken, id) {
-			w.broken = append(w.broken, ruleViolation{id, w.of.machine().DecidingRules()})
+			w.broken = append(w.broken, ruleViolation{id: id, rules: w.of.machine().DecidingRules()})
 		}
 	}
 }
@@ -108,7 +108,10 @@ func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove
 		return f, !known(f)
 	}
 	all := r.collectViolations(to, w, annotate)
-	if f, news := annotate(ruleViolation{id: ViolationOppositeEffect}); news && r.isEnabled(ViolationOppositeEffect) &&
+	// Only an abort that is lost because of rollbackWindow depends on the spec.
+	general := move.Keyword == rollout.MoveRollBack || from.machine().Status().PromoteFull
+	if f, news := annotate(ruleViolation{id: ViolationOppositeEffect, general: general}); news &&
+		r.isEnabled(ViolationOppositeEffect) &&
 		to.hadOppositeEffect(from, move) {
 		all = append(all, f)
 	}
@@ -125,11 +128,14 @@ func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove
 // commandRules returns the model rules that explain a command's surprising effect.
 func commandRules(from *state, move rollout.ScriptMove, what string) []rollouts.Rule {
 	switch {
-	case move.Keyword == rollout.MovePromote && !from.machine().Status().Paused:
+	case move.Keyword == rollout.MovePromote && !from.machine().Status().Paused && from.machine().Spec().BlueGreen == nil:
 		return []rollouts.Rule{rollouts.RulePromoteSkipsStep}
 	case move.Keyword == rollout.MoveRollBack && what == ViolationOppositeEffect:
 		return []rollouts.Rule{rollouts.RuleUndo}
 	case move.Keyword == rollout.MoveAbort && what == ViolationOppositeEffect:
+		if from.machine().Spec().BlueGreen != nil {
+			return []rollouts.Rule{rollouts.RuleBlueGreenRemoveAbort}
+		}
 		return []rollouts.Rule{rollouts.RuleRemoveAbort}
 	}
 	return nil
@@ -150,12 +156,12 @@ func (r *SearchTarget) collectViolations(s *state, w *guardMonitor, annotate fun
 		}
 	}
 	here := s.machine().DecidingRules()
-	if f, include := annotate(ruleViolation{runner.GuardNoReadyPodTraffic, here}); include && r.isEnabled(runner.GuardNoReadyPodTraffic) &&
+	if f, include := annotate(ruleViolation{id: runner.GuardNoReadyPodTraffic, rules: here}); include && r.isEnabled(runner.GuardNoReadyPodTraffic) &&
 		!containsViolation(w.broken, runner.GuardNoReadyPodTraffic) &&
 		r.strandedTraffic(s) > r.ViolationLimits[runner.GuardNoReadyPodTraffic] {
 		out = append(out, f)
 	}
-	if f, include := annotate(ruleViolation{ViolationStuck, here}); include && r.isEnabled(ViolationStuck) &&
+	if f, include := annotate(ruleViolation{id: ViolationStuck, rules: here}); include && r.isEnabled(ViolationStuck) &&
 		!s.reachedGoal() && s.isStuck() {
 		out = append(out, f)
 	}

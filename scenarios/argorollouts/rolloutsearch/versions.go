@@ -84,7 +84,7 @@ func (r *SearchTarget) comparisonSpace(other *SearchTarget) searchSpace[statePai
 					out.stops = append(out.stops, branchPoint[statePair]{old.then, statePair{old.at, after.stops[i].at}})
 				}
 			}
-			f := ruleViolation{ViolationDiverges, after.stops[0].at.machine().DecidingRules()}
+			f := ruleViolation{id: ViolationDiverges, rules: after.stops[0].at.machine().DecidingRules()}
 			if !known(f) && differ(out.stops[0].at) && !differ(from.settled()) {
 				out.violations = append(out.violations, f)
 			}

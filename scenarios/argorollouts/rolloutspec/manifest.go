@@ -52,6 +52,10 @@ type UserRollout struct {
 	// HasPrePromotionAnalysis reports whether the Rollout has a prePromotionAnalysis.
 	HasPrePromotionAnalysis bool `json:"analysed,omitempty"`
 
+	// TrafficEntersStableService reports that the Rollout is a canary without traffic routing, and that
+	// the manifests send its traffic to its stableService.
+	TrafficEntersStableService bool `json:"trafficEntersStableService,omitempty"`
+
 	// object caches the decoded Rollout. It is nil if the struct was loaded from JSON.
 	object *v1alpha1.Rollout
 }

@@ -107,6 +107,7 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 	dropField(r, at+"canaryMetadata", &c.CanaryMetadata, "no check depends on it")
 	dropField(r, at+"stableMetadata", &c.StableMetadata, "no check depends on it")
 	if c.TrafficRouting == nil {
+		r.noteStableService(c.StableService)
 		return
 	}
 	if istio := c.TrafficRouting.Istio; istio != nil {
@@ -123,6 +124,18 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 	}
 	c.TrafficRouting.ManagedRoutes = nil
 	r.noteReplaced("the canary weight is read from the Rollout's status, because there is no VirtualService")
+}
+
+// noteStableService records whether a canary without traffic routing gets its traffic through the
+// stable Service, which selects only the stable pods.
+func (r *manifestReader) noteStableService(name string) {
+	if r.TrafficEntersStableService = r.manifests.TrafficEntersStableService(r.from); r.TrafficEntersStableService {
+		r.noteReplaced("all traffic enters through Service %s; without trafficRouting, the controller pins it to the stable pods "+
+			"while it scales them down", name)
+	} else if name != "" {
+		r.noteReplaced("traffic is assumed to reach all pods, because the manifests do not show that it enters through Service %s, "+
+			"which selects only the stable pods", name)
+	}
 }
 
 func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.IstioTrafficRouting) {

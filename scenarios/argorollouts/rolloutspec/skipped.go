@@ -44,7 +44,7 @@ func (s Steps) HasManagedRoute() bool {
 func (s Steps) withPlaceholders() Steps {
 	out, weight := make(Steps, len(s)), 0
 	for i, step := range s {
-		if step.kind() != "" {
+		if step.SkippedStep = (SkippedStep{}); step == (Step{}) {
 			step = SetWeight(weight)
 		}
 		if step.SetWeight != nil {
@@ -83,7 +83,8 @@ func SkippedStepKinds() []string {
 func (s Steps) ModelStepsWithAnalyses() ([]rollouts.CanaryStep, []string) {
 	out, others := s.ModelSteps(), slices.Clone(s)
 	for i, step := range s {
-		if step.Analysis != nil || step.Experiment != nil {
+		// The controller does not wait for an analysis in a step that also has a setCanaryScale.
+		if (step.Analysis != nil || step.Experiment != nil) && step.SetCanaryScale == nil {
 			out[i], others[i] = rollouts.AnalysisStep(), Step{}
 		}
 	}

@@ -14,12 +14,14 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Steps is the list of a Rollout's canary steps.
 type Steps []Step
 
-// Step is one canary step: exactly one field is set.
+// Step is one canary step. It has at least one field, and at most one of setWeight, pause, analysis and
+// experiment.
 type Step struct {
 	SetWeight      *int         `json:"setWeight,omitempty"`
 	Pause          *Pause       `json:"pause,omitempty"`
@@ -112,8 +114,11 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 	if err := decoder.Decode(&out); err != nil {
 		return fmt.Errorf("invalid canary step %s: %s (expected %s)", text, strings.TrimPrefix(err.Error(), "json: "), stepForms)
 	}
-	if Step(out).count() != 1 {
-		return fmt.Errorf("invalid canary step %s: expected exactly one of %s", text, manifest.CanaryStepFields)
+	if Step(out) == (Step{}) {
+		return fmt.Errorf("invalid canary step %s: expected one of %s", text, manifest.CanaryStepFields)
+	}
+	if Step(out).hasConflictingFields() {
+		return fmt.Errorf("invalid canary step %s: expected exactly one of setWeight, pause, analysis and experiment", text)
 	}
 	*s = Step(out)
 	return nil
@@ -142,17 +147,11 @@ func (s *Step) parseShortForm(word string) error {
 	return nil
 }
 
-func (s Step) count() int {
-	n := 0
-	for _, set := range []bool{
-		s.SetWeight != nil, s.Pause != nil, s.SetCanaryScale != nil,
-		s.Analysis != nil, s.Experiment != nil, s.SetHeaderRoute != nil, s.SetMirrorRoute != nil, s.Plugin != nil,
-	} {
-		if set {
-			n++
-		}
-	}
-	return n
+// hasConflictingFields mirrors the controller's hasMultipleStepsType, which allows every other
+// combination (pkg/apis/rollouts/validation/validation.go:483, v1.8.2).
+func (s Step) hasConflictingFields() bool {
+	set := []bool{s.SetWeight != nil, s.Pause != nil, s.Analysis != nil, s.Experiment != nil}
+	return lists.Count(set, func(isSet bool) bool { return isSet }) > 1
 }
 
 // maxSteps limits the canary steps: the time to simulate them grows faster than their number.
@@ -193,29 +192,39 @@ func (s Steps) Check() error {
 	return nil
 }
 
-// String returns the steps in short form, such as "[5, pause 1s, 100]".
-func (s Steps) String() string {
-	parts := make([]string, len(s))
-	for i, step := range s {
-		parts[i] = step.String()
-	}
-	return "[" + strings.Join(parts, ", ") + "]"
+// String returns the steps in a form that --set reads, such as "[5, pause 1s, 100]".
+func (s Steps) String() string { return "[" + strings.Join(lists.Map(s, Step.String), ", ") + "]" }
+
+// Title returns the steps as they appear in the name of a script step. Recordings store that name,
+// so its form must not change.
+func (s Steps) Title() string {
+	return "[" + strings.Join(lists.Map(s, func(step Step) string {
+		switch {
+		case step == Step{SetCanaryScale: step.SetCanaryScale}:
+			text, _ := json.Marshal(step.SetCanaryScale)
+			return "scale " + string(text)
+		case step == Step{Pause: step.Pause} && step.Pause.Duration != nil:
+			return "pause " + step.Pause.Duration.String()
+		}
+		return step.String()
+	}), ", ") + "]"
 }
 
-// String returns the step in short form.
+// String returns the step in short form if it has one, and otherwise as a YAML flow mapping.
 func (s Step) String() string {
 	switch {
+	case s.SetCanaryScale != nil:
 	case s.SetWeight != nil:
 		return fmt.Sprint(*s.SetWeight)
-	case s.Pause != nil && s.Pause.Duration != nil:
-		return "pause " + s.Pause.Duration.String()
-	case s.Pause != nil:
-		return "pause forever"
-	case s.kind() != "":
+	case s.Pause == nil:
 		return s.kind()
+	case s.Pause.Duration == nil:
+		return "pause forever"
+	case s.Pause.Duration.Duration > 0:
+		return "pause " + s.Pause.Duration.String()
 	}
-	text, _ := json.Marshal(s.SetCanaryScale)
-	return "scale " + string(text)
+	text, _ := json.Marshal(Step{SetWeight: s.SetWeight, Pause: s.Pause, SetCanaryScale: s.SetCanaryScale})
+	return strings.NewReplacer(`"`, "", ":", ": ", ",", ", ").Replace(string(text))
 }
 
 // WithIndefinitePauses returns a copy in which timed pauses are indefinite, and a note if any was
@@ -225,11 +234,22 @@ func (s Steps) WithIndefinitePauses() (Steps, []string) {
 	var notes []string
 	for i, step := range s {
 		if step.Pause != nil && step.Pause.Duration != nil {
-			out[i] = PauseIndefinitely()
+			out[i].Pause = &Pause{}
 			notes = []string{"the script ends timed pauses with promote instead of waiting for them"}
 		}
 	}
 	return out, notes
+}
+
+// WithPausesOfAtLeast returns a copy in which shorter timed pauses last for minimum.
+func (s Steps) WithPausesOfAtLeast(minimum time.Duration) Steps {
+	out := slices.Clone(s)
+	for i, step := range s {
+		if p := step.Pause; p != nil && p.Duration != nil && p.Duration.AsTimeDuration() < minimum {
+			out[i].Pause = PauseFor(minimum).Pause
+		}
+	}
+	return out
 }
 
 // ModelSteps converts the steps to model steps.
@@ -241,16 +261,17 @@ func (s Steps) ModelSteps() []rollouts.CanaryStep {
 	return out
 }
 
-func (s Step) model() rollouts.CanaryStep {
+func (s Step) model() (out rollouts.CanaryStep) {
 	switch {
 	case s.SetWeight != nil:
-		return rollouts.SetWeight(*s.SetWeight)
+		out = rollouts.SetWeight(*s.SetWeight)
 	case s.Pause != nil && s.Pause.Duration != nil:
-		return rollouts.PauseFor(int(s.Pause.Duration.AsTimeDuration() / time.Second))
+		out = rollouts.PauseFor(int(s.Pause.Duration.AsTimeDuration() / time.Second))
 	case s.Pause != nil:
-		return rollouts.PauseForever()
+		out = rollouts.PauseForever()
 	}
-	c := s.SetCanaryScale
-	return rollouts.CanaryStep{SetCanaryScale: &rollouts.CanaryScale{Replicas: c.Replicas, Weight: c.Weight,
-		MatchTrafficWeight: c.MatchTrafficWeight}}
+	if c := s.SetCanaryScale; c != nil {
+		out.SetCanaryScale = &rollouts.CanaryScale{Replicas: c.Replicas, Weight: c.Weight, MatchTrafficWeight: c.MatchTrafficWeight}
+	}
+	return out
 }

@@ -36,7 +36,7 @@ func TestStepForms(t *testing.T) {
 		"a pause in full":          {text: `{"pause":{"duration":"2s"}}`, want: rolloutspec.PauseFor(2 * time.Second), short: "pause 2s"},
 		"a pause in full, endless": {text: `{"pause":{}}`, want: rolloutspec.Step{Pause: &rolloutspec.Pause{}}, short: "pause forever"},
 		"a canary scale": {text: `{"setCanaryScale":{"replicas":3}}`,
-			want: rolloutspec.Step{SetCanaryScale: &rolloutspec.CanaryScale{Replicas: &three}}, short: `scale {"replicas":3}`},
+			want: rolloutspec.Step{SetCanaryScale: &rolloutspec.CanaryScale{Replicas: &three}}, short: `{setCanaryScale: {replicas: 3}}`},
 		"space around":              {text: " 5\n", want: rolloutspec.SetWeight(5), short: "5"},
 		"null":                      {text: `null`, err: `invalid canary step null: expected ` + forms},
 		"a fraction":                {text: `1.5`, err: `invalid canary step 1.5: expected ` + forms},
@@ -49,9 +49,12 @@ func TestStepForms(t *testing.T) {
 		"a pause in seconds": {text: `"pause 5"`, want: rolloutspec.PauseFor(5 * time.Second), short: "pause 5s"},
 		"a pause back in time": {text: `"pause -5s"`,
 			err: `invalid canary step "pause -5s": expected a duration above 0, such as "2s", not "-5s"`},
-		"nothing": {text: `{}`, err: `invalid canary step {}: expected exactly one of ` + kinds},
+		"nothing": {text: `{}`, err: `invalid canary step {}: expected one of ` + kinds},
 		"two in one": {text: `{"setWeight":5,"pause":{}}`,
-			err: `invalid canary step {"setWeight":5,"pause":{}}: expected exactly one of ` + kinds},
+			err: `invalid canary step {"setWeight":5,"pause":{}}: expected exactly one of setWeight, pause, analysis and experiment`},
+		"a weight with a canary scale": {text: `{"setWeight":3,"setCanaryScale":{"replicas":3}}`,
+			want:  rolloutspec.Step{SetWeight: &three, SetCanaryScale: &rolloutspec.CanaryScale{Replicas: &three}},
+			short: "{setWeight: 3, setCanaryScale: {replicas: 3}}"},
 		"an unknown field": {text: `{"setWeigth":5}`,
 			err: `invalid canary step {"setWeigth":5}: unknown field "setWeigth" (expected ` + forms + `)`},
 		"seconds as a number": {text: `{"pause":{"duration":300}}`, want: rolloutspec.PauseFor(5 * time.Minute), short: "pause 5m0s"},
@@ -89,7 +92,7 @@ func TestSkippedStepsKeepIndexAndWeight(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]struct{ played, notes string }{
 		`["analysis",20,{"setCanaryScale":{"replicas":3}},"experiment",50,"plugin"]`: {
-			`[0, 20, scale {"replicas":3}, 20, 50, 50]`, "steps[0] (analysis) steps[3] (experiment) steps[5] (plugin) ",
+			`[0, 20, {setCanaryScale: {replicas: 3}}, 20, 50, 50]`, "steps[0] (analysis) steps[3] (experiment) steps[5] (plugin) ",
 		},
 		`[10,"setHeaderRoute","pause","setMirrorRoute"]`: {"[10, 10, pause 1s, 10]",
 			"steps[1] (setHeaderRoute) steps[3] (setMirrorRoute) "},

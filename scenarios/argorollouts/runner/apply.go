@@ -69,7 +69,7 @@ func (s *Executor) SendMove(ctx context.Context, mv rollouts.RolloutMove) error 
 	case rollouts.MoveNone, rollouts.MoveAllowReadyPods, rollouts.MoveAdvanceClock:
 		return nil
 	case rollouts.MoveDeploy:
-		return s.deploy(ctx, ro, mv.Version)
+		return s.deploy(ctx, ro, mv)
 	case rollouts.MoveEditSteps:
 		return s.PatchSpec(ctx, ro, fields{"strategy": fields{"canary": fields{"steps": ToCanarySteps(mv.Steps)}}})
 	case rollouts.MoveSetReplicas:
@@ -117,12 +117,16 @@ func SendCommand(ctx context.Context, c argorollouts.Commands, act rollouts.Move
 	}[act](ctx, ro)
 }
 
-func (s *Executor) deploy(ctx context.Context, o client.Object, version string) error {
+func (s *Executor) deploy(ctx context.Context, o client.Object, mv rollouts.RolloutMove) error {
 	if s.UserRollout != nil && s.UserRollout.ReferencedDeployment != nil {
 		o = s.UserRollout.Deployment()
 	}
 	if s.created {
-		return s.PatchSpec(ctx, o, fields{"template": fields{"metadata": fields{"labels": fields{driver.VersionLabel: version}}}})
+		spec := fields{"template": fields{"metadata": fields{"labels": fields{driver.VersionLabel: mv.Version}}}}
+		if mv.Replicas != nil {
+			spec["replicas"] = *mv.Replicas
+		}
+		return s.PatchSpec(ctx, o, spec)
 	}
 	newest := s.controllerVersion
 	for _, stop := range s.MoveResults { // install the CRDs of later releases before creating any object

@@ -29,6 +29,8 @@ func (p *RolloutPlan) loadInputs() []string {
 	switch {
 	case p.isBlueGreen():
 		return append(out, SeriesActiveVersion)
+	case p.Spec.TrafficEntersStableService:
+		return append(out, SeriesStableTarget)
 	case p.IsBasicCanary():
 		return out
 	}

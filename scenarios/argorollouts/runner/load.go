@@ -94,6 +94,8 @@ func (l *trafficLoad) route(spec *rollouts.Spec, active, canary, stable, weight 
 	switch {
 	case spec.BlueGreen != nil:
 		l.assign(active, 100)
+	case spec.TrafficEntersStableService:
+		l.assign(stable, 100)
 	case spec.Routing == rollouts.RoutingNone:
 		l.spreadsEvenly = true
 		l.assign(-1, 100)

@@ -168,22 +168,23 @@ func applySpec(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 func ToCanarySteps(steps []rollouts.CanaryStep) []v1alpha1.CanaryStep {
 	out := make([]v1alpha1.CanaryStep, len(steps))
 	for i, step := range steps {
-		switch c := step.SetCanaryScale; {
+		if c := step.SetCanaryScale; c != nil {
+			out[i].SetCanaryScale = &v1alpha1.SetCanaryScale{Replicas: int32Of(c.Replicas), Weight: int32Of(c.Weight),
+				MatchTrafficWeight: c.MatchTrafficWeight}
+		}
+		switch {
 		case step.SetWeight != nil:
 			out[i].SetWeight = int32Of(step.SetWeight)
 		case step.Pause != nil && step.Pause.Indefinite:
 			out[i].Pause = &v1alpha1.RolloutPause{}
 		case step.Pause != nil:
 			out[i].Pause = &v1alpha1.RolloutPause{Duration: intOrStringOf(&step.Pause.Seconds)}
-		case c != nil:
-			out[i].SetCanaryScale = &v1alpha1.SetCanaryScale{Replicas: int32Of(c.Replicas), Weight: int32Of(c.Weight),
-				MatchTrafficWeight: c.MatchTrafficWeight}
 		case step.Analysis:
 			out[i].Analysis = scriptedAnalysis()
 		case step.Header == rollouts.HeaderSet:
 			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRouteName,
 				Match: []v1alpha1.HeaderRoutingMatch{{HeaderName: "x-canary", HeaderValue: &v1alpha1.StringMatch{Exact: "yes"}}}}
-		default:
+		case step.Header == rollouts.HeaderRemoved:
 			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRouteName}
 		}
 	}

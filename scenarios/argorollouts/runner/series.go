@@ -174,6 +174,8 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 	switch {
 	case p.isBlueGreen():
 		return append(to(SeriesActiveVersion, "active", names.active, ""), to(SeriesPreviewVersion, "preview", names.preview, "")...)
+	case p.Spec.TrafficEntersStableService:
+		return to(SeriesStableTarget, "stable", names.stable, "")
 	case p.IsBasicCanary():
 		return nil
 	}

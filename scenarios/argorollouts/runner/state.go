@@ -105,6 +105,8 @@ func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d diffe
 	}
 	if !p.IsBasicCanary() {
 		d.compareRouting(&st.routes, stop)
+	} else if p.Spec.TrafficEntersStableService {
+		d.compare("the stable Service's version", st.routes.StableService.Selector, want.StableService)
 	}
 	return d
 }

@@ -98,6 +98,9 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 				SeriesPreviewVersion, rollouts.RulePreviewService),
 			p.noReadyPodClaim(rollouts.RuleActiveService),
 		}
+	case p.Spec.TrafficEntersStableService:
+		return []judge.Claim{p.StepIndexClaim(), p.SequenceClaim("stable-to", "Stable traffic targets",
+			"the stable Service selects the predicted versions, in order (1 = v1)", SeriesStableTarget, rollouts.RuleServiceSelectors)}
 	case p.IsBasicCanary():
 		return []judge.Claim{p.StepIndexClaim()}
 	}
