@@ -32,6 +32,9 @@ func writeTree(top string, files map[string]string) (err error) {
 	return err
 }
 
+// unwrap joins the lines of wrapped output.
+func unwrap(text string) string { return strings.Join(strings.Fields(text), " ") }
+
 func chartFile(name string) string { return "apiVersion: v2\nname: " + name + "\nversion: 1.0.0\n" }
 
 // decoy marks all content that check must not read.
@@ -141,7 +144,7 @@ func TestCheckReportsEachEscape(t *testing.T) {
 				t.Fatal(err)
 			}
 			code, output := checkInAllFormats(t, top, args...)
-			if code != exit.CodeFail || strings.Contains(output, decoy) || !strings.Contains(output, "leads out of the repository") {
+			if code != exit.CodeFail || strings.Contains(output, decoy) || !strings.Contains(unwrap(output), "leads out of the repository") {
 				t.Errorf("exit code %d:\n%s", code, output)
 			}
 			_, output = checkInAllFormats(t, top, append(args, "--allow-dir", "../outside")...)
@@ -227,16 +230,16 @@ func TestManifestInput(t *testing.T) {
 		"check unsafe.yaml --version=":               {exit.CodeUsage, "--version: the version is missing"},
 		"check unsafe.yaml --version=argo-rollouts=": {exit.CodeUsage, "--version: the version is missing"},
 		"check unsafe.yaml --from=v1.8.3 --to=":      {exit.CodeUsage, "one of the two versions is missing"},
-		"check unsafe.yaml --baseline bom.json":      {exit.CodePass, "1 finding accepted"},
-		"check unsafe.yaml --baseline utf16.json":    {exit.CodePass, "1 finding accepted"},
+		"check unsafe.yaml --baseline bom.json":      {exit.CodePass, "1 accepted"},
+		"check unsafe.yaml --baseline utf16.json":    {exit.CodePass, "1 accepted"},
 		"check unsafe.yaml --allow-dir missing":      {exit.CodeUsage, "allowed directory missing: no such file"},
-		"check piped":                                {exit.CodeFail, "piped/p.yaml:1: cannot be read: not a regular file"},
+		"check piped":                                {exit.CodeFail, "not a regular file. piped/p.yaml:1"},
 		"check large.yaml":                           {exit.CodeUsage, "limit of 512 MiB"},
-		"check .":                                    {exit.CodeFail, "large.yaml:1: cannot be read: the file is larger than the limit of 128 MiB"},
+		"check .":                                    {exit.CodeFail, "the file is larger than the limit of 128 MiB"},
 		"predict rollout --rollout large.yaml":       {exit.CodeUsage, "limit of 512 MiB"},
 		"check unsafe.yaml --baseline large.yaml":    {exit.CodeUsage, "limit of 256 MiB"},
 	} {
-		if code, stdout, stderr := inProcess(t, strings.Fields(args)...); code != c.code || !strings.Contains(stdout+stderr, c.want) {
+		if code, stdout, stderr := inProcess(t, strings.Fields(args)...); code != c.code || !strings.Contains(unwrap(stdout+stderr), c.want) {
 			t.Errorf("%s: exit code %d, want %d and %q:\n%s%s", args, code, c.code, c.want, stdout, stderr)
 		}
 	}
@@ -256,7 +259,7 @@ func TestCheckOutputKeepsFileNames(t *testing.T) {
 		}
 		var annotations strings.Builder
 		if err := report.WriteGitHubAnnotations(&annotations, &findings.Report{Findings: []findings.Finding{f}}); err != nil ||
-			strings.ContainsAny(strings.TrimSpace(annotations.String()), "\x1b\a\n") {
+			strings.ContainsAny(annotations.String(), "\x1b\a") || strings.Count(annotations.String(), "\n") != 2 {
 			t.Errorf("annotation %q (%v)", &annotations, err)
 		}
 	}

@@ -55,15 +55,15 @@ func TestCheck(t *testing.T) {
 		code int
 		want string
 	}{
-		"good":                          {exit.CodePass, "1 Rollout on Argo Rollouts v1.8.2: 0 unsafe"},
-		"bad":                           {exit.CodeFail, "edit   delete setWeight 100"},
-		"bad -o github":                 {exit.CodeFail, "::error file=" + bad + ",line=16,title=reckon rollback::shop/pay: it is rolled back"},
-		"bad -o sarif=" + sarif:         {exit.CodeFail, "1 unsafe"},
-		"accepted":                      {exit.CodePass, "0 unsafe; 1 finding accepted"},
-		"bad --baseline " + known:       {exit.CodePass, "0 unsafe; 1 finding accepted"},
-		"good bad --version v1.9.2":     {exit.CodeFail, "2 Rollouts on Argo Rollouts v1.9.2: 1 unsafe"},
-		"bad --from v1.8.3 --to v1.9.2": {exit.CodePass, "0 new and 0 gone since v1.8.3"},
-		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.CodeFail, "2 disrupted by v1.9.2"},
+		"good":                          {exit.CodePass, "Checked 1 of 1 Rollout against Argo Rollouts v1.8.2 (the default): 0 errors."},
+		"bad":                           {exit.CodeFail, "-      - setWeight: 100"},
+		"bad -o github":                 {exit.CodeFail, "::error file=" + bad + ",line=16,title=reckon rollback::shop/pay: A rollback sends"},
+		"bad -o sarif=" + sarif:         {exit.CodeFail, "1 error"},
+		"accepted":                      {exit.CodePass, "0 errors, 1 accepted"},
+		"bad --baseline " + known:       {exit.CodePass, "0 errors, 1 accepted"},
+		"good bad --version v1.9.2":     {exit.CodeFail, "2 of 2 Rollouts against Argo Rollouts v1.9.2 (from the command line): 1 error"},
+		"bad --from v1.8.3 --to v1.9.2": {exit.CodePass, "0 new errors since v1.8.3, 1 existing"},
+		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.CodeFail, "2 new errors since v1.8.3"},
 		"none":                  {exit.CodeUsage, "the manifests contain no Rollout"},
 		"gone":                  {exit.CodeUsage, "no such file"},
 		"bad --baseline " + bad: {exit.CodeUsage, "expected a file written by reckon check -o json="},
@@ -113,11 +113,11 @@ func TestCheckAgainstAnotherState(t *testing.T) {
 		want []string
 	}{
 		"worse": {unsafeRollout, exit.CodeFail, []string{
-			"NEW  1 Rollout: spec.strategy.canary.steps is [5, 100]", "EDITED  shop/pay: spec.strategy.canary.steps is [5, 100], not [5]",
+			"error  rollback  shop/pay", "edited: shop/pay: spec.strategy.canary.steps changed from [5] to [5, 100]",
 		}},
 		"no worse": {strings.Replace(safeRollout, "setWeight: 5", "setWeight: 4", 1), exit.CodePass,
-			[]string{"steps is [4], not [5]; the findings are unchanged"}},
-		"the same": {safeRollout, exit.CodePass, []string{"0 new and 0 gone"}},
+			[]string{"steps changed from [5] to [4]; the findings are unchanged"}},
+		"the same": {safeRollout, exit.CodePass, []string{"0 new errors"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			here := t.TempDir()

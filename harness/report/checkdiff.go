@@ -20,7 +20,7 @@ func changedLines(diff, known string, limit int) []string {
 		}
 		switch {
 		case strings.HasPrefix(line, "--- ") && strings.HasPrefix(next, "+++ "):
-			if file := strings.TrimPrefix(next[len("+++ "):], "b/"); file != known {
+			if file := strings.TrimPrefix(next[len("+++ "):], "b/"); file != strings.TrimPrefix(known, "/") {
 				out, known = append(out, "in "+file+":"), file
 			}
 			i++

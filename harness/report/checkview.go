@@ -20,14 +20,19 @@ const (
 // checkView holds the facts that every output format of a check shows.
 type checkView struct {
 	*findings.Report
-	// failing fails the check, and warnings and infos do not. After a comparison, failing has only what
-	// is new or worse, and existing has the rest.
+	// failing fails the check, and warnings and infos do not. After a comparison, these three have only
+	// what is new or worse, and existing has the rest.
 	failing, warnings, infos, existing, resolved []findings.Problem
 }
 
 func newCheckView(r *findings.Report) checkView {
 	v := checkView{Report: r}
-	for _, p := range findings.MergeByCause(slices.Concat(r.Findings, r.Advisories, upgradeFindings(r))) {
+	shown := findings.MergeByCause(slices.Concat(r.Findings, r.Advisories))
+	if d := r.Diff; d != nil {
+		added := findings.MergeByCause(slices.Concat(d.Added, d.AddedAdvisories, upgradeFindings(r)))
+		shown, v.existing, v.resolved = added, findings.WithoutCauses(shown, added), findings.MergeByCause(d.Resolved)
+	}
+	for _, p := range shown {
 		switch {
 		case r.Fails(p.Severity):
 			v.failing = append(v.failing, p)
@@ -37,13 +42,6 @@ func newCheckView(r *findings.Report) checkView {
 			v.infos = append(v.infos, p)
 		}
 	}
-	if r.Diff == nil {
-		return v
-	}
-	all := v.failing
-	v.failing = findings.MergeByCause(slices.Concat(r.Failing(), lists.Filter(upgradeFindings(r),
-		func(f findings.Finding) bool { return r.Fails(f.Severity) })))
-	v.existing, v.resolved = findings.WithoutCauses(all, v.failing), findings.MergeByCause(r.Diff.Resolved)
 	return v
 }
 
@@ -94,12 +92,12 @@ func (v checkView) summary() string {
 // counts returns the number of problems of each severity.
 func (v checkView) counts() string {
 	errors := lists.Count(v.failing, func(p findings.Problem) bool { return p.Severity != findings.SeverityWarning })
-	out := []string{count(errors, "error")}
+	out, warning := []string{count(errors, "error")}, "warning"
 	if v.Diff != nil {
-		out[0] = count(errors, "new error") + " since " + v.Diff.From
+		out[0], warning = count(errors, "new error")+" since "+v.Diff.From, "new warning"
 	}
 	if n := len(v.warnings) + len(v.failing) - errors; n > 0 {
-		out = append(out, count(n, "warning"))
+		out = append(out, count(n, warning))
 	}
 	for _, c := range []struct {
 		n    int
@@ -261,12 +259,16 @@ func nameWorkloads(all []findings.WorkloadRef) string {
 func editText(e findings.EditedRollouts) string {
 	out := lists.Map(e.Fields, func(f findings.FieldChange) string {
 		switch {
+		case f.Old == "" && f.New == findings.Present:
+			return f.Path + " was added"
+		case f.New == "" && f.Old == findings.Present:
+			return f.Path + " was removed"
 		case f.Old == "":
-			return fmt.Sprintf("%s is new: %s", f.Path, f.New)
+			return fmt.Sprintf("%s was added: %s", f.Path, f.New)
 		case f.New == "":
-			return fmt.Sprintf("%s is gone: %s", f.Path, f.Old)
+			return fmt.Sprintf("%s was removed: %s", f.Path, f.Old)
 		}
-		return fmt.Sprintf("%s is %s, not %s", f.Path, f.New, f.Old)
+		return fmt.Sprintf("%s changed from %s to %s", f.Path, f.Old, f.New)
 	})
 	if !e.AffectsFindings {
 		out = append(out, "the findings are unchanged")

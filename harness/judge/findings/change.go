@@ -9,6 +9,8 @@ type ReportDiff struct {
 	// Added lists the new or worse findings, and Resolved those that no longer occur.
 	Added    []Finding `json:"come"`
 	Resolved []Finding `json:"gone"`
+	// AddedAdvisories lists the new or worse findings that do not fail the check.
+	AddedAdvisories []Finding `json:"comeAside,omitempty"`
 	// EditedRollouts lists the Rollouts whose manifests changed.
 	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
@@ -29,6 +31,9 @@ type FieldChange struct {
 	Old  string `json:"was"`
 	New  string `json:"is"`
 }
+
+// Present is the value in a FieldChange for a whole Rollout that exists in only one revision.
+const Present = "there"
 
 // UpgradeEffect is a change that a controller upgrade makes to a group of unedited Rollouts.
 type UpgradeEffect struct {

@@ -18,6 +18,11 @@ func (r *Report) Compare(old *Report, from, to string) {
 			r.Diff.Added = append(r.Diff.Added, f)
 		}
 	}
+	for _, f := range r.Advisories {
+		if !known.take(f) {
+			r.Diff.AddedAdvisories = append(r.Diff.AddedAdvisories, f)
+		}
+	}
 
 	reversed := map[WorkloadRef]WorkloadRef{}
 	for now, was := range pairs {

@@ -84,9 +84,9 @@ func byReference(workloads []manifest.Object) map[findings.WorkloadRef]manifest.
 func differences(was, is *manifest.Set, then, now manifest.Object) []findings.FieldChange {
 	switch {
 	case then.Unstructured == nil:
-		return []findings.FieldChange{{Path: "the Rollout", New: "there"}}
+		return []findings.FieldChange{{Path: "the Rollout", New: findings.Present}}
 	case now.Unstructured == nil:
-		return []findings.FieldChange{{Path: "the Rollout", Old: "there"}}
+		return []findings.FieldChange{{Path: "the Rollout", Old: findings.Present}}
 	}
 	out := diffValues(nil, then.Object, now.Object)
 	if a, b := bounds(was, then), bounds(is, now); a != b {
