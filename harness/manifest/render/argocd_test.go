@@ -43,7 +43,7 @@ func withSources(sources ...string) string {
 
 const ownRemote = "[remote \"origin\"]\n\turl = https://git.example.com/acme/deploy.git\n"
 
-func readFiles(t *testing.T, files map[string]string, o Options, paths ...string) *Result {
+func readClone(t *testing.T, files map[string]string, o Options, paths ...string) *Result {
 	t.Helper()
 	o.BaseDir = write(t, mergeFiles(map[string]string{".git/config": ownRemote}, files))
 	s, err := Read(t.Context(), paths, o)
@@ -143,7 +143,7 @@ func TestArgoCDRules(t *testing.T) {
 			if c.template != "" {
 				c.files = mergeFiles(sizedChart(c.template), c.files)
 			}
-			s := readFiles(t, c.files, Options{}, filepath.Join(".", c.path))
+			s := readClone(t, c.files, Options{}, filepath.Join(".", c.path))
 			if got := deployedSizes(s); !slices.Equal(got, c.want) {
 				t.Fatalf("Rollouts %q, want %q; unrendered: %v", got, c.want, s.Objects.Unrendered)
 			}
@@ -163,7 +163,7 @@ func TestArgoCDRules(t *testing.T) {
 func TestInlineValuesAreReadAgain(t *testing.T) {
 	t.Parallel()
 	set := applicationSet("list: {elements: [name: dev]}", "path: web\n        helm: {valuesObject: {size: 4}}")
-	s := readFiles(t, mergeFiles(sizedChart("{{ .Values.size }}"), map[string]string{"set.yaml": set}), Options{}, ".")
+	s := readClone(t, mergeFiles(sizedChart("{{ .Values.size }}"), map[string]string{"set.yaml": set}), Options{}, ".")
 	again, err := s.renderAgain(s.Objects.Rollouts[0], replacedFiles{"set.yaml": []byte(strings.Replace(set, "size: 4", "size: 6", 1))})
 	if err != nil || len(again) != 1 || manifest.MapAt(again[0].Object, "spec")["replicas"] != int64(6) {
 		t.Errorf("got %v, %v", again, err)
@@ -180,7 +180,7 @@ func TestAutoscalerFromAnotherSource(t *testing.T) {
 		chart + app("scaling", "path: m"):   true,
 		chart + strings.Replace(app("scaling", "path: m"), "{namespace: shop}", "{namespace: shop, name: other}", 1): false,
 	} {
-		s := readFiles(t, mergeFiles(sizedChart("2"), map[string]string{"apps.yaml": apps, "m/hpa.yaml": hpa}), Options{}, ".")
+		s := readClone(t, mergeFiles(sizedChart("2"), map[string]string{"apps.yaml": apps, "m/hpa.yaml": hpa}), Options{}, ".")
 		if got := s.Objects.AutoscalerFor(s.Objects.Rollouts[0]) != nil; got != want {
 			t.Errorf("has an autoscaler: %t, want %t, with\n%s", got, want, apps)
 		}
@@ -192,12 +192,12 @@ func TestRemoteChartWithLocalValues(t *testing.T) {
 	files := map[string]string{"v.yaml": "size: 7\n", "app.yaml": strings.Replace(
 		withSources("chart: web, helm: {valueFiles: [$here/v.yaml]}", "ref: here"), "git.example.com/acme/deploy.git", "charts.example.com", 1)}
 	mapped := Options{RepoMap: RepoMap{{"https://charts.example.com/", write(t, sizedChart("{{ .Values.size }}"))}}}
-	if got := deployedSizes(readFiles(t, files, mapped, ".")); !slices.Equal(got, []string{"shop 7 Application argocd/web"}) {
+	if got := deployedSizes(readClone(t, files, mapped, ".")); !slices.Equal(got, []string{"shop 7 Application argocd/web"}) {
 		t.Errorf("with the chart: %q", got)
 	}
-	before := readFiles(t, files, Options{}, ".").Objects.Unrendered
+	before := readClone(t, files, Options{}, ".").Objects.Unrendered
 	files["v.yaml"] = "size: 8\n"
-	if after := readFiles(t, files, Options{}, ".").Objects.Unrendered; len(before) != 1 || before[0].Digest == after[0].Digest {
+	if after := readClone(t, files, Options{}, ".").Objects.Unrendered; len(before) != 1 || before[0].Digest == after[0].Digest {
 		t.Errorf("a change of the values does not change the digest: %v, %v", before, after)
 	}
 }
@@ -245,7 +245,7 @@ func TestControllerPins(t *testing.T) {
 			"v1.6.6 k/kustomization.yaml:2"},
 	} {
 		var got []string
-		for _, pin := range readFiles(t, map[string]string{c.file: c.text, "web.yaml": plain("web")}, Options{}, ".").ControllerPins {
+		for _, pin := range readClone(t, map[string]string{c.file: c.text, "web.yaml": plain("web")}, Options{}, ".").ControllerPins {
 			got = append(got, strings.TrimSpace(pin.Version+" "+pin.Location+" "+pin.UnknownChart))
 		}
 		if strings.Join(got, ", ") != c.want {
