@@ -11,6 +11,7 @@ import (
 	"golang.org/x/mod/semver"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
+	"sigs.k8s.io/kustomize/api/konfig"
 	"sigs.k8s.io/kustomize/api/types"
 	"sigs.k8s.io/yaml"
 
@@ -132,8 +133,8 @@ func (p *planner) findPinsInFiles() {
 		p.findPinInChart(p.charts.load(dir))
 	}
 	for _, problem := range p.found.Problems {
-		if problem.Kind == manifest.ProblemKustomization {
-			p.findPinInKustomization(problem.Location[:strings.LastIndex(problem.Location, ":")])
+		if file, _, _ := strings.Cut(problem.Location, ":"); slices.Contains(konfig.RecognizedKustomizationFileNames(), path.Base(file)) {
+			p.findPinInKustomization(file)
 		}
 	}
 }
