@@ -52,7 +52,9 @@ type reader struct {
 	// ReadPaths.
 	skipCharts bool
 	charts     []chart
-	toolFiles  map[Tool][]string
+	// kustomizations are the directories with a kustomization file.
+	kustomizations []string
+	toolFiles      map[Tool][]string
 	// seen holds the real paths of the files and directories already visited.
 	seen map[string]bool
 }
@@ -77,6 +79,7 @@ type chart struct {
 func (r *reader) parseAll() *ParseResult {
 	parallel.For(len(r.files), func(i int) { r.files[i].parse() })
 	all := &ParseResult{ToolFiles: r.toolFiles}
+	all.KustomizationDirs = r.kustomizations
 	for _, c := range r.charts {
 		if r.skipCharts {
 			all.ChartDirs = append(all.ChartDirs, c.dir)
@@ -112,6 +115,9 @@ func (r *reader) open(name string) error {
 	r.seen[real] = true
 	if info.IsDir() {
 		return r.readDirectory(filepath.Clean(name))
+	}
+	if slices.Contains(kustomizationFiles, filepath.Base(name)) {
+		r.kustomizations = append(r.kustomizations, filepath.ToSlash(filepath.Dir(name)))
 	}
 	file, err := os.Open(r.repo.AbsPath(name))
 	if err != nil {
@@ -164,6 +170,9 @@ func (r *reader) readDirectory(name string) error {
 	if r.skipCharts && isReckonOutput(name, entries) {
 		return err
 	}
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return slices.Contains(kustomizationFiles, e.Name()) }) {
+		r.kustomizations = append(r.kustomizations, filepath.ToSlash(name))
+	}
 	hasChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
 	if hasChart && r.skipCharts {
 		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
@@ -189,6 +198,9 @@ func isReckonOutput(dir string, entries []fs.DirEntry) bool {
 	markers := outputMarkers[filepath.Base(filepath.Dir(dir))]
 	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return slices.Contains(markers, e.Name()) })
 }
+
+// kustomizationFiles are the names that Kustomize accepts for its file.
+var kustomizationFiles = []string{"kustomization.yaml", "kustomization.yml", "Kustomization"}
 
 // chartFile marks a directory as a Helm chart.
 const chartFile = "Chart.yaml"

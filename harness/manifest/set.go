@@ -183,6 +183,9 @@ type ParseResult struct {
 	// ChartDirs are the directories of Helm charts. Their files were not read; the caller renders
 	// them.
 	ChartDirs []string
+	// KustomizationDirs are the directories with a kustomization file. Their files were read as plain
+	// manifests.
+	KustomizationDirs []string
 	// ToolFiles are the files that look like the input of other tools.
 	ToolFiles map[Tool][]string
 }

@@ -27,6 +27,9 @@ type Origin struct {
 // field.
 func (s *Result) FieldOrigin(o manifest.Object, field string) Origin {
 	want := yamlpos.SplitPath(field)
+	if from := s.built[o.Unstructured]; from != nil {
+		return s.builtOrigin(from, o, want)
+	}
 	at, rendered := s.origins[o.Unstructured]
 	if !rendered {
 		found := o.FieldPosition(want...)

@@ -23,13 +23,14 @@ type planner struct {
 	free   []*loadedChart
 	// files caches values files, and taken holds the charts that are already planned or used as
 	// dependencies, both by real path.
-	files   map[string]*values
-	taken   map[string]bool
-	planned []unit
-	names   map[string]bool // of all planned renderings
-	rounds  int
-	argo    argoState
-	pins    []ControllerPin
+	files     map[string]*values
+	taken     map[string]bool
+	planned   []unit
+	names     map[string]bool // of all planned renderings
+	rounds    int
+	argo      argoState
+	pins      []ControllerPin
+	kustomize *kustomizePlan
 	// stages are the planning steps that have not run yet.
 	stages []func() error
 }
@@ -41,13 +42,23 @@ func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner 
 		func() error {
 			p.findPinsInFiles()
 			p.load()
+			p.loadKustomizations()
 			p.reportTools()
 			read := found.Objects
 			found.Objects = nil
 			p.addObjects(read)
 			return nil
 		},
+		func() error {
+			p.planRoots(mayCreateDeployers)
+			return nil
+		},
 		func() error { return p.planUnclaimed(mayCreateApplications) },
+		func() error {
+			p.planRoots(func(*kustomization) bool { return true })
+			p.planUnreached()
+			return nil
+		},
 		func() error { return p.planUnclaimed(func(*loadedChart) bool { return true }) },
 	}
 	return p

@@ -1,6 +1,6 @@
 // Package render turns a repository into the objects that a cluster would get. It handles plain
-// manifests, Helm charts with their values files, and Argo CD Applications. It can also trace each
-// field of an object to the file and line that determine it.
+// manifests, Helm charts with their values files, kustomizations, and Argo CD Applications. It can
+// also trace each field of an object to the file and line that determine it.
 //
 // It fetches nothing, reads files through package repofs, and runs templates in a sandbox. It
 // reports a source that cannot be rendered as a problem and continues with the rest.
@@ -18,6 +18,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/appset"
+	"reckon.dev/reckon/harness/manifest/kustomize"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
@@ -45,8 +46,8 @@ type Options struct {
 	AllowDirs []string
 	// RepoMap gives local directories for sources in other repositories. They become readable.
 	RepoMap RepoMap
-	// RenderCPULimit is the CPU time that rendering one release may take. Zero selects a limit by the
-	// size of the chart.
+	// RenderCPULimit is the CPU time that one release or one Kustomize build may take. Zero selects a
+	// default, which depends on the size of a chart.
 	RenderCPULimit time.Duration
 }
 
@@ -62,6 +63,8 @@ type Result struct {
 
 	charts  *chartCache
 	origins map[*unstructured.Unstructured]objectRef
+	built   map[*unstructured.Unstructured]*builtObject
+	builds  *buildRunner
 	units   map[string]unit // by name
 	appsets *appset.Expander
 	index   func() *objectIndex
@@ -100,6 +103,8 @@ func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 	s := &Result{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
 	s.units, s.appsets = map[string]unit{}, appset.NewExpander(ctx)
 	s.input, s.namesakes = WorkloadReference{Paths: paths, Options: o}, sync.OnceValue(s.sourcesByName)
+	s.built = map[*unstructured.Unstructured]*builtObject{}
+	s.builds = &buildRunner{Builder: kustomize.NewBuilder(ctx), timeout: o.RenderCPULimit}
 	s.charts.repoMap = o.RepoMap.open(repo)
 	if s.Objects, err = s.read(ctx, paths, o); err != nil {
 		s.Close()
@@ -111,6 +116,7 @@ func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 // Close ends the child processes and releases the repository.
 func (s *Result) Close() {
 	s.charts.helm.Close()
+	s.builds.Close()
 	s.appsets.Close()
 	s.charts.repo.Close()
 }
@@ -132,6 +138,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 		found.InferMissingNamespaces()
 	}
 	p := newPlanner(o, s.charts, found)
+	p.kustomize = newKustomizePlan(s.charts, s.builds, paths)
 	p.argo.expander = s.appsets
 	for {
 		planned, err := p.next()
@@ -149,6 +156,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	}
 	p.finishApplications()
 	s.ControllerPins = p.sortedPins()
+	p.finishKustomizations()
 	p.reportUnusedValues()
 	p.reportDisabledRollouts()
 	found.Unrendered = lists.Unique(found.Unrendered)
@@ -178,6 +186,9 @@ func (s *Result) render(ctx context.Context, all []unit, found *manifest.ParseRe
 		s.units[u.identity().name] = u
 		if plain, ok := u.(*directory); ok {
 			out = append(out, plain.collect(made[i][0], found)...)
+		}
+		if build, ok := u.(*overlay); ok {
+			out = append(out, s.collectBuilt(build, made[i], errs[i])...)
 		}
 		r, isRelease := u.(*rendering)
 		if !isRelease {

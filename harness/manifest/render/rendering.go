@@ -34,10 +34,13 @@ type rendering struct {
 	failureCause *cause
 }
 
-// output holds the objects that one Helm template produced, or its error.
+// output holds the objects that one Helm template or one Kustomize build produced, or its error.
 type output struct {
 	template string
+	text     string
 	objects  []manifest.Object
+	// built tells where each object of a Kustomize build comes from.
+	built []*builtObject
 	// problems are the unreadable documents among plain manifests.
 	problems []manifest.Problem
 	err      error
@@ -104,7 +107,7 @@ func (r *rendering) objects() ([]output, error) {
 
 func (r *rendering) output(name, text string) output {
 	found := manifest.Parse(name, []byte(text+"\n")) // the output may not end with a newline
-	out := output{template: name}
+	out := output{template: name, text: text}
 	for _, o := range found.Objects {
 		o = o.WithoutSource()
 		o.File, o.Line = r.file, r.line

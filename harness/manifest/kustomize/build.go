@@ -1,0 +1,164 @@
+// Package kustomize runs Kustomize on files in memory. Builds run in a sandbox, because bases and
+// YAML aliases can expand without bound. They use no network and start no program.
+package kustomize
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path"
+	"time"
+
+	"sigs.k8s.io/kustomize/api/konfig"
+	"sigs.k8s.io/kustomize/api/krusty"
+	"sigs.k8s.io/kustomize/api/resource"
+	"sigs.k8s.io/kustomize/api/types"
+	"sigs.k8s.io/kustomize/kyaml/kio"
+	"sigs.k8s.io/kustomize/kyaml/openapi"
+	"sigs.k8s.io/kustomize/kyaml/yaml"
+
+	"reckon.dev/reckon/harness/util/sandbox"
+)
+
+const sandboxName = "kustomize"
+
+// Limits of one build. docs/limits.md lists them.
+const (
+	maxOutput    = 64 << 20
+	maxErrorText = 16 << 10
+)
+
+func init() { sandbox.Serve(sandboxName, build) }
+
+// A Job is a directory to build, with every file that the build may read.
+type Job struct {
+	// Dir and the keys of Files are clean absolute paths.
+	Dir   string
+	Files map[string][]byte
+	// ChartOutputs lists the files that hold the output of helmCharts. Kustomize does not set the
+	// namespace of their objects.
+	ChartOutputs []string
+	// SetsSchema must be true if any of the kustomizations has an openapi field.
+	SetsSchema bool
+}
+
+// A Resource is a built object.
+type Resource struct {
+	// JSON is the object. A CustomResourceDefinition has no spec.
+	JSON []byte
+	// File is the key in Job.Files of the manifest that defines the object. It is empty for a
+	// generated object, and if the kustomization does not ask for originAnnotations.
+	File string
+}
+
+// A Builder runs jobs. It is safe for concurrent use.
+type Builder struct {
+	// Kustomize keeps its OpenAPI schema in a global variable, and parsing the built-in one takes as
+	// long as 30 builds. Jobs that replace it therefore have their own processes.
+	builtinSchema, customSchema *sandbox.Pool[Job, []Resource]
+}
+
+// NewBuilder returns a Builder whose child processes end when ctx is done or it is closed.
+func NewBuilder(ctx context.Context) *Builder {
+	return &Builder{sandbox.NewPool[Job, []Resource](ctx, sandboxName), sandbox.NewPool[Job, []Resource](ctx, sandboxName)}
+}
+
+// Close ends the child processes.
+func (b *Builder) Close() {
+	b.builtinSchema.Close()
+	b.customSchema.Close()
+}
+
+// Build runs a job within a limit of CPU time.
+func (b *Builder) Build(job Job, limit time.Duration) ([]Resource, error) {
+	pool := b.builtinSchema
+	if job.SetsSchema {
+		pool = b.customSchema
+	}
+	out, _, err := pool.Call(job, limit)
+	return out, err
+}
+
+// offline is an HTTP transport that refuses every request.
+type offline struct{}
+
+func (offline) RoundTrip(*http.Request) (*http.Response, error) {
+	return nil, errors.New("files are not downloaded")
+}
+
+// build runs in the child process.
+func build(job Job) (out []Resource, err error) {
+	// No option keeps Kustomize from fetching a URL. It cannot find git, because a child has no PATH.
+	http.DefaultTransport = offline{}
+	// Kustomize prints deprecation warnings. The runtime still reports a crash on descriptor 2.
+	stderr := os.Stderr
+	os.Stderr = nil
+	defer func() {
+		os.Stderr = stderr
+		if failure := recover(); failure != nil { // such as for an invalid schema
+			err = fmt.Errorf("%v", failure)
+			openapi.ResetOpenAPI()
+		}
+		if err != nil && len(err.Error()) > maxErrorText {
+			err = fmt.Errorf("%.*s (truncated)", maxErrorText, err)
+		}
+	}()
+	if job.SetsSchema {
+		openapi.ResetOpenAPI()
+	}
+	for _, name := range job.ChartOutputs {
+		if job.Files[name], err = markAsChartOutput(job.Files[name]); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	options := krusty.MakeDefaultOptions()
+	options.LoadRestrictions = types.LoadRestrictionsNone // the caller has confined the files
+	built, err := krusty.MakeKustomizer(options).Run(newFileSystem(job.Files), job.Dir)
+	if err != nil {
+		return nil, err
+	}
+	size := 0
+	for _, r := range built.Resources() {
+		one, err := export(r, job.Dir)
+		if err != nil {
+			return nil, fmt.Errorf("%s %s: %w", r.GetKind(), r.GetName(), err)
+		}
+		if size += len(one.JSON); size > maxOutput {
+			return nil, fmt.Errorf("its output is larger than the limit of %d MiB", maxOutput>>20)
+		}
+		out = append(out, one)
+	}
+	return out, nil
+}
+
+func markAsChartOutput(text []byte) ([]byte, error) {
+	nodes, err := kio.FromBytes(text)
+	if err != nil {
+		return nil, err
+	}
+	for _, node := range nodes {
+		if err := node.PipeE(yaml.SetAnnotation(konfig.HelmGeneratedAnnotation, "true")); err != nil {
+			return nil, err
+		}
+	}
+	out, err := kio.StringAll(nodes)
+	return []byte(out), err
+}
+
+func export(r *resource.Resource, dir string) (out Resource, err error) {
+	if origin, _ := r.GetOrigin(); origin != nil && origin.Path != "" { // a patch may have overwritten it
+		out.File = path.Join(dir, origin.Path)
+	}
+	if err := r.SetOrigin(nil); err != nil {
+		return out, err
+	}
+	if r.GetKind() == "CustomResourceDefinition" {
+		if err := r.PipeE(yaml.Clear("spec")); err != nil {
+			return out, err
+		}
+	}
+	out.JSON, err = r.MarshalJSON()
+	return out, err
+}

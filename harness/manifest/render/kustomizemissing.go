@@ -1,0 +1,157 @@
+package render
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/kustomize/api/types"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// missingPart is something that a kustomization names and that is not available offline. The rest of
+// the kustomization is built without it.
+type missingPart struct {
+	manifest.UnrenderedSource
+	// changesOthers is set for a part that may modify the objects that are available, such as a
+	// component.
+	changesOthers bool
+}
+
+var (
+	causeRemoteResource  = cause{manifest.RiskExternal, "a kustomization includes a file or base from another repository", checkoutRemedy}
+	causeRemoteHelmChart = cause{manifest.RiskExternal, "a kustomization includes a chart from another repository", checkoutRemedy}
+	causeIncompleteBuild = cause{manifest.RiskExternal, "the kustomization cannot be built without its remote parts or plugins",
+		checkoutRemedy}
+	causeKustomizePlugin = cause{manifest.RiskExternal, "a kustomization uses a plugin, which Reckon does not run",
+		"Run: kustomize build --enable-alpha-plugins DIR | reckon check -"}
+	causeBuildFailed     = cause{manifest.RiskBroken, "the kustomization cannot be built", "Fix it; kustomize build shows the same error."}
+	causeUnrelatedBuild  = cause{manifest.RiskNone, "a kustomization without workloads cannot be built", ""}
+	causeSecretPlugin    = cause{manifest.RiskNone, "a kustomization generates Secrets with a plugin", ""}
+	causeGeneratorFile   = cause{manifest.RiskNone, "a file of a generated ConfigMap or Secret is not in the repository", ""}
+	causeUnusedComponent = cause{manifest.RiskNone, "no kustomization includes the component", "Check an overlay that includes it."}
+	causeUnlistedFile    = cause{manifest.RiskNone, "the kustomization in its directory does not list the file",
+		"If you deploy the file, pass it by name."}
+)
+
+const checkoutRemedy = "Check out the repository or unpack the chart, and pass --repo URL=DIR."
+
+func remotePart(at sourcePosition, address string, changesOthers bool) *missingPart {
+	return &missingPart{causeRemoteResource.at(at.String(), address, "", address), changesOthers}
+}
+
+func chartPart(at sourcePosition, args types.HelmChart, inputs []any) *missingPart {
+	return &missingPart{causeRemoteHelmChart.at(at.String(), "chart "+args.Name, withoutCredentials(args.Repo), inputs), false}
+}
+
+// secretPlugin matches the kinds of plugins that only decrypt or fetch Secrets, such as ksops.
+var secretPlugin = regexp.MustCompile(`(?i)sops|secret`)
+
+func pluginPart(at sourcePosition, kind string, config []byte) *missingPart {
+	if secretPlugin.MatchString(kind) {
+		return &missingPart{causeSecretPlugin.at(at.String(), "plugin "+kind, ""), false}
+	}
+	return &missingPart{causeKustomizePlugin.at(at.String(), "plugin "+kind, "", config), true}
+}
+
+func generatorFilePart(at sourcePosition, file string) *missingPart {
+	return &missingPart{causeGeneratorFile.at(at.String(), file, ""), false}
+}
+
+// digestOfTexts returns a hash that does not depend on the order of the texts or on repetitions.
+func digestOfTexts(texts []string) string {
+	return manifest.DigestOf(slices.Compact(slices.Sorted(slices.Values(texts))))
+}
+
+// unrenderedOverlays lists the builds that failed and the missing parts of all builds. A part that
+// several builds include is listed once.
+func unrenderedOverlays(all []*overlay) []manifest.UnrenderedSource {
+	var out []manifest.UnrenderedSource
+	type partKey struct{ location, name string }
+	index, inputs := map[partKey]int{}, map[partKey][]string{}
+	for _, o := range all {
+		ofCharts, chartFailed := o.chartProblems()
+		// The error of a chart is also that of the build. It is enough if it does not claim to be harmless.
+		explained := chartFailed && slices.ContainsFunc(ofCharts, func(u manifest.UnrenderedSource) bool { return u.Risk != manifest.RiskNone })
+		if out = append(out, ofCharts...); o.failure != nil && !explained {
+			out = append(out, o.failedSource())
+		}
+		for _, part := range o.missing() {
+			key := partKey{part.Location, part.Name}
+			if _, listed := index[key]; !listed {
+				index[key], out = len(out), append(out, part.UnrenderedSource)
+			}
+			inputs[key] = append(inputs[key], part.Digest)
+			if part.Risk != manifest.RiskNone {
+				inputs[key] = append(inputs[key], o.unusedEdits...)
+			}
+		}
+	}
+	for key, i := range index {
+		out[i].Digest = digestOfTexts(inputs[key])
+	}
+	return out
+}
+
+// chartProblems returns what is missing from the releases in a build, and whether one of them failed.
+func (o *overlay) chartProblems() (out []manifest.UnrenderedSource, failed bool) {
+	if o.loadError() != nil {
+		return nil, false
+	}
+	for _, k := range o.all {
+		for _, r := range o.releases[k] {
+			made, err := r.outputs()
+			out = append(out, r.unrendered(made, err)...)
+			failed = failed || err != nil || slices.ContainsFunc(made, func(one output) bool { return one.err != nil })
+		}
+	}
+	return out, failed
+}
+
+// failedSource describes a build that failed.
+func (o *overlay) failedSource() manifest.UnrenderedSource {
+	location, name, detail := o.root.locate().String(), o.request.deployedAs, oneLine(o.failure)
+	if o.request.declaredBy == nil {
+		name = "kustomization " + o.root.dir
+	}
+	if located, ok := errors.AsType[*templateError](o.failure); ok {
+		location, detail = located.place, located.text
+	}
+	var texts []string
+	mayDeploy := false
+	for _, k := range o.all {
+		mayDeploy = mayDeploy || k.err != nil || len(k.charts) > 0 ||
+			slices.ContainsFunc(k.manifests, func(in *input) bool { return manifest.MentionsWorkload(in.text) })
+		for _, in := range k.inputs {
+			texts = append(texts, manifest.DigestOf(in.text))
+		}
+	}
+	why := causeBuildFailed
+	switch {
+	case !mayDeploy:
+		why = causeUnrelatedBuild
+	case o.loadError() == nil && slices.ContainsFunc(o.missing(), func(p *missingPart) bool { return p.changesOthers }):
+		why = causeIncompleteBuild
+	}
+	return why.at(location, name, detail, digestOfTexts(texts))
+}
+
+// partialReason names the missing parts that may hold or change workloads. It is empty if there are none.
+func partialReason(missing []*missingPart) string {
+	var names []string
+	for _, part := range missing {
+		if part.Risk != manifest.RiskNone && !slices.Contains(names, part.Name) {
+			names = append(names, part.Name)
+		}
+	}
+	switch {
+	case len(names) == 0:
+		return ""
+	case len(names) > 2:
+		return fmt.Sprintf("built without %s and %d more", names[0], len(names)-1)
+	}
+	return "built without " + strings.Join(names, " and ")
+}
