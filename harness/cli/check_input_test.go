@@ -197,7 +197,7 @@ func TestManifestInput(t *testing.T) {
 		"services":              "-> " + t.TempDir(),
 		"misspelt.yaml":         strings.Replace(safeRollout, "replicas:", "replica:", 1),
 		"web/web.yaml":          string(deployment),
-		"web/pdb.yaml":          "spec: {minAvailable: 1,,}\n",
+		"web/pdb.yaml":          "apiVersion: policy/v1\nkind: PodDisruptionBudget\nspec: {minAvailable: 1,,}\n",
 		"web.yaml":              strings.Replace(string(deployment), "replicas:", "replica:", 1),
 		"chart/Chart.yaml":      chartFile("c"),
 		"chart/templates/r.yml": strings.Replace(safeRollout, "replicas: 8", "replicas: 8\n  replicas: {{ 2 }}", 1),
@@ -215,7 +215,7 @@ func TestManifestInput(t *testing.T) {
 	}{
 		"predict rollback-window --rollout broken.yaml": {exit.CodeUsage, "broken.yaml:22: yaml: "},
 		"search --rollout broken.yaml":                  {exit.CodeUsage, "broken.yaml:22: yaml: "},
-		"predict eviction --deployment web":             {exit.CodeUsage, "pdb.yaml:1: yaml: "},
+		"predict eviction --deployment web":             {exit.CodeUsage, "pdb.yaml:3: yaml: "},
 		"predict eviction --deployment web.yaml":        {exit.CodePass, "unknown field spec.replica"},
 		"predict rollout --rollout misspelt.yaml":       {exit.CodePass, "misspelt.yaml:5: Rollout shop/pay: unknown field spec.replica"},
 		"predict rollout --rollout no-target.yaml":      {exit.CodePass, "so this autoscaler is ignored"},

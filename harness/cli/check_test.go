@@ -55,7 +55,7 @@ func TestCheck(t *testing.T) {
 		code int
 		want string
 	}{
-		"good":                          {exit.CodePass, "Checked 1 of 1 Rollout against Argo Rollouts v1.8.2 (the default): 0 errors."},
+		"good":                          {exit.CodePass, "Checked 1 of 1 Rollout against Argo Rollouts v1.8.2 (the default of --version): 0 errors."},
 		"bad":                           {exit.CodeFail, "-      - setWeight: 100"},
 		"bad -o github":                 {exit.CodeFail, "::error file=" + bad + ",line=16,title=reckon rollback::shop/pay: A rollback sends"},
 		"bad -o sarif=" + sarif:         {exit.CodeFail, "1 error"},

@@ -63,6 +63,7 @@ func unrenderedSources(problems []Problem) []UnrenderedSource {
 			u.Cause, u.Remedy = "the manifest is not valid", "Fix or remove the document."
 		case ProblemUnreadable:
 			u.Cause, u.Remedy = "the file cannot be read", "Make the file readable, or check only the directories that you deploy."
+			u.Detail = strings.TrimPrefix(u.Detail, "cannot be read: ")
 		case ProblemTemplate:
 			u.Cause, u.Remedy = "the file is a template outside a Helm chart", "Render it and pipe the output to: reckon check -"
 			u.Risk = RiskExternal

@@ -26,10 +26,10 @@ type checkDetail struct {
 
 // checkDetails are tried in order until the report fits. Errors lose their details last.
 var checkDetails = []checkDetail{
-	{fixes: 3, diffs: 3, others: 8, otherWarnings: 3, remarks: 8, textLength: 600, reproduce: true},
-	{fixes: 3, diffs: 2, others: 5, remarks: 5, textLength: 400, reproduce: true},
-	{fixes: 2, diffs: 1, others: 3, remarks: 3, textLength: 400, reproduce: true},
-	{fixes: 1, others: 2, remarks: 2, textLength: 280, reproduce: true},
+	{fixes: 3, diffs: 3, others: 5, otherWarnings: 2, remarks: 8, textLength: 600, reproduce: true},
+	{fixes: 3, diffs: 2, others: 3, remarks: 5, textLength: 400, reproduce: true},
+	{fixes: 2, diffs: 1, others: 2, remarks: 3, textLength: 400, reproduce: true},
+	{fixes: 1, others: 1, remarks: 2, textLength: 280, reproduce: true},
 	{remarks: 1, textLength: 190},
 }
 
@@ -119,10 +119,11 @@ func (p *checkPage) writeGroup(t *textWriter, g findings.Group, label string, fu
 		p.writeAdvice(t, first)
 		others = p.others
 	}
-	for _, other := range g[1 : 1+p.limit(len(g)-1, others)] {
-		t.paragraph(indent+"Also: ", p.clip(otherText(first, other)))
+	listed := p.limit(len(g)-1, others)
+	for _, text := range otherTexts(g[:1+listed], listed == len(g)-1) { // a list that is cut short has only names
+		t.paragraph(indent+"Also: ", p.clip(text))
 	}
-	if left := len(g) - 1 - others; left > 0 && others > 0 {
+	if left := len(g) - 1 - listed; left > 0 && listed > 0 {
 		t.print("%sAlso: %s more\n", indent, groupThousands(int64(left)))
 	}
 	t.print("\n")

@@ -56,7 +56,7 @@ func markdownGroup(b *strings.Builder, g findings.Group, rulesURL string) {
 		b.WriteString("\nReproduce:\n")
 		markdownCode(b, "sh", []string{command})
 	}
-	markdownList(b, "Also:", lists.Map(g[1:], func(p findings.Problem) string { return otherText(first, p) }))
+	markdownList(b, "Also:", otherTexts(g, true))
 }
 
 // markdownCode writes a code block with a fence that the lines cannot close.

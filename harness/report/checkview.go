@@ -78,7 +78,7 @@ func (v checkView) summary() string {
 		}
 		return text
 	})
-	origin := "the default"
+	origin := "the default of --version"
 	if v.VersionSource != "" {
 		origin = "from " + v.VersionSource
 	}
@@ -196,7 +196,11 @@ func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
 		case each:
 			r.text = fmt.Sprintf("%s (%s).%s", first.Cause, count(len(same), "source"), remedy)
 		default:
-			r.text = fmt.Sprintf("%s (%s, such as %s).%s", first.Cause, count(len(same), "source"), sourceText(first), remedy)
+			example := first.Location.String()
+			if risk == findings.RiskNone { // the detail is what the note is for
+				example = sourceText(first)
+			}
+			r.text = fmt.Sprintf("%s (%s, such as %s).%s", first.Cause, count(len(same), "source"), example, remedy)
 		}
 		if out = append(out, r); each && len(same) > 1 {
 			out = append(out, lists.Map(same, func(s findings.UnrenderedSource) checkRemark { return checkRemark{text: sourceText(s)} })...)
@@ -310,21 +314,28 @@ func statementOf(f findings.Finding) string {
 	return text
 }
 
-// otherText describes a further problem of a group whose first problem is shown in full.
-func otherText(first, p findings.Problem) string {
-	text := subjectOf(p.Finding)
-	if text == p.FixLocation.File {
-		text = p.FixLocation.String()
-	} else if p.FixLocation != first.FixLocation {
-		text += " at " + p.FixLocation.String()
+// otherTexts describes the problems of a group after the first, which is shown in full. With details,
+// each text also says what happens, unless that is the same as for the one before.
+func otherTexts(g findings.Group, details bool) []string {
+	detailOf := func(p findings.Problem) string {
+		if p.Source != nil {
+			return p.Source.Detail
+		}
+		return p.Sentence()
 	}
-	switch {
-	case p.Source != nil && first.Source != nil && p.Source.Detail != first.Source.Detail:
-		text += ": " + p.Source.Detail
-	case p.Source == nil && p.FixLocation != first.FixLocation && p.Sentence() != first.Sentence():
-		text += ": " + p.Sentence()
-	}
-	return text
+	previous := detailOf(g[0])
+	return lists.Map(g[1:], func(p findings.Problem) string {
+		text := subjectOf(p.Finding)
+		if text == p.FixLocation.File {
+			text = p.FixLocation.String()
+		} else if p.FixLocation != g[0].FixLocation {
+			text += " at " + p.FixLocation.String()
+		}
+		if detail := detailOf(p); details && detail != previous && detail != "" {
+			text, previous = text+": "+detail, detail
+		}
+		return text
+	})
 }
 
 // asSentence capitalizes a phrase and ends it with a full stop, unless it ends with a command.
