@@ -68,7 +68,7 @@ func (a *evaluator) findFix(d *diagnosis, of *normalizedSpec, candidates []candi
 	}
 	for _, first := range candidates {
 		if first.kind == weightsFixKind && of.spec.RollbackWindow == nil {
-			continue // any other fix precedes the weights, so the pair was tried in the other order
+			continue // the same pair is tried in the other order
 		}
 		for _, second := range candidateFixes(first.normalizedSpec, d.sizes[0]) {
 			if second.Field == first.Field {

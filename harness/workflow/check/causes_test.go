@@ -76,6 +76,7 @@ func TestModelFindingsHaveSeverityAndFixes(t *testing.T) {
 		"no other Service":             {canaryOf(6, pinned) + apiServices("live", "next"), "update", "error: remove stableService", ""},
 		"a route to a Service for all": {canaryOf(6, pinned) + apiServices("live", "next", "all") + httpRouteTo("all"), "update", "", ""},
 		"an unrouted Service for all":  {canaryOf(6, pinned) + apiServices("live", "next", "all"), "update", "", ""},
+		"the only stable pod":          {canaryOf(1, pinned) + apiServices("live", "next"), "update", "warning: remove stableService", ""},
 		"unknown Services":             {canaryOf(6, pinned), "update", "", ""},
 
 		"a sync may stop all pods":      {canaryOf(6, "maxUnavailable: 4, "+halfway), "update-and-scale", "error: set maxUnavailable to 0", ""},
