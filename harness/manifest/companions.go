@@ -35,6 +35,7 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 			f.AutoscalersAndPDBs = append(f.AutoscalersAndPDBs, o)
 		}
 	}
+	f.referable = newReferableIndex(all)
 	for _, w := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
 		if w.InvalidReason == "" {
 			f.filesByName[w.String()] = append(f.filesByName[w.String()], w.File)
@@ -62,10 +63,15 @@ func pdbKeys(o Object, labels map[string]any) [][3]string {
 
 // PodTemplate returns a workload's pod template, following a Rollout's workloadRef.
 func (f *Set) PodTemplate(w Object) map[string]any {
+	return MapAt(f.TemplateSource(w).Object, "spec", "template")
+}
+
+// TemplateSource returns the Deployment that a Rollout's workloadRef names, or else the workload itself.
+func (f *Set) TemplateSource(w Object) Object {
 	if name := StringAt(w.Object, "spec", "workloadRef", "name"); name != "" {
-		w = *cmp.Or(f.ResolveReference(w, "Deployment", name), &w)
+		return *cmp.Or(f.ResolveReference(w, "Deployment", name), &w)
 	}
-	return MapAt(w.Object, "spec", "template")
+	return w
 }
 
 // AutoscalerAndPDBsOf returns the PodDisruptionBudgets that may select a workload's pods, and its

@@ -108,7 +108,8 @@ var clusterSecretLabel = regexp.MustCompile(`argocd\.argoproj\.io/secret-type\W+
 // parsed in full.
 var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet",
 	"PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet",
-	"HelmRelease", "Kustomization", "GitRepository", "HelmChart", "Service"}
+	"HelmRelease", "Kustomization", "GitRepository", "HelmChart", "Service", "DestinationRule", "AnalysisTemplate",
+	"ClusterAnalysisTemplate"}
 
 // kindOf returns the value of a "kind:" line if it is a plain word, or "".
 func kindOf(line []byte) string {

@@ -40,7 +40,7 @@ type Object struct {
 	// DroppedByPatch is set if a Kustomize patch replaced the object's list of containers, and so lost
 	// parts of the base without asking for it.
 	DroppedByPatch *ContainerLoss
-	// InvalidReason is why the API server or the controller would reject a Rollout, or "".
+	// InvalidReason is why the document cannot be read as a Rollout, or "".
 	InvalidReason string
 	// UnhealthyReason is why a Rollout cannot become healthy with the objects in the set, or "".
 	UnhealthyReason string
@@ -120,6 +120,8 @@ type Set struct {
 	entryPoints entryPoints
 	// filesByName maps the name of a workload to the files that define it.
 	filesByName map[string][]string
+	// referable indexes the objects that Rollouts and autoscalers can refer to.
+	referable referableIndex
 }
 
 // Read reads a directory, a file or standard input, keeping the order of files and documents.

@@ -3,9 +3,43 @@ package findings
 // manifestRules documents the rules about specs, references, pods and the built-in controllers.
 var manifestRules = []Rule{
 	{
+		ID: "invalid-spec", Title: "Argo Rollouts rejects the spec",
+		Explanation: "The API server or the controller's own validation rejects the Rollout. The controller marks it " +
+			"Degraded with the reason InvalidSpec, and neither creates nor updates pods. Fields with a placeholder such as " +
+			"${TAG} are assumed to be valid. A missing image is a warning, because a pipeline may set it.",
+		Remedy: "Correct the field that the finding names. Reckon evaluates the other rules once the spec is valid.",
+	},
+	{
+		ID: "broken-reference", Title: "The Rollout refers to something that is not deployed",
+		Explanation: "A Service, Ingress, VirtualService route, subset, AnalysisTemplate, argument or workloadRef does not " +
+			"exist or does not fit the Rollout. It is an error if the object is deployed with the Rollout under a similar name " +
+			"or with the wrong content. It is a warning if the object may come from another source or from the cluster.",
+		Remedy: "Correct the name, or deploy the object. Kustomize's namePrefix and nameSuffix update a Rollout's references " +
+			"only if the kustomization lists Argo Rollouts' transformer configuration under configurations.",
+	},
+	{
+		ID: "autoscaler-target", Title: "An autoscaler misses its workload",
+		Explanation: "The scaleTargetRef of a HorizontalPodAutoscaler or ScaledObject has the wrong kind, API group or name, " +
+			"so the workload keeps a fixed size. This often follows the conversion of a Deployment to a Rollout.",
+		Remedy: "Set scaleTargetRef to the workload's apiVersion, kind and name, and remove the workload's spec.replicas.",
+	},
+	{
+		ID: "controller-panic", Title: "The spec makes the controller panic",
+		Explanation: "The strategy has antiAffinity, and the pod template has an anti-affinity term of the same type that " +
+			"the controller cannot handle: one on the label rollouts-pod-template-hash without values (before v1.10.0), or one " +
+			"without a labelSelector. Every reconcile of the Rollout panics.",
+		Remedy: "Remove the strategy's antiAffinity or the term.",
+	},
+	{
+		ID: "dropped-containers", Title: "A Kustomize patch replaces the containers",
+		Explanation: "Kustomize has no schema for Rollouts, so a strategic merge patch replaces the whole list of containers. " +
+			"Whatever the patch does not repeat is lost. A lost container or image is an error, and other lost fields are a warning.",
+		Remedy: "Use a JSON patch (op and path), or add Argo Rollouts' schema to the kustomization under openapi.",
+	},
+	{
 		ID: "restart", Title: "A restart or update stops all pods",
 		Explanation: "The update strategy lets the controller stop every pod before a new one is ready, so each update or " +
-			"restart is an outage.",
+			"restart is an outage. Recreate, and maxSurge: 0 with maxUnavailable: 100%, ask for that and are warnings.",
 		Remedy: "Use RollingUpdate with maxUnavailable: 0 and maxSurge: 1. If two pods must never run together, " +
 			"accept the finding.",
 	},
@@ -19,13 +53,16 @@ var manifestRules = []Rule{
 		ID: "apply", Title: "Applying the manifest undoes the autoscaler",
 		Explanation: "The manifest sets spec.replicas although an autoscaler manages it. Each apply or sync resets the " +
 			"count, and the remaining pods take all the load until the autoscaler reacts.",
-		Remedy: "Remove spec.replicas when traffic is low: the first apply without it scales to 1 replica.",
+		Remedy: "Remove spec.replicas when traffic is low: the first apply without it scales to 1 replica. With Argo CD, " +
+			"list /spec/replicas under ignoreDifferences and add the sync option RespectIgnoreDifferences=true instead.",
 	},
 	{
-		ID: "stop", Title: "The preStop hook uses the whole grace period",
+		ID: "stop", Title: "A pod does not stop cleanly",
 		Explanation: "The grace period starts before the preStop hook. If the hook sleeps for all of it, the kubelet kills " +
-			"the process 2 s after SIGTERM, and open requests fail.",
-		Remedy: "Set terminationGracePeriodSeconds to the sleep plus the time that the process needs to exit.",
+			"the process 2 s after SIGTERM, and open requests fail. That is a warning if the hook does more than sleep. " +
+			"The rule also finds an Istio or Cloud SQL proxy that exits while the application is still in its preStop sleep.",
+		Remedy: "Set terminationGracePeriodSeconds to the sleep plus the time that the process needs to exit. " +
+			"Give a proxy the same sleep, or make it a native sidecar.",
 	},
 	{
 		ID: "selector-changed", Title: "A change edits the selector of an existing workload",

@@ -19,7 +19,7 @@ func DidYouMean(got string, names []string) string {
 	}
 	best, at := "", len(got)/2+1
 	for _, name := range names {
-		if d := distance(got, name); d < at || d == at && best == "" {
+		if d := Distance(got, name); d < at || d == at && best == "" {
 			best, at = name, d
 		}
 	}
@@ -29,8 +29,8 @@ func DidYouMean(got string, names []string) string {
 	return fmt.Sprintf(", did you mean %q?", best)
 }
 
-// distance returns the Levenshtein distance between a and b, in bytes.
-func distance(a, b string) int {
+// Distance returns the Levenshtein distance between a and b, in bytes.
+func Distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

@@ -60,9 +60,12 @@ func Run(f *manifest.Set, o Options) *findings.Report {
 
 // evaluateRules returns the findings of all rules, with fixes that are only proposed.
 func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
+	invalid, f := w.specFindings(f)
 	groups := w.evaluateRollouts(f)
 	w.report.Skipped = skippedRules(groups)
 	found := slices.Concat(
+		invalid,
+		w.autoscalerFindings(f),
 		w.modelFindings(groups),
 		w.workloadFindings(f),
 	)

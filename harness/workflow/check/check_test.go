@@ -113,17 +113,17 @@ func TestKnownHazardsAreFound(t *testing.T) {
 }
 
 // A Rollout that no rule supports has no violations, but it must not pass.
-func TestUnsupportedRolloutIsReportedUnchecked(t *testing.T) {
+func TestInvalidStepsAreReported(t *testing.T) {
 	t.Parallel()
 	for steps, want := range map[string]string{
-		"[{setWeight: 5}, {setweight: 100}]":            "steps[1] has none of setWeight",
-		"[{setWeight: 5, pause: {}}, {setWeight: 100}]": "expected exactly one of",
-		"[{pause: {duration: soon}}, {setWeight: 100}]": "soon",
+		"[{setWeight: 5}, {setweight: 100}]":            "steps[1]: a step must have exactly one of",
+		"[{setWeight: 5, pause: {}}, {setWeight: 100}]": "steps[0]: a step must have exactly one of",
+		"[{pause: {duration: soon}}, {setWeight: 100}]": "steps[0].pause.duration",
 	} {
 		r := checked(t, "v1.8.2", manifest("web", 20, window, "steps: "+steps))
-		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.RuleIDUnchecked ||
+		if len(r.Findings) != 1 || r.Findings[0].Rule != "invalid-spec" ||
 			!strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
-			t.Errorf("%s: %+v, want it unchecked for %q", steps, r.Findings, want)
+			t.Errorf("%s: %+v, want it rejected for %q", steps, r.Findings, want)
 		}
 	}
 }

@@ -89,9 +89,7 @@ func unchecked(name string, at findings.Location, why string) findings.Finding {
 
 // locateFix sets the source line of a finding's edit.
 func (w *reportBuilder) locateFix(f *findings.Finding, in manifest.Object) {
-	if from := w.LocateField(in, f.SuggestedEdit.OffendingPath); from.File != "" {
-		f.FixLocation, f.FixLineIsShared = findings.Location{File: from.File, Line: max(from.Line, 1)}, from.SharedByReleases
-	}
+	w.locate(f, in, f.SuggestedEdit.OffendingPath)
 }
 
 // describeGuards adds a description of each of the finding's guards to known.

@@ -1,16 +1,9 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
-	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
-
-	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -20,39 +13,42 @@ type workloadRule struct {
 	rule
 	// applies reports whether the rule applies to a workload, and returns the settings that scale
 	// the workload to a size that the scenario supports.
-	applies  func(podOwner) (sets []string, is bool)
-	remedies []remedy
-}
-
-// remedy is a possible fix for a workload: param names the field to edit, do is the instruction for
-// the user, and set holds the scenario parameters that simulate the edit.
-type remedy struct {
-	param, do string
-	set       []string
+	applies func(podOwner) (sets []string, is bool)
+	// summarize describes a violation in one sentence.
+	summarize func(podOwner) string
+	// deliberateParam returns the parameter by which the owner asks for the violation, or "". It may be nil.
+	deliberateParam func(podOwner) string
+	remedies        []remedy
 }
 
 var workloadRules = []workloadRule{
 	{
-		rule{ID: "restart", TriggerEvent: "it is restarted or updated", Scenario: "single-replica-restart",
+		rule: rule{ID: "restart", TriggerEvent: "it is restarted or updated", Scenario: "single-replica-restart",
 			ExtraGuards: []string{workload.OutageGuard}},
-		podOwner.restartParams,
-		[]remedy{{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}}},
-	},
-	{
-		rule{
-			ID: "drain", TriggerEvent: "a node with its pods is drained", Scenario: "eviction", ParamOverrides: []string{"evictions=1"},
-			FinalValues: []finalValue{{ClaimID: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
-		}, podOwner.drainParams,
-		[]remedy{
-			{"replicas", "make it 2", []string{"replicas=2"}},
-			{"limit", "replace it with maxUnavailable: 1", []string{"budget=maxUnavailable", "limit=1"}},
-			{"budgets", "select the pods with only one PodDisruptionBudget", []string{"budgets=1"}},
+		applies: podOwner.restartParams, summarize: podOwner.restartSummary, deliberateParam: podOwner.singletonParam,
+		remedies: []remedy{
+			{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}, podOwner.surgeFixes},
 		},
 	},
 	{
-		rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at maxReplicas", Scenario: "autoscaled-apply"},
-		podOwner.applyParams,
-		[]remedy{{"replicas", "delete it, when traffic is low: the first apply without it scales to 1 replica", []string{"field=absent"}}},
+		rule: rule{
+			ID: "drain", TriggerEvent: "a node with its pods is drained", Scenario: "eviction", ParamOverrides: []string{"evictions=1"},
+			FinalValues: []finalValue{{ClaimID: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
+		},
+		applies: podOwner.drainParams, summarize: podOwner.drainSummary,
+		remedies: []remedy{
+			{"replicas", "make it 2", []string{"replicas=2"}, podOwner.secondReplicaFixes},
+			{"limit", "replace it with maxUnavailable: 1", []string{"budget=maxUnavailable", "limit=1"}, podOwner.allowEvictionFixes},
+			{"budgets", "select the pods with only one PodDisruptionBudget", []string{"budgets=1"}, podOwner.singleBudgetFixes},
+		},
+	},
+	{
+		rule:    rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at maxReplicas", Scenario: "autoscaled-apply"},
+		applies: podOwner.applyParams, summarize: podOwner.applySummary,
+		remedies: []remedy{
+			{"replicas", "delete it, when traffic is low: the first apply without it scales to 1 replica", []string{"field=absent"},
+				podOwner.keepReplicasFixes},
+		},
 	},
 }
 
@@ -82,53 +78,52 @@ func (o podOwner) drainParams() ([]string, bool) {
 }
 
 // applyParams returns the scenario parameters for the kubectl apply rule, and whether the workload
-// both has an HPA and sets spec.replicas. Only the fraction of pods that remains matters, so large
-// counts are scaled down.
+// has an HPA and a spec.replicas that syncs apply. Only the fraction of pods that remains matters, so
+// large counts are scaled down.
 func (o podOwner) applyParams() (sets []string, is bool) {
 	const takes = 500
 	upper := max(takes, o.intParam("maxReplicas"), o.intParam("replicas"))
 	for _, param := range []string{"replicas", "minReplicas", "maxReplicas"} {
 		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.intParam(param)*takes/upper)))
 	}
-	return sets, o.ValuesByParam["maxReplicas"] != nil && o.ValuesByParam["field"] == nil
+	return sets, o.ValuesByParam["maxReplicas"] != nil && o.ValuesByParam["field"] == nil && !syncKeepsReplicas(o.Object)
 }
 
-const stopRuleID = "stop"
+func (o podOwner) hasNoSurge() bool { return strings.TrimSuffix(o.FormatValue("maxSurge"), "%") == "0" }
 
-// sleepCommand matches a sleep in a shell command.
-var sleepCommand = regexp.MustCompile(`\bsleep +([\d.]+)([smh]?)\b`)
-
-// checkPreStop reports a preStop hook that sleeps for the whole grace period. The period starts
-// before the hook, and after it the kubelet gives the process only 2 s
-// (minimumGracePeriodInSeconds). This is the only rule without a scenario.
-func checkPreStop(pod corev1.PodSpec) (findings.Finding, bool) {
-	grace := ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
-	for i, c := range pod.Containers {
-		seconds := sleepOf(ptr.Deref(ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop, corev1.LifecycleHandler{}))
-		if seconds == 0 || seconds < grace {
-			continue
-		}
-		field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i)
-		return findings.Finding{
-			Rule: stopRuleID, TriggerEvent: "a pod is stopped",
-			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf(
-				"the preStop hook uses the whole grace period of %d s, so the process is killed 2 s after SIGTERM",
-				grace)}},
-			SuggestedEdit: &findings.Edit{Field: field, OffendingPath: field, CurrentValue: fmt.Sprintf("a sleep of %d s", seconds),
-				Instruction: fmt.Sprintf(
-					"raise terminationGracePeriodSeconds, to %d plus the time that the process needs to exit", seconds)},
-		}, true
+// singletonParam returns the parameter by which a Deployment specifies that old and new pods must never
+// run together, or "".
+func (o podOwner) singletonParam() string {
+	switch {
+	case o.ValuesByParam["strategy"] == workload.Recreate:
+		return "strategy"
+	case o.hasNoSurge() && o.FormatValue("maxUnavailable") == "100%":
+		return "maxUnavailable"
 	}
-	return findings.Finding{}, false
+	return ""
 }
 
-func sleepOf(hook corev1.LifecycleHandler) (seconds int64) {
-	if hook.Sleep != nil {
-		return hook.Sleep.Seconds
+func (o podOwner) restartSummary() string {
+	pods, cause := "its only pod", "maxUnavailable is "+o.FormatValue("maxUnavailable")
+	if n := o.intParam("replicas"); n > 1 {
+		pods = fmt.Sprintf("all %d pods", n)
 	}
-	for _, m := range sleepCommand.FindAllStringSubmatch(strings.Join(ptr.Deref(hook.Exec, corev1.ExecAction{}).Command, " "), -1) {
-		d, _ := time.ParseDuration(m[1] + cmp.Or(m[2], "s"))
-		seconds += int64(d.Seconds())
+	if o.singletonParam() == "strategy" {
+		cause = "the strategy is Recreate"
 	}
-	return seconds
+	return fmt.Sprintf("Every update or restart stops %s before a new one is ready, because %s.", pods, cause)
+}
+
+func (o podOwner) drainSummary() string {
+	if n := o.intParam("budgets"); n > 1 {
+		return fmt.Sprintf("A node drain never finishes: %d PodDisruptionBudgets select its pods, and the eviction API supports only 1.", n)
+	}
+	return fmt.Sprintf("A node drain never finishes: PodDisruptionBudget %s (%s: %s) allows 0 of %s to be evicted.",
+		o.SourceOf("limit").GetName(), o.FormatValue("budget"), o.FormatValue("limit"), countPods(o.pdbPods))
+}
+
+func (o podOwner) applySummary() string {
+	replicas, upper := o.intParam("replicas"), o.intParam("maxReplicas")
+	return fmt.Sprintf("Each apply or sync resets the autoscaler's count from up to %d to %s (%.3gx the load per pod).",
+		upper, countPods(replicas), float64(upper)/float64(replicas))
 }

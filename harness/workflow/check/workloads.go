@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge/findings"
@@ -20,6 +19,8 @@ import (
 type podOwner struct {
 	manifest.Object
 	*workload.Manifest
+	// templateSource holds the pod template. It is the workload, or the Deployment of its workloadRef.
+	templateSource manifest.Object
 	// pdbPods counts the pods that its PDB selects, including those of other workloads.
 	pdbPods int
 	err     error
@@ -37,7 +38,7 @@ func readPodOwners(f *manifest.Set) []podOwner {
 		func(o manifest.Object) bool { return o.InvalidReason != "" })
 	all := make([]podOwner, len(objects))
 	parallel.For(len(all), func(i int) {
-		all[i].Object = objects[i]
+		all[i].Object, all[i].templateSource = objects[i], f.TemplateSource(objects[i])
 		all[i].Manifest, all[i].err = workload.ReadWorkload(objects[i], f.PodTemplate(objects[i]), f.AutoscalerAndPDBsOf(objects[i]))
 	})
 	selected := map[manifest.Object][]*podOwner{}
@@ -59,42 +60,37 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	return all
 }
 
-// workloadFindings returns the findings of workloadRules.
+// workloadFindings returns the findings of workloadRules and of the stop rule.
 func (w *reportBuilder) workloadFindings(f *manifest.Set) []ruleFinding {
 	all := readPodOwners(f)
-	found := make([][]findings.Finding, len(all))
+	found := make([][]ruleFinding, len(all))
 	parallel.For(len(all), func(i int) { found[i] = w.workload(all[i]) })
-	var out []ruleFinding
-	for i, o := range all {
+	for _, o := range all {
 		w.report.AddCaveats(rolloutOf(o.Object).Manifest, statefulSetNotes(o)...)
-		for _, one := range found[i] {
-			out = append(out, ruleFinding{Finding: one, workload: o.Object})
-		}
 	}
-	return out
+	return slices.Concat(found...)
 }
 
-func (w *reportBuilder) workload(o podOwner) []findings.Finding {
+func (w *reportBuilder) workload(o podOwner) []ruleFinding {
 	if o.err != nil {
-		return []findings.Finding{unchecked("", findings.Location{}, o.err.Error())}
+		return []ruleFinding{uncheckedWorkload(o.Object, o.err.Error())}
 	}
 	if o.intParam("replicas") == 0 {
 		return nil
 	}
-	var out []findings.Finding
+	var out []ruleFinding
 	for _, h := range workloadRules {
 		if f, violated := w.checkRule(h, o); violated {
 			out = append(out, f)
 		}
 	}
-	if f, violated := checkPreStop(o.PodSpec); violated {
-		w.locateFix(&f, o.Object)
+	if f, violated := w.checkStop(o); violated {
 		out = append(out, f)
 	}
 	return out
 }
 
-func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out findings.Finding, violated bool) {
+func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, violated bool) {
 	s, err := scenarios.Get(h.Scenario)
 	sets, is := h.applies(m)
 	if err != nil || !is {
@@ -103,25 +99,30 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out findings.Find
 	h.ParamOverrides = slices.Concat(h.ParamOverrides, sets)
 	now := w.evaluateWorkload(h, s, m, h.ParamOverrides)
 	if now.unsupported != nil {
-		return unchecked("", findings.Location{}, fmt.Sprintf("%s: %v", h.Scenario, now.unsupported)), true
+		return uncheckedWorkload(m.Object, fmt.Sprintf("%s: %v", h.Scenario, now.unsupported)), true
 	}
 	if len(now.violations) == 0 {
 		return out, false
 	}
-	out = findings.Finding{Rule: h.ID, TriggerEvent: h.TriggerEvent, Violations: now.violations,
-		ReproduceArgs: []string{"run", drills.ScenarioPrefix + h.Scenario}}
+	out = ruleFinding{workload: m.Object, Finding: findings.Finding{Rule: h.ID, TriggerEvent: h.TriggerEvent, Violations: now.violations,
+		Severity: findings.SeverityWarning, Summary: h.summarize(m), ReproduceArgs: []string{"run", drills.ScenarioPrefix + h.Scenario}}}
 	for _, set := range now.sets {
 		out.ReproduceArgs = append(out.ReproduceArgs, "--set", set)
 	}
+	if h.deliberateParam != nil && h.deliberateParam(m) != "" {
+		w.locate(&out.Finding, m.Object, m.fieldOf(h.deliberateParam(m)))
+		return out, true
+	}
 	for _, r := range h.remedies {
-		if then := w.evaluateWorkload(h, s, m, slices.Concat(h.ParamOverrides, r.set)); then.unsupported == nil &&
-			len(then.violations) == 0 {
-			at, _, _ := strings.Cut(m.FieldPathByParam[r.param], " of ")
-			out.SuggestedEdit = &findings.Edit{Field: m.FieldPathByParam[r.param], OffendingPath: at,
+		if then := w.evaluateWorkload(h, s, m, slices.Concat(h.ParamOverrides, r.set)); then.unsupported != nil || len(then.violations) > 0 {
+			continue
+		}
+		if out.proposed = append(out.proposed, r.propose(m)...); out.SuggestedEdit == nil {
+			out.Severity = findings.SeverityError
+			out.SuggestedEdit = &findings.Edit{Field: m.FieldPathByParam[r.param], OffendingPath: m.fieldOf(r.param),
 				CurrentValue: m.FormatValue(r.param), Instruction: r.do}
 			out.AcceptAnnotation = m.SourceOf(r.param).GetAnnotations()[findings.AcceptAnnotation]
-			w.locateFix(&out, m.SourceOf(r.param))
-			break
+			w.locateFix(&out.Finding, m.SourceOf(r.param))
 		}
 	}
 	return out, true

@@ -17,6 +17,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -56,6 +57,9 @@ type UserRollout struct {
 	// the manifests send its traffic to its stableService.
 	TrafficEntersStableService bool `json:"trafficEntersStableService,omitempty"`
 
+	// Rejections lists the reasons for which only some releases reject the Rollout.
+	Rejections []rolloutvalidation.Problem `json:"rejections,omitempty"`
+
 	// object caches the decoded Rollout. It is nil if the struct was loaded from JSON.
 	object *v1alpha1.Rollout
 }
@@ -89,6 +93,18 @@ func (m *Manifest) ReplacementNotes() []string {
 		return nil
 	}
 	return m.UserRollout.ReplacementNotes
+}
+
+// CheckRelease returns an error if a release of Argo Rollouts rejects the user's Rollout.
+func (m *Manifest) CheckRelease(version string) error {
+	if m.UserRollout == nil {
+		return nil
+	}
+	if all := rolloutvalidation.Affecting(scenario.ModelVersion(version), m.UserRollout.Rejections); len(all) > 0 {
+		return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout before %s: %s",
+			m.UserRollout.Name, m.UserRollout.Location, all[0].FixedIn, all[0])
+	}
+	return nil
 }
 
 // RolloutObject returns a copy of the Rollout to create on the drill's cluster.
@@ -157,8 +173,18 @@ func LoadFromCluster(params any, f *manifest.Set) error {
 }
 
 func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(param string) (dir string, ok bool)) error {
+	problems := rolloutvalidation.Validate(f, ro)
+	rejections := rolloutvalidation.Certain(problems.Rejections)
+	if i := slices.IndexFunc(rejections, func(p rolloutvalidation.Problem) bool { return p.FixedIn == "" }); i >= 0 {
+		return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout: %s", qualifiedName(ro), ro.Location(),
+			rejections[i])
+	}
 	r, err := read(f, ro, params.(ManifestHolder).Source().File != "" && hasParam(scenario.DescribeParams(params), "script"))
 	if err == nil {
+		r.Rejections = rejections
+		for _, p := range problems.Panics {
+			r.note("%s. This result assumes that it does not", p.DescribePanic())
+		}
 		err = r.FillUnsetParams(params, func(param string) bool { _, ok := given(param); return ok })
 	}
 	if err != nil {
@@ -250,6 +276,9 @@ func read(f *manifest.Set, ro manifest.Object, createsRollout bool) (*ParsedRoll
 	}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &r.typed); err != nil {
 		return nil, err
+	}
+	if s := r.typed.Spec.Strategy; (s.Canary == nil) == (s.BlueGreen == nil) {
+		return nil, errors.New("spec.strategy: expected either canary or blueGreen")
 	}
 	if err := r.checkSupported(createsRollout); err != nil {
 		return nil, err

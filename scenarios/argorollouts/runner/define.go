@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -81,7 +82,7 @@ func check[P DrillParams](p P, versions map[string]string) error {
 }
 
 func validatedPlan(p DrillParams, on Environment) (*RolloutPlan, error) {
-	if err := p.Check(on); err != nil {
+	if err := cmp.Or(p.Source().CheckRelease(on.Version), p.Check(on)); err != nil {
 		return nil, err
 	}
 	plan := planOf(p, on)

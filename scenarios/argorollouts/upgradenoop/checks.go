@@ -80,6 +80,8 @@ func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
 		switch got := phase.Value.Text; {
 		case got == expectedPhase(m.InventoryEntry):
 			t.held++
+		case m.Rejected && got != "":
+			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is %s: %s", m.Key(), m.Location, got, m.UntestableReason))
 		case m.isUntestable():
 			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s): %s", m.Key(), m.Location, m.UntestableReason))
 		case got == "":

@@ -18,7 +18,7 @@ func PredictImpacts(f *manifest.Set, from, to string) []UpgradeImpact {
 	p.Inventory = p.inventory(f)
 	var out []UpgradeImpact
 	for i, c := range newPredictor(p).predictions {
-		if cause := c.effects[0]; f.Rollouts[i].InvalidReason == "" && cause.Effect != rollouts.EffectUntouched {
+		if cause := c.effects[0]; !c.Rejected && cause.Effect != rollouts.EffectUntouched {
 			out = append(out, UpgradeImpact{f.Rollouts[i], cause.Effect, cause.Reason})
 		}
 	}

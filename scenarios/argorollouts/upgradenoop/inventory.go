@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 )
 
 // Inventory holds the properties of the manifests that the prediction depends on.
@@ -55,6 +57,9 @@ func (p *Params) inventory(f *manifest.Set) *Inventory {
 		by := f.AutoscalerFor(ro)
 		m.Autoscaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // other autoscaler kinds are not loaded
 		m.UntestableReason, m.Rejected = untestableReason(ro), ro.InvalidReason != ""
+		if reason := p.rejectionReason(f, ro); reason != "" && !m.Rejected {
+			m.UntestableReason, m.Rejected = reason, true
+		}
 		p.applySetup(&m, ro)
 		if isSpecPaused(ro) {
 			m.CreatedByUpdate, m.PausedMidUpdate = false, false
@@ -62,6 +67,18 @@ func (p *Params) inventory(f *manifest.Set) *Inventory {
 		out.Rollouts = append(out.Rollouts, m)
 	}
 	return out
+}
+
+// rejectionReason returns why the initial release does not reconcile a Rollout, or "".
+func (p *Params) rejectionReason(f *manifest.Set, ro manifest.Object) string {
+	version, problems := scenario.ModelVersion(p.FromVersion), rolloutvalidation.Validate(f, ro)
+	if all := rolloutvalidation.Affecting(version, problems.Rejections); len(all) > 0 {
+		return "the controller rejects it: " + all[0].String()
+	}
+	if all := rolloutvalidation.Affecting(version, problems.Panics); len(all) > 0 {
+		return all[0].DescribePanic()
+	}
+	return ""
 }
 
 // isSpecPaused reports whether spec.paused is set, which stops the controller from updating the

@@ -306,15 +306,16 @@ func (m *Manifest) readPodTemplate(template map[string]any) error {
 	return m.readPDBs(t.Labels)
 }
 
-// readPreStop reads the longest preStop sleep of the pod's containers, because the kubelet runs
-// their hooks in parallel. The sleep affects real pods only.
+// readPreStop reads the preStop sleep of the container that serves requests. The kubelet stops each
+// container after its own hook, so a sidecar's sleep does not keep the server running. The sleep
+// affects real pods only.
 func (m *Manifest) readPreStop(pod corev1.PodSpec) {
-	var seconds int64
-	for _, c := range pod.Containers {
-		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil && c.Lifecycle.PreStop.Sleep != nil {
-			seconds = max(seconds, c.Lifecycle.PreStop.Sleep.Seconds)
-			m.set("preStop", "spec.template.spec.containers.lifecycle.preStop", scenario.Duration(time.Duration(seconds)*time.Second))
-		}
+	if len(pod.Containers) == 0 {
+		return
+	}
+	if hooks := pod.Containers[servingContainer(pod)].Lifecycle; hooks != nil && hooks.PreStop != nil && hooks.PreStop.Sleep != nil {
+		m.set("preStop", "spec.template.spec.containers.lifecycle.preStop",
+			scenario.Duration(time.Duration(hooks.PreStop.Sleep.Seconds)*time.Second))
 	}
 }
 

@@ -80,7 +80,7 @@ func TestManifestFillsUnsetParameters(t *testing.T) {
 	}
 }
 
-func TestManifestUsesTheLongestPreStopSleep(t *testing.T) {
+func TestManifestUsesTheServingContainersPreStopSleep(t *testing.T) {
 	t.Parallel()
 	const text = `apiVersion: apps/v1
 kind: Deployment
@@ -89,11 +89,11 @@ spec:
   template:
     spec:
       containers:
-      - {name: app, lifecycle: {preStop: {sleep: {seconds: %d}}}}
-      - {name: proxy, lifecycle: {preStop: {sleep: {seconds: %d}}}}
       - {name: logger}
+      - {name: app, ports: [{containerPort: 80}], lifecycle: {preStop: {sleep: {seconds: %d}}}}
+      - {name: proxy, lifecycle: {preStop: {sleep: {seconds: %d}}}}
 `
-	for name, c := range map[string]struct{ app, proxy int }{"longest first": {10, 1}, "longest last": {1, 10}} {
+	for name, c := range map[string]struct{ app, proxy int }{"a shorter sidecar": {10, 1}, "a longer sidecar": {10, 20}} {
 		var got struct {
 			workload.DeploymentParams
 			workload.ServingParams

@@ -1,0 +1,101 @@
+package rolloutvalidation
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/validation"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// analysis is one use of analysis templates in a Rollout.
+type analysis struct {
+	*v1alpha1.RolloutAnalysis
+	field string
+	role  validation.AnalysisTemplateType
+}
+
+func (r *rollout) analyses() (out []analysis) {
+	add := func(a *v1alpha1.RolloutAnalysis, field string, role validation.AnalysisTemplateType) {
+		if a != nil {
+			out = append(out, analysis{a, field, role})
+		}
+	}
+	if b := r.typed.Spec.Strategy.BlueGreen; b != nil {
+		add(b.PrePromotionAnalysis, blueGreenPath+".prePromotionAnalysis", validation.PrePromotionAnalysis)
+		add(b.PostPromotionAnalysis, blueGreenPath+".postPromotionAnalysis", validation.PostPromotionAnalysis)
+	}
+	for i, step := range r.canary().Steps {
+		add(step.Analysis, fmt.Sprintf("%s.steps[%d].analysis", canaryPath, i), validation.InlineAnalysis)
+	}
+	if background := r.canary().Analysis; background != nil {
+		add(&background.RolloutAnalysis, canaryPath+".analysis", validation.BackgroundAnalysis)
+	}
+	return out
+}
+
+func (r *rollout) templateReference(name string, clusterScope bool, at string) reference {
+	ref := r.reference("AnalysisTemplate", name, at+".templateName")
+	if clusterScope {
+		ref.Kind, ref.Namespace = "ClusterAnalysisTemplate", ""
+	}
+	return ref
+}
+
+// maxExpandedSize limits the text that substituting arguments into templates may produce, in bytes.
+const maxExpandedSize = 16 << 20
+
+// validateAnalysis checks the arguments and metrics of an analysis, if all its templates are known.
+func (r *rollout) validateAnalysis(a analysis) []Problem {
+	all := validation.AnalysisTemplatesWithType{TemplateType: a.role, Args: a.Args}
+	pending, seen := slices.Clone(a.Templates), map[manifest.Reference]bool{}
+	for i := 0; i < len(pending); i++ {
+		ref := r.templateReference(pending[i].TemplateName, pending[i].IsClusterScope(), "")
+		if seen[ref.Reference] {
+			continue
+		}
+		seen[ref.Reference] = true
+		var template v1alpha1.AnalysisTemplate
+		found := r.findTemplate(ref)
+		if found == nil || len(seen) > maxReferences {
+			return nil
+		}
+		if manifest.ConvertUnstructured(found.Object, &template) != nil {
+			return nil
+		}
+		// The validation treats both kinds of template in the same way.
+		all.AnalysisTemplates, pending = append(all.AnalysisTemplates, &template), append(pending, template.Spec.Templates...)
+	}
+	text, err := json.Marshal(all)
+	if err != nil || len(text)*(1+strings.Count(string(text), "{{")) > maxExpandedSize {
+		return nil
+	}
+	problems := r.problemsAt(a.field, func() field.ErrorList { return validation.ValidateAnalysisTemplatesWithType(&r.typed, all) })
+	problems = slices.DeleteFunc(problems, func(p Problem) bool {
+		return manifest.HasPlaceholder(strings.ReplaceAll(p.Message, "{{", "")) // {{args.x}} is the template's own syntax
+	})
+	for i, p := range problems {
+		if name, ok := strings.CutSuffix(strings.TrimPrefix(p.Message, "args."), " was not resolved"); ok {
+			problems[i].Message = fmt.Sprintf("the analysis does not set the argument %q, which its template requires", name)
+		}
+	}
+	return problems
+}
+
+// findTemplate is like find. Templates are often deployed apart from the Rollouts that share them, so
+// it also accepts the only template of that name, if it is in the right namespace.
+func (r *rollout) findTemplate(ref reference) *manifest.Object {
+	if found := r.find(ref); found != nil {
+		return found
+	}
+	all := r.set.Named(ref.Kind, ref.Name)
+	if len(all) == 1 && all[0].GetNamespace() == ref.Namespace && ref.Namespace != defaultNamespace {
+		return &all[0]
+	}
+	return nil
+}

@@ -1,0 +1,244 @@
+package check
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/parallel"
+	"reckon.dev/reckon/harness/util/suggest"
+)
+
+// IDs of the rules that need no simulation.
+const (
+	invalidSpecRuleID       = "invalid-spec"
+	brokenReferenceRuleID   = "broken-reference"
+	controllerPanicRuleID   = "controller-panic"
+	droppedContainersRuleID = "dropped-containers"
+	autoscalerTargetRuleID  = "autoscaler-target"
+	stopRuleID              = "stop"
+)
+
+const deployedEvent = "it is deployed"
+
+// specFindings validates the Rollouts. It also returns the set without those that the controller
+// does not reconcile, because no other rule applies to them.
+func (w *reportBuilder) specFindings(f *manifest.Set) (found []ruleFinding, reconciled *manifest.Set) {
+	all := slices.Concat(f.Rollouts, f.DuplicateRollouts)
+	results, isStuck := make([][]ruleFinding, len(all)), make([]bool, len(all))
+	parallel.For(len(all), func(i int) { results[i], isStuck[i] = w.validateRollout(f, all[i]) })
+	stuck := map[*unstructured.Unstructured]bool{}
+	for i, ro := range all {
+		stuck[ro.Unstructured] = isStuck[i]
+	}
+	isReconciled := func(o manifest.Object) bool { return !stuck[o.Unstructured] }
+	rest := *f
+	rest.Rollouts, rest.DuplicateRollouts = lists.Filter(f.Rollouts, isReconciled), lists.Filter(f.DuplicateRollouts, isReconciled)
+	return slices.Concat(results...), &rest
+}
+
+// validateRollout returns the findings about a Rollout's spec and references, and whether its spec
+// stops the controller.
+func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (out []ruleFinding, stuck bool) {
+	version, result := scenario.ModelVersion(w.version), rolloutvalidation.Validate(f, ro)
+	rejections, panics := rolloutvalidation.Affecting(version, result.Rejections), rolloutvalidation.Affecting(version, result.Panics)
+	stuck = len(rolloutvalidation.Certain(rejections))+len(panics) > 0
+	if ro.DroppedByPatch != nil {
+		out = append(out, droppedContainersFinding(ro))
+		// The patch is why containers have no image or refer to nothing.
+		rejections = lists.Filter(rejections, func(p rolloutvalidation.Problem) bool {
+			return !strings.HasPrefix(p.Field, "spec.template.spec.containers")
+		})
+	}
+	if len(rejections) > 0 {
+		out = append(out, w.rejectionFinding(ro, rejections))
+	}
+	if len(panics) > 0 {
+		out = append(out, w.panicFinding(ro, panics[0]))
+	}
+	if stuck {
+		return out, true
+	}
+	if broken := rolloutvalidation.Affecting(version, rolloutvalidation.ValidateReferences(f, ro)); len(broken) > 0 {
+		out = append(out, w.referenceFinding(ro, broken))
+	}
+	return out, false
+}
+
+// problemFinding returns one finding for problems of one kind, and the problems that it reports. It
+// is an error about the certain ones, or else a warning.
+func (w *reportBuilder) problemFinding(
+	rule string, ro manifest.Object, problems []rolloutvalidation.Problem,
+) (ruleFinding, []rolloutvalidation.Problem) {
+	out := ruleFinding{workload: ro, Finding: findings.Finding{Rule: rule, TriggerEvent: deployedEvent, Severity: findings.SeverityWarning}}
+	if certain := rolloutvalidation.Certain(problems); len(certain) > 0 {
+		out.Severity, problems = findings.SeverityError, certain
+	}
+	out.FixedInVersion = problems[0].FixedIn
+	for _, p := range problems {
+		out.Violations = append(out.Violations, findings.Violation{BadOutcome: p.String()})
+		if p.FixedIn != out.FixedInVersion {
+			out.FixedInVersion = ""
+		}
+	}
+	out.Violations = lists.Unique(out.Violations)
+	w.locate(&out.Finding, problems[0].Object, problems[0].Field)
+	return out, problems
+}
+
+// locate sets the line that decides a finding.
+func (w *reportBuilder) locate(f *findings.Finding, in manifest.Object, field string) {
+	if from := w.LocateField(in, field); from.File != "" {
+		f.FixLocation, f.FixLineIsShared = findings.Location{File: from.File, Line: max(from.Line, 1)}, from.SharedByReleases
+	}
+}
+
+// andMore returns the text that counts the problems after the first.
+func andMore(problems int) string {
+	if problems < 2 {
+		return ""
+	}
+	return fmt.Sprintf(" (and %d more)", problems-1)
+}
+
+func (w *reportBuilder) rejectionFinding(ro manifest.Object, problems []rolloutvalidation.Problem) ruleFinding {
+	out, problems := w.problemFinding(invalidSpecRuleID, ro, problems)
+	out.Summary = fmt.Sprintf("Argo Rollouts rejects this spec, so no update takes place: %s%s.", problems[0], andMore(len(problems)))
+	if problems[0].Uncertain {
+		out.Summary = fmt.Sprintf("Argo Rollouts rejects this spec unless a pipeline sets the image: %s.", problems[0])
+		return out
+	}
+	if hasChartDefaults(ro) && !slices.ContainsFunc(problems, isInStrategy) {
+		out.Severity = findings.SeverityWarning
+		out.Summary = fmt.Sprintf("With the chart's default values and release name, Argo Rollouts rejects this spec: %s%s.",
+			problems[0], andMore(len(problems)))
+		w.markPartial(ro, "the chart's default values do not give a valid Rollout; pass yours with --values")
+		return out
+	}
+	out.proposed = rejectionFixes(ro, problems)
+	return out
+}
+
+// hasChartDefaults reports whether an object comes from a chart for which no values are known. Such a
+// chart may leave names and pod settings to its users.
+func hasChartDefaults(o manifest.Object) bool {
+	return o.Application == nil && path.Base(o.File) == "Chart.yaml"
+}
+
+func isInStrategy(p rolloutvalidation.Problem) bool {
+	return strings.HasPrefix(p.Field, "spec.strategy.")
+}
+
+// routerOnlySettings are the fields of a canary strategy that need a suitable traffic router.
+var routerOnlySettings = []string{"scaleDownDelaySeconds", "dynamicStableScale"}
+
+// routerOnlySteps are the steps that need a suitable traffic router.
+var routerOnlySteps = []string{"setCanaryScale", "setHeaderRoute", "setMirrorRoute"}
+
+// rejectionFixes proposes a fix if the intended spec is evident for every problem.
+func rejectionFixes(ro manifest.Object, problems []rolloutvalidation.Problem) []proposedFix {
+	const at = "spec.strategy.canary."
+	canary := manifest.MapAt(ro.Object, "spec", "strategy", "canary")
+	var descriptions, costs []string
+	var edits []render.Edit
+	add := func(description, cost string, more ...render.Edit) {
+		descriptions, costs, edits = append(descriptions, description), append(costs, cost), append(edits, more...)
+	}
+	for _, p := range problems {
+		name := p.Field[strings.LastIndexByte(p.Field, '.')+1:]
+		switch {
+		case slices.Contains(routerOnlySteps, name) && canary["trafficRouting"] == nil:
+			if description := "remove the " + name + " steps"; !slices.Contains(descriptions, description) {
+				add(description, "the canary's pods and traffic follow setWeight alone", deleteSteps(ro, canary, name)...)
+			}
+		case slices.Contains(routerOnlySettings, name) && p.Field == at+name && canary["trafficRouting"] == nil:
+			add("remove "+name, "none, because it needs a traffic router", render.Edit{Object: ro, Op: render.EditDelete, Field: p.Field})
+		case p.Field == at+"dynamicStableScale":
+			add("remove scaleDownDelaySeconds", "the old pods stop as their traffic moves away",
+				render.Edit{Object: ro, Op: render.EditDelete, Field: at + "scaleDownDelaySeconds"})
+		case p.Field == at+"maxSurge":
+			add("set maxSurge to 1", "one extra pod runs during an update", render.Edit{Object: ro, Field: p.Field, Value: int64(1)})
+		default:
+			return nil
+		}
+	}
+	return []proposedFix{{description: strings.Join(descriptions, " and "), cost: strings.Join(lists.Unique(costs), "; "), edits: edits}}
+}
+
+// deleteSteps returns the edits that remove one kind of step.
+func deleteSteps(ro manifest.Object, canary map[string]any, kind string) (edits []render.Edit) {
+	for i, step := range manifest.MapsIn(canary, "steps") {
+		if field := fmt.Sprintf("spec.strategy.canary.steps[%d]", i); step[kind] != nil {
+			if len(step) > 1 {
+				field += "." + kind
+			}
+			edits = append(edits, render.Edit{Object: ro, Op: render.EditDelete, Field: field})
+		}
+	}
+	return edits
+}
+
+func (w *reportBuilder) panicFinding(ro manifest.Object, p rolloutvalidation.Problem) ruleFinding {
+	out, _ := w.problemFinding(controllerPanicRuleID, ro, []rolloutvalidation.Problem{p})
+	out.Summary = "The controller panics on every reconcile of this Rollout, so no pod is created or updated: " + p.Message + "."
+	field := "spec.strategy.canary.antiAffinity"
+	if manifest.MapAt(ro.Object, "spec", "strategy", "blueGreen") != nil {
+		field = "spec.strategy.blueGreen.antiAffinity"
+	}
+	out.proposed = []proposedFix{{
+		description: "remove the strategy's antiAffinity", cost: "only the pod template's terms keep old and new pods apart",
+		edits: []render.Edit{{Object: ro, Op: render.EditDelete, Field: field}},
+	}}
+	return out
+}
+
+func (w *reportBuilder) referenceFinding(ro manifest.Object, problems []rolloutvalidation.Problem) ruleFinding {
+	out, problems := w.problemFinding(brokenReferenceRuleID, ro, problems)
+	messages := lists.Unique(lists.Map(problems, func(p rolloutvalidation.Problem) string { return p.Message }))
+	out.Summary = fmt.Sprintf("Updates of this Rollout cannot work: %s%s.", messages[0], andMore(len(messages)))
+	if problems[0].Uncertain {
+		out.Summary = fmt.Sprintf("%s%s, so updates work only if it comes from somewhere else.", messages[0], andMore(len(messages)))
+	}
+	if slices.ContainsFunc(problems, func(p rolloutvalidation.Problem) bool { return p.Replacement == "" }) {
+		return out
+	}
+	fix := proposedFix{cost: "none"}
+	var names []string
+	for _, p := range problems {
+		value := p.Replacement
+		if old, _ := p.Value().(string); strings.Contains(p.Field, ".virtualService") && strings.Contains(old, ".") {
+			value += old[strings.IndexByte(old, '.'):] // the namespace
+		}
+		names, fix.edits = append(names, p.Replacement), append(fix.edits, render.Edit{Object: p.Object, Field: p.Field, Value: value})
+	}
+	fix.description = "refer to " + strings.Join(lists.Unique(names), " and ")
+	out.proposed = []proposedFix{fix}
+	return out
+}
+
+// droppedContainersFinding reports what a Kustomize patch removed. Losing fields can be how the owner
+// removes them, so only a lost container or image is an error.
+func droppedContainersFinding(ro manifest.Object) ruleFinding {
+	const maxNames = 4
+	loss, severity := ro.DroppedByPatch, findings.SeverityWarning
+	lost := slices.Concat(lists.Map(loss.Containers, func(name string) string { return "container " + name }), loss.Fields)
+	if len(loss.Containers) > 0 || slices.ContainsFunc(loss.Fields, func(field string) bool { return strings.HasSuffix(field, ".image") }) {
+		severity = findings.SeverityError
+	}
+	text := suggest.List(lost, maxNames)
+	return ruleFinding{workload: ro, Finding: findings.Finding{
+		Rule: droppedContainersRuleID, TriggerEvent: deployedEvent, Severity: severity,
+		Summary:     "A Kustomize patch replaces the list of containers instead of merging it, so the pods lose " + text + ".",
+		Violations:  []findings.Violation{{BadOutcome: "the pods lose " + text}},
+		FixLocation: findings.Location{File: loss.File, Line: max(loss.Line, 1)},
+	}}
+}

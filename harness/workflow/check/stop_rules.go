@@ -1,0 +1,201 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+)
+
+const stopEvent = "a pod is stopped"
+
+// checkStop returns the most severe finding about how a workload's pods stop.
+func (w *reportBuilder) checkStop(o podOwner) (out ruleFinding, violated bool) {
+	all := slices.Concat(checkGracePeriod(o), checkSidecars(o))
+	if len(all) == 0 {
+		return out, false
+	}
+	out = all[max(0, slices.IndexFunc(all, func(f ruleFinding) bool { return f.Severity == findings.SeverityError }))]
+	w.locateFix(&out.Finding, o.templateSource)
+	return out, true
+}
+
+// newStopFinding returns a warning about the preStop hook of a container.
+func newStopFinding(o podOwner, container int, outcome, instruction string) ruleFinding {
+	field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", container)
+	return ruleFinding{workload: o.Object, Finding: findings.Finding{
+		Rule: stopRuleID, TriggerEvent: stopEvent, Severity: findings.SeverityWarning,
+		Summary: "When a pod stops, " + outcome + ".", Violations: []findings.Violation{{BadOutcome: outcome}},
+		SuggestedEdit: &findings.Edit{Field: field, OffendingPath: field, Instruction: instruction,
+			CurrentValue: fmt.Sprintf("a sleep of %d s", sleepOf(o.PodSpec.Containers[container]))},
+	}}
+}
+
+func gracePeriod(pod corev1.PodSpec) int64 {
+	return ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
+}
+
+// checkGracePeriod reports the preStop hooks that sleep for the whole grace period. The period starts
+// before the hook, and after it the kubelet gives the process only 2 s (minimumGracePeriodInSeconds).
+// It is a warning if the hook may drain the process itself, or keeps a sidecar alive.
+func checkGracePeriod(o podOwner) (out []ruleFinding) {
+	grace := gracePeriod(o.PodSpec)
+	for i, c := range o.PodSpec.Containers {
+		seconds := sleepOf(c)
+		if seconds == 0 || seconds < grace {
+			continue
+		}
+		f := newStopFinding(o, i,
+			fmt.Sprintf("the preStop hook uses the whole grace period of %d s, so the process is killed 2 s after SIGTERM", grace),
+			fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus the time that the process needs to exit", seconds))
+		if onlySleeps(c) && !workload.IsSidecar(c) {
+			f.Severity = findings.SeverityError
+		}
+		enough := seconds + corev1.DefaultTerminationGracePeriodSeconds
+		for _, other := range o.PodSpec.Containers {
+			enough = max(enough, sleepOf(other)+corev1.DefaultTerminationGracePeriodSeconds)
+		}
+		f.proposed = []proposedFix{{
+			description: fmt.Sprintf("set terminationGracePeriodSeconds to %d", enough),
+			cost:        fmt.Sprintf("a pod that ignores SIGTERM takes %d s longer to stop", enough-grace),
+			edits:       []render.Edit{{Object: o.templateSource, Field: "spec.template.spec.terminationGracePeriodSeconds", Value: enough}},
+		}}
+		if out = append(out, f); f.Severity == findings.SeverityError {
+			break
+		}
+	}
+	return out
+}
+
+// checkSidecars reports a proxy that exits while an application container is still in its preStop
+// sleep. The kubelet stops ordinary containers in parallel. A proxy that is only injected gets a
+// warning, because the mesh may inject it as a native sidecar, which stops last.
+func checkSidecars(o podOwner) (out []ruleFinding) {
+	containers, app, sleep := o.PodSpec.Containers, 0, int64(0)
+	for i, c := range containers {
+		if seconds := min(sleepOf(c), gracePeriod(o.PodSpec)); seconds > sleep && !workload.IsSidecar(c) {
+			app, sleep = i, seconds
+		}
+	}
+	metadata := manifest.MapAt(o.templateSource.Object, "spec", "template", "metadata")
+	if sleep == 0 {
+		return nil
+	}
+	report := func(name string, lifetime int64) ruleFinding {
+		return newStopFinding(o, app, fmt.Sprintf("%s exits after %d s while container %s runs for at least %d s, "+
+			"so its connections through the proxy fail for %d s", name, lifetime, containers[app].Name, sleep, sleep-lifetime),
+			fmt.Sprintf("keep %s running for more than %d s, or make it a native sidecar", name, sleep))
+	}
+	for i, c := range containers {
+		lifetime, known := proxyLifetime(c, metadata)
+		if !known || lifetime >= sleep {
+			continue
+		}
+		f := report(c.Name, lifetime)
+		if c.Image != "auto" { // "auto" only customizes the injected proxy
+			f.Severity = findings.SeverityError
+		}
+		if sleep < gracePeriod(o.PodSpec) {
+			f.proposed = []proposedFix{{
+				description: fmt.Sprintf("give %s a preStop sleep of %d s", c.Name, sleep), cost: "needs Kubernetes 1.30 or later",
+				edits: []render.Edit{{Object: o.templateSource, Field: fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i),
+					Value: map[string]any{"sleep": map[string]any{"seconds": sleep}}}},
+			}}
+		}
+		return []ruleFinding{f}
+	}
+	const inject = "sidecar.istio.io/inject"
+	if cmp.Or(manifest.StringAt(metadata, "labels", inject), manifest.StringAt(metadata, "annotations", inject)) != "true" ||
+		slices.ContainsFunc(slices.Concat(containers, o.PodSpec.InitContainers), func(c corev1.Container) bool { return c.Name == istioProxy }) {
+		return nil
+	}
+	if lifetime, known := proxyLifetime(corev1.Container{Name: istioProxy}, metadata); known && lifetime < sleep {
+		f := report(istioProxy, lifetime)
+		f.Summary += " This does not apply if the mesh injects native sidecars or sets a longer terminationDrainDuration."
+		out = append(out, f)
+	}
+	return out
+}
+
+const istioProxy = "istio-proxy"
+
+// drainDuration matches the setting in the annotation proxy.istio.io/config, as YAML or JSON.
+var drainDuration = regexp.MustCompile(`terminationDrainDuration["']?\s*:\s*["']?([^\s"',}]+)`)
+
+// proxyLifetime returns for how many seconds a proxy keeps running after its pod is deleted. known is
+// false for other containers, and for proxies that wait for something.
+func proxyLifetime(c corev1.Container, podMetadata map[string]any) (seconds int64, known bool) {
+	if !onlySleeps(c) {
+		return 0, false
+	}
+	settings := fmt.Sprint(c.Command, c.Args, c.Env)
+	switch {
+	case c.Name == istioProxy:
+		// The default is 5 s (https://istio.io/latest/docs/reference/config/istio.mesh.v1alpha1/#ProxyConfig).
+		settings += manifest.StringAt(podMetadata, "annotations", "proxy.istio.io/config")
+		drain, err := 5*time.Second, error(nil)
+		if m := drainDuration.FindStringSubmatch(settings); m != nil {
+			drain, err = time.ParseDuration(m[1])
+		}
+		return sleepOf(c) + int64(drain.Seconds()), err == nil && !strings.Contains(settings, "EXIT_ON_ZERO_ACTIVE_CONNECTIONS") &&
+			!strings.Contains(settings, "TERMINATION_DRAIN_DURATION") &&
+			manifest.StringAt(podMetadata, "annotations", "sidecar.istio.io/nativeSidecar") != "true"
+	case strings.Contains(c.Image, "cloud-sql-proxy") || strings.Contains(c.Image, "gce-proxy"):
+		// It exits on SIGTERM, unless a flag, a variable, a file or a shell wrapper delays that.
+		return sleepOf(c), !sqlProxyDelay.MatchString(settings) && len(c.EnvFrom) == 0
+	}
+	return 0, false
+}
+
+var sqlProxyDelay = regexp.MustCompile(`(?i)sigterm.delay|term_timeout|config.file|\btrap\b|\bsh\b|\bbash\b`)
+
+// sleepCommand matches a sleep in a shell command.
+var sleepCommand = regexp.MustCompile(`\bsleep +([\d.]+)([smh]?)\b`)
+
+func preStopOf(c corev1.Container) corev1.LifecycleHandler {
+	return ptr.Deref(ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop, corev1.LifecycleHandler{})
+}
+
+// sleepOf returns for how long a container's preStop hook sleeps.
+func sleepOf(c corev1.Container) (seconds int64) {
+	hook := preStopOf(c)
+	if hook.Sleep != nil {
+		return hook.Sleep.Seconds
+	}
+	for _, m := range sleepCommand.FindAllStringSubmatch(strings.Join(ptr.Deref(hook.Exec, corev1.ExecAction{}).Command, " "), -1) {
+		d, _ := time.ParseDuration(m[1] + cmp.Or(m[2], "s"))
+		seconds += int64(d.Seconds())
+	}
+	return seconds
+}
+
+// onlySleeps reports whether a container has no preStop hook, or one that does nothing but sleep and print.
+func onlySleeps(c corev1.Container) bool {
+	hook := preStopOf(c)
+	if hook.Exec == nil {
+		return hook.HTTPGet == nil
+	}
+	command := hook.Exec.Command
+	if len(command) > 2 && strings.HasSuffix(command[0], "sh") && strings.HasPrefix(command[1], "-") {
+		command = command[2:]
+	}
+	script := strings.ReplaceAll(strings.Join(command, " "), ">&", ">")
+	for statement := range strings.FieldsFuncSeq(script, func(r rune) bool { return strings.ContainsRune(";&|\n", r) }) {
+		if words := strings.Fields(statement); len(words) > 0 &&
+			!slices.Contains([]string{"sleep", "echo", "true", "exit", "set"}, path.Base(words[0])) {
+			return false
+		}
+	}
+	return true
+}
