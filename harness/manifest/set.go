@@ -219,17 +219,13 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 	f.classify(found.Objects, namespace)
 	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)
 	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
-		return nil, &NoWorkloadError{f.noRollout(), f.Unrendered}
+		return nil, NoWorkloadError{f.noRollout()}
 	}
 	return f, nil
 }
 
 // NoWorkloadError reports that the manifests were read and contain no workload.
-type NoWorkloadError struct {
-	error
-	// Unrendered lists the sources that might contain one.
-	Unrendered []UnrenderedSource
-}
+type NoWorkloadError struct{ error }
 
 func (f *Set) noRollout() error {
 	return fmt.Errorf("the manifests contain no Rollout (in directories, Reckon reads files that end with %s)%s",

@@ -11,6 +11,8 @@ type ReportDiff struct {
 	Resolved []Finding `json:"gone"`
 	// AddedAdvisories lists the new or worse findings that do not fail the check.
 	AddedAdvisories []Finding `json:"comeAside,omitempty"`
+	// CheckedBefore is the number of workloads that were checked in the old revision or version.
+	CheckedBefore int `json:"-"`
 	// EditedRollouts lists the Rollouts whose manifests changed.
 	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.

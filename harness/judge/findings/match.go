@@ -8,7 +8,7 @@ import (
 // Compare computes the difference between an older report and this one, and stores it in this
 // report. An error is new unless the same workload had the same finding, at least as large.
 func (r *Report) Compare(old *Report, from, to string) {
-	r.Diff = &ReportDiff{From: from, To: to, Added: []Finding{}, Resolved: []Finding{}}
+	r.Diff = &ReportDiff{From: from, To: to, Added: []Finding{}, Resolved: []Finding{}, CheckedBefore: old.Coverage.Total().Checked}
 	pairs := r.PairWorkloads(old)
 	known, sources := newKnownFindings(old, pairs), newKnownSources(old.Coverage.Hiding())
 	// Another version can offer a fix for the same harm, which turns a warning into an error.
@@ -133,7 +133,7 @@ func (k *knownFindings) covers(known, f Finding) bool {
 		return false
 	case k.ignoreMagnitude:
 		return true
-	case k.ignoreSeverity || known.Severity == f.Severity || known.Severity == "":
+	case k.ignoreSeverity || known.Severity.Compare(f.Severity) <= 0:
 		return f.Magnitude() <= known.Magnitude()
 	}
 	return f.Magnitude() < known.Magnitude() // a warning became an error

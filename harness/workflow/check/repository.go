@@ -82,10 +82,12 @@ func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, erro
 	var was *findings.Report
 	if old != nil {
 		was = old.check(q, q.Version, nil)
-		r.FailChangedSources(was)
+		if !q.Strict { // otherwise every source that is not rendered is an error already
+			r.FailChangedSources(was)
+		}
 		addSelectorChanges(old, now, was, r)
 	}
-	setWrittenNames(r, now.fileContent)
+	setWrittenNames(r, now)
 	r.AcceptAnnotated(findings.RuleIDs(), now.fileContent)
 	if baseline != nil {
 		r.AcceptKnown(baseline, "it is in "+q.BaselineFile)
@@ -117,8 +119,8 @@ type revision struct {
 
 func readRevision(ctx context.Context, paths []string, o render.Options) (*revision, error) {
 	source, err := render.Read(ctx, paths, o)
-	if empty, ok := errors.AsType[*manifest.NoWorkloadError](err); ok {
-		return &revision{objects: &manifest.Set{Unrendered: empty.Unrendered}, emptyErr: err}, nil
+	if errors.As(err, new(manifest.NoWorkloadError)) {
+		return &revision{objects: &manifest.Set{}, emptyErr: err}, nil
 	} else if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,3 @@
+steps:
+- setWeight: 5
+- setWeight: 100

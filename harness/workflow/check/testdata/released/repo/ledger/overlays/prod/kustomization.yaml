@@ -1,0 +1,2 @@
+namespace: ledger-prod
+resources: [../../base]

@@ -1,0 +1,2 @@
+namespace: ledger-stage
+resources: [../../base]

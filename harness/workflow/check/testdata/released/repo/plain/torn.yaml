@@ -1,0 +1,3 @@
+apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata: {name: torn
