@@ -10,7 +10,7 @@ import (
 func (r *Report) Compare(old *Report, from, to string) {
 	r.Diff = &ReportDiff{From: from, To: to, Added: []Finding{}, Resolved: []Finding{}, CheckedBefore: old.Coverage.Total().Checked}
 	pairs := r.PairWorkloads(old)
-	known, sources := newKnownFindings(old, pairs), newKnownSources(old.Coverage.Hiding())
+	known, sources := newKnownFindings(old, pairs), newKnownSources(old.Coverage.Hiding(), r.Coverage.Hiding())
 	// Another version can offer a fix for the same harm, which turns a warning into an error.
 	known.ignoreSeverity = old.ArgoRolloutsVersion != r.ArgoRolloutsVersion
 	for _, f := range r.Findings {
@@ -28,7 +28,7 @@ func (r *Report) Compare(old *Report, from, to string) {
 	for now, was := range pairs {
 		reversed[was] = now
 	}
-	left, sources := newKnownFindings(r, reversed), newKnownSources(r.Coverage.Hiding())
+	left, sources := newKnownFindings(r, reversed), newKnownSources(r.Coverage.Hiding(), old.Coverage.Hiding())
 	left.ignoreSeverity, left.ignoreMagnitude = true, true // a finding that only became milder is not resolved
 	for _, f := range slices.Concat(old.Findings, old.AcceptedFindings) {
 		if f.Source != nil && !sources.take(*f.Source) && !sources.hasFile(f.Manifest.File) || f.Source == nil && !left.take(f) {
@@ -40,7 +40,7 @@ func (r *Report) Compare(old *Report, from, to string) {
 // FailChangedSources adds an error for each source that needs another repository or tool and that
 // differs from the old report. Sources that fail to render are errors already.
 func (r *Report) FailChangedSources(old *Report) {
-	sources := newKnownSources(old.Coverage.Hiding())
+	sources := newKnownSources(old.Coverage.Hiding(), r.Coverage.Hiding())
 	for _, s := range r.Coverage.Hiding() {
 		if s.Risk == RiskExternal && !sources.take(s) {
 			f := s.Finding()
@@ -63,7 +63,7 @@ func (r *Report) AcceptKnown(baseline *Report, reason string) {
 			broken = append(broken, UnrenderedSource{Location: f.Manifest})
 		}
 	}
-	sources := newKnownSources(broken)
+	sources := newKnownSources(broken, r.Coverage.Hiding())
 	r.Accept(func(f Finding) string {
 		if f.Source != nil && (sources.take(*f.Source) || sources.hasFile(f.Manifest.File)) ||
 			f.Source == nil && (known.take(f) || unrated && known.hasAsWritten(f)) {
@@ -161,14 +161,24 @@ func (f Finding) subject() string {
 
 // knownSources holds the unrendered sources of another report.
 type knownSources struct {
-	unused map[string]int
-	files  map[string]bool
+	// inPlace counts the sources that both reports have in the same file, and moved the others.
+	inPlace map[[2]string]int
+	moved   map[string]int
+	files   map[string]bool
 }
 
-func newKnownSources(all []UnrenderedSource) knownSources {
-	k := knownSources{map[string]int{}, map[string]bool{}}
-	for _, s := range all {
-		k.unused[s.identity()]++
+// newKnownSources returns the known sources, ready to be matched with those in current.
+func newKnownSources(known, current []UnrenderedSource) knownSources {
+	k, present := knownSources{map[[2]string]int{}, map[string]int{}, map[string]bool{}}, map[[2]string]int{}
+	for _, s := range current {
+		present[[2]string{s.identity(), s.Location.File}]++
+	}
+	for _, s := range known {
+		if at := [2]string{s.identity(), s.Location.File}; k.inPlace[at] < present[at] {
+			k.inPlace[at]++
+		} else {
+			k.moved[s.identity()]++
+		}
 		k.files[s.Location.File] = true
 	}
 	return k
@@ -184,8 +194,12 @@ func (s UnrenderedSource) identity() string {
 
 // take reports whether s is known. Each known source matches once, so that a copy is new.
 func (k knownSources) take(s UnrenderedSource) bool {
-	k.unused[s.identity()]--
-	return k.unused[s.identity()] >= 0
+	if at := [2]string{s.identity(), s.Location.File}; k.inPlace[at] > 0 {
+		k.inPlace[at]--
+		return true
+	}
+	k.moved[s.identity()]--
+	return k.moved[s.identity()] >= 0
 }
 
 func (k knownSources) hasFile(name string) bool { return k.files[name] }

@@ -115,7 +115,13 @@ func TestOnlyNewErrorsFailAChange(t *testing.T) {
 	const plain = "resources: [../base]\n"
 	const patched = plain + `patches:
 - target: {kind: Rollout}
-  patch: '[{op: add, path: /spec/rollbackWindow, value: {revisions: 3}}]'
+  patch: '- {op: add, path: /spec/rollbackWindow, value: {revisions: 3}}'
+`
+	const labelled = plain + `patches:
+- target: {kind: Rollout}
+  patch: |
+    - {op: add, path: /spec/selector/matchLabels/env, value: prod}
+    - {op: add, path: /spec/template/metadata/labels/env, value: prod}
 `
 	base := fileTree{"base/kustomization.yaml": "resources: [rollout.yaml]\n", "base/rollout.yaml": safe}
 	overlays := func(stage, prod string) fileTree {
@@ -151,11 +157,13 @@ func TestOnlyNewErrorsFailAChange(t *testing.T) {
 
 		"a changed selector": {before: fileTree{"a.yaml": safe}, after: fileTree{"a.yaml": relabelled},
 			want: "selector-changed a.yaml", needsOldFiles: true},
-		"a selector that an overlay changes": {before: overlays(plain, plain), after: overlays(plain, plain+"commonLabels: {env: prod}\n"),
+		"a selector that an overlay changes": {before: overlays(plain, plain), after: overlays(plain, labelled),
 			want: "selector-changed prod", needsOldFiles: true},
 		"environments with different selectors": {before: fileTree{"a.yaml": safe}, after: fileTree{"0.yaml": relabelled, "a.yaml": safe}},
 
 		"a moved broken file": {before: fileTree{"a.yaml": safe, "b.yaml": torn}, after: fileTree{"a.yaml": safe, "c.yaml": torn}},
+		"a copied broken file": {before: fileTree{"a.yaml": safe, "c.yaml": torn}, after: fileTree{"a.yaml": safe, "b.yaml": torn, "c.yaml": torn},
+			want: "unchecked b.yaml"},
 		"an edited broken file": {before: fileTree{"a.yaml": safe, "b.yaml": torn}, after: fileTree{"a.yaml": safe, "b.yaml": torn + "spec: {\n"},
 			want: "unchecked b.yaml", needsOldFiles: true},
 		"a moved external source": {before: fileTree{"a.yaml": safe, "b.yaml": externalApplication},
@@ -241,7 +249,7 @@ func TestReleasedBaselineMatches(t *testing.T) {
 		t.Errorf("%d accepted; not accepted: %s", len(r.AcceptedFindings), rulesAndPlaces(r.Findings))
 	}
 	larger := releasedFile(t, "ledger/overlays/prod/kustomization.yaml") +
-		"patches: [{target: {kind: Rollout}, patch: '[{op: replace, path: /spec/replicas, value: 30}]'}]\n"
+		"patches: [{target: {kind: Rollout}, patch: '- {op: replace, path: /spec/replicas, value: 30}'}]\n"
 	if err := os.WriteFile(filepath.Join(dir, "ledger/overlays/prod/kustomization.yaml"), []byte(larger), 0o600); err != nil {
 		t.Fatal(err)
 	}
