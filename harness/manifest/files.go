@@ -247,7 +247,7 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 	info, err := r.repo.Stat(name)
 	if err != nil {
 		// Build tools leave links to their caches, such as bazel-out, which are never committed.
-		if (manifest || mayBeDirectory(entry.Name(), err)) && !(linked && r.repo.IsGitIgnored(name)) {
+		if (manifest || mayBeDirectory(entry.Name(), err)) && !(linked && r.repo.IsIgnoredBy(".gitignore", name)) {
 			r.unreadable(name, err)
 		}
 		return

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -108,7 +109,8 @@ var clusterSecretLabel = regexp.MustCompile(`argocd\.argoproj\.io/secret-type\W+
 // parsed in full.
 var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet",
 	"PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet",
-	"HelmRelease", "Kustomization", "GitRepository", "HelmChart", "Service", "DestinationRule", "AnalysisTemplate",
+	"HelmRelease", "Kustomization", "GitRepository", "HelmRepository", "OCIRepository", "Bucket", "HelmChart",
+	"Service", "DestinationRule", "AnalysisTemplate",
 	"ClusterAnalysisTemplate"}
 
 // kindOf returns the value of a "kind:" line if it is a plain word, or "".
@@ -188,6 +190,9 @@ func (f *file) addDocument(d document, values []any, uniqueKeys bool, err error)
 	of := &source{document: d, objects: len(values)}
 	for i, value := range values {
 		o, err := toObject(value)
+		if errors.Is(err, errChartFile) && path.Ext(f.name) != "" && path.Base(f.name) != chartFile {
+			err = errNoKind // Helm does not read a copy such as Chart.dev.yaml
+		}
 		switch {
 		case err != nil:
 			f.Problems = append(f.Problems, d.problem(f.name, err))
@@ -201,6 +206,9 @@ func (f *file) keep(o Object, uniqueKeys bool) {
 	if field, err := invalidCompanion(o); err != nil {
 		f.Problems = append(f.Problems, invalidObject(o, fmt.Sprintf("%s:%d", f.name, o.FieldPosition(field...).Line), err.Error()))
 		return
+	}
+	if o.textRef.objects == 1 && slices.Contains(keyValueKinds, o.GetKind()) {
+		o.unparsed = &o.textRef.document.text
 	}
 	if !uniqueKeys {
 		o.findDuplicates()
@@ -366,6 +374,8 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 		return nil, errors.New("the object has metadata and a spec, but apiVersion or kind is missing")
 	case o.GetAPIVersion() == "" || o.GetKind() == "":
 		return nil, errNoKind
+	case o.GetName() == "" && !deploymentGroup.MatchString(o.GroupVersionKind().Group):
+		return nil, &documentError{ProblemUnrelated, o.GetKind() + " has no metadata.name"}
 	case o.GetName() == "":
 		return nil, fmt.Errorf("%s has no metadata.name", o.GetKind())
 	}

@@ -80,6 +80,9 @@ func MentionsWorkload(text []byte) bool { return workloadMention.Match(text) }
 // workloadAPI matches the API version of a workload, an autoscaler or a PodDisruptionBudget.
 var workloadAPI = regexp.MustCompile(`apiVersion\W+(apps|autoscaling|policy|keda\.sh|argoproj\.io)/`)
 
+// deploymentGroup matches the API groups of the kinds in workloadMention.
+var deploymentGroup = regexp.MustCompile(`^(apps|autoscaling|policy|keda\.sh|argoproj\.io|.*\.fluxcd\.io)$`)
+
 // kindKey matches the key "kind" at the top level of a document.
 var kindKey = regexp.MustCompile(`(?m)^["']?kind["']? *:`)
 

@@ -50,6 +50,8 @@ type Object struct {
 	textRef *textRef
 	// duplicates lists the keys that occur twice in its text; nil if there are none.
 	duplicates *[]FieldWarning
+	// unparsed is the document of a ConfigMap or a Secret, for Data; nil for other kinds.
+	unparsed *[]byte
 }
 
 // ContainerLoss describes what a strategic merge patch removed from a Rollout's containers. Without
@@ -67,7 +69,7 @@ type ContainerLoss struct {
 // WithoutSource returns the object without its source location and text. Use it for an object that
 // does not come from a file.
 func (o Object) WithoutSource() Object {
-	return Object{Unstructured: o.Unstructured, duplicates: o.duplicates}
+	return Object{Unstructured: o.Unstructured, duplicates: o.duplicates, unparsed: o.unparsed}
 }
 
 // Location returns the file and line, such as "shop/cart.yaml:12".

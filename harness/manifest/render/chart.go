@@ -63,6 +63,8 @@ type chartCache struct {
 type chartKey struct {
 	realPath string
 	copied   bool
+	// noDefaults marks the result of withoutDefaults.
+	noDefaults bool
 }
 
 // digest is the hash of a file's content.
@@ -105,7 +107,7 @@ func newChartCache(repo *repofs.FS, helm *helmPool, timeout time.Duration) *char
 func (c *chartCache) load(dir string) *loadedChart { return c.loadOnce(dir, false) }
 
 func (c *chartCache) loadOnce(dir string, copied bool) *loadedChart {
-	key := chartKey{c.repo.RealPath(dir), copied}
+	key := chartKey{realPath: c.repo.RealPath(dir), copied: copied}
 	if there := c.all[key]; there != nil {
 		return there
 	}
@@ -123,6 +125,18 @@ func (c *chartCache) loadOnce(dir string, copied bool) *loadedChart {
 	}
 	out.err = err
 	return out
+}
+
+// withoutDefaults returns a chart as it is without its values.yaml.
+func (c *chartCache) withoutDefaults(l *loadedChart) *loadedChart {
+	key := chartKey{realPath: c.repo.RealPath(l.dir), noDefaults: true}
+	if c.all[key] == nil {
+		bare := cloneChart(l.chart)
+		bare.Values = nil
+		bare.Raw = slices.DeleteFunc(slices.Clone(bare.Raw), func(f *common.File) bool { return f.Name == valuesFile })
+		c.all[key] = &loadedChart{dir: l.dir, chart: bare, used: l.used}
+	}
+	return c.all[key]
 }
 
 func (c *chartCache) read(dir string) (*chart.Chart, error) {

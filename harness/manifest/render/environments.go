@@ -112,7 +112,7 @@ func (p *planner) planEnvironments(l *loadedChart) {
 		v, _ := p.values(e.file) // read above
 		r := p.newRelease(l, slices.Concat(shared, []*values{v}))
 		r.distinguishBy(e.file)
-		if !environmentName.MatchString(e.name) {
+		if !environmentName.MatchString(e.name) || strings.Contains(e.name, "test") {
 			r.failureCause = &causePartialValues
 		}
 		p.add(r)

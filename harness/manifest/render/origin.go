@@ -48,7 +48,7 @@ func (s *Result) trace(at objectRef, object map[string]any) *trace {
 			return t
 		}
 	}
-	t := &trace{objectRef: at, object: object}
+	t := &trace{objectRef: at, object: object, result: s}
 	const kept = 16
 	s.traces = append(s.traces[max(0, len(s.traces)-kept+1):], t)
 	return t
@@ -62,7 +62,7 @@ func (t *trace) lastWriter(want []string, known int) (Origin, int) {
 		known := known - len(want) + len(path)
 		for i, v := range slices.Backward(t.values) {
 			if found := v.find(path...); decides(found, known) {
-				return v.from.origin(found.Line, path[:found.MatchedDepth]), i + 1
+				return t.valueOrigin(v, found.Line, path[:found.MatchedDepth]), i + 1
 			}
 		}
 		if found, ok := t.charts.chartDefault(t.prepared, path, known); ok {
@@ -73,6 +73,16 @@ func (t *trace) lastWriter(want []string, known int) (Origin, int) {
 		return t.lastWriter(from, known-len(want)+len(from))
 	}
 	return Origin{}, 0
+}
+
+// valueOrigin returns the origin of a path that v sets at a line of its file.
+func (t *trace) valueOrigin(v *values, line int, path []string) Origin {
+	out := v.from.origin(line, path)
+	if v.partOf != nil && t.result.built[v.partOf.Unstructured] != nil {
+		patched := t.result.FieldOrigin(*v.partOf, yamlpos.JoinPath(slices.Concat([]string{"spec", "values"}, path)))
+		out.File, out.Line, out.SharedByReleases = patched.File, patched.Line, patched.SharedByReleases
+	}
+	return out
 }
 
 func (f *file) origin(line int, path []string) Origin {

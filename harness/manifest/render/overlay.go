@@ -305,6 +305,10 @@ func (o *overlay) parse(r kustomize.Resource) (manifest.Object, error) {
 		if err != nil {
 			return manifest.Object{}, err
 		}
+		// JSON is parsed in full, as without a post-build step. Parse reports invalid YAML.
+		if converted, err := yaml.YAMLToJSON(text); err == nil {
+			text = converted
+		}
 	}
 	found := manifest.Parse(o.root.file, text)
 	if len(found.Objects) == 1 {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"helm.sh/helm/v4/pkg/chart/common"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -29,6 +30,7 @@ type planner struct {
 	names     map[string]bool // of all planned renderings
 	rounds    int
 	argo      argoState
+	flux      fluxState
 	pins      []ControllerPin
 	kustomize *kustomizePlan
 	// stages are the planning steps that have not run yet.
@@ -37,7 +39,7 @@ type planner struct {
 
 func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner {
 	p := &planner{Options: o, charts: c, found: found, files: map[string]*values{}, taken: map[string]bool{},
-		names: map[string]bool{}, argo: newArgoState(found, c.repo)}
+		names: map[string]bool{}, argo: newArgoState(found, c.repo), flux: newFluxState()}
 	p.stages = []func() error{
 		func() error {
 			p.findPinsInFiles()
@@ -54,12 +56,15 @@ func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner 
 			return nil
 		},
 		func() error { return p.planUnclaimed(mayCreateApplications) },
+		func() error { return p.fluxStage(false) },
 		func() error {
 			p.planRoots(func(*kustomization) bool { return true })
 			p.planUnreached()
 			return nil
 		},
+		func() error { return p.fluxStage(true) },
 		func() error { return p.planUnclaimed(func(*loadedChart) bool { return true }) },
+		func() error { return p.fluxStage(true) },
 	}
 	return p
 }
@@ -106,10 +111,10 @@ func (p *planner) load() {
 	}
 }
 
-// mayCreateApplications reports whether a chart's templates mention Applications.
+// mayCreateApplications reports whether a chart's templates mention Applications or HelmReleases.
 func mayCreateApplications(l *loadedChart) bool {
 	return slices.ContainsFunc(l.chart.Templates, func(f *common.File) bool {
-		return bytes.Contains(f.Data, []byte("kind: Application"))
+		return bytes.Contains(f.Data, []byte("kind: Application")) || bytes.Contains(f.Data, []byte("kind: HelmRelease"))
 	})
 }
 
@@ -193,7 +198,15 @@ func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 // newRelease returns a release of a chart that nothing in the repository deploys.
 func (p *planner) newRelease(l *loadedChart, with []*values) *rendering {
 	return &rendering{chart: l, charts: p.charts, file: path.Join(l.dir, chartFile), line: 1, name: l.dir, deployedAs: l.label(),
-		values: with, release: cmp.Or(p.ReleaseName, l.chart.Name()), namespace: p.Namespace}
+		values: with, release: cmp.Or(p.ReleaseName, defaultReleaseName(l)), namespace: p.Namespace}
+}
+
+// notInReleaseName matches the characters that Helm rejects in the name of a release.
+var notInReleaseName = regexp.MustCompile(`[^a-z0-9.-]`)
+
+// defaultReleaseName returns the chart's name in a form that gives valid object names.
+func defaultReleaseName(l *loadedChart) string {
+	return notInReleaseName.ReplaceAllString(strings.ToLower(l.chart.Name()), "-")
 }
 
 // label returns the chart's directory, or "chart" for the base directory.

@@ -157,6 +157,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	p.finishApplications()
 	s.ControllerPins = p.sortedPins()
 	p.finishKustomizations()
+	p.reportSkippedObjects()
 	p.reportUnusedValues()
 	p.reportDisabledRollouts()
 	found.Unrendered = lists.Unique(found.Unrendered)

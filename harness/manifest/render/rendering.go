@@ -129,7 +129,11 @@ func (r *rendering) locateError(err error) error {
 	text := oneLine(err)
 	if at := errorLocation.FindStringSubmatchIndex(text); at != nil {
 		place := r.templateFile(text[at[2]:at[3]]) + ":" + text[at[4]:at[5]]
-		return &templateError{place, strings.TrimSpace(text[at[1]:])}
+		text = text[at[1]:]
+		if innermost := strings.LastIndex(text, `" at <`); innermost >= 0 { // skips the chain of includes
+			text = text[innermost+len(`" `):]
+		}
+		return &templateError{place, strings.TrimSpace(text)}
 	}
 	return fmt.Errorf("%s", text)
 }

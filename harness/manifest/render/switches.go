@@ -91,6 +91,9 @@ func findRolloutSwitch(templates []*common.File) (rolloutSwitch, bool) {
 			if !used {
 				continue
 			}
+			if switches := slices.DeleteFunc(slices.Clone(conditions), isLoop); len(switches) > 0 {
+				conditions = switches
+			}
 			s := rolloutSwitch{file: f, line: 1 + bytes.Count(f.Data[:at[0]], []byte("\n")), conditions: conditions}
 			for _, c := range slices.Backward(conditions) {
 				for _, m := range valueReference.FindAllStringSubmatch(index.expand(f, c), -1) {
@@ -104,6 +107,8 @@ func findRolloutSwitch(templates []*common.File) (rolloutSwitch, bool) {
 	}
 	return rolloutSwitch{}, false
 }
+
+func isLoop(condition string) bool { return strings.HasPrefix(condition, "range ") }
 
 // templateIndex answers questions about the templates of a chart.
 type templateIndex struct{ files []*common.File }

@@ -20,6 +20,7 @@ import (
 type trace struct {
 	objectRef
 	object map[string]any
+	result *Result
 
 	once     sync.Once
 	prepared *chart.Chart

@@ -84,6 +84,9 @@ func TestChartsThatNothingDeploys(t *testing.T) {
 			want:  []string{"default/base 2 (base with values-dev.yaml)"},
 			gaps:  []string{"base/templates/x.yaml:1: " + causeIncompleteDefaults.text},
 		},
+		"a chart name that is not a valid release name": {
+			files: map[string]string{"base/Chart.yaml": chartNamed("Web_2")}, want: []string{"default/web-2 2 (base)"},
+		},
 		"a broken values file": {
 			files: map[string]string{"base/values-prod.yaml": "a: ["},
 			want:  []string{defaults}, gaps: []string{"base/values-prod.yaml: " + causeInvalidValues.text},

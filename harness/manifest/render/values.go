@@ -14,6 +14,7 @@ import (
 
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -26,6 +27,8 @@ type values struct {
 	set func(into map[string]any) error
 	// find returns the position of a path.
 	find func(path ...string) yamlpos.Position
+	// partOf, if not nil, is the built HelmRelease whose spec.values these are. A patch may have set them.
+	partOf *manifest.Object
 	// reread, if not nil, returns the values after their file was replaced.
 	reread func(replacedFiles) (*values, error)
 }

@@ -9,9 +9,10 @@ import (
 	"reckon.dev/reckon/harness/util/bounded"
 )
 
-// IsGitIgnored reports whether a .gitignore file of the repository excludes name or a directory
-// above it (https://git-scm.com/docs/gitignore). A pattern for directories also matches a link.
-func (f *FS) IsGitIgnored(name string) bool {
+// IsIgnoredBy reports whether the repository's files with a name such as ".gitignore" exclude name or
+// a directory above it (https://git-scm.com/docs/gitignore).
+// A pattern for directories also matches a link.
+func (f *FS) IsIgnoredBy(listFile, name string) bool {
 	top, ok := f.GitRoot(filepath.Dir(f.AbsPath(name)))
 	if !ok {
 		top = f.base
@@ -24,7 +25,7 @@ func (f *FS) IsGitIgnored(name string) bool {
 	ignored := false
 	for i := range elements {
 		dir := filepath.Join(top, filepath.Join(elements[:i]...))
-		text, _ := f.ReadFile(filepath.Join(dir, ".gitignore"), bounded.MiB) // most directories have none
+		text, _ := f.ReadFile(filepath.Join(dir, listFile), bounded.MiB) // most directories have none
 		for line := range strings.Lines(string(text)) {
 			pattern, negated := strings.CutPrefix(strings.TrimSpace(line), "!")
 			if pattern != "" && pattern[0] != '#' && ignorePatternMatches(pattern, elements[i:]) {
