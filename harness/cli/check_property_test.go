@@ -1,0 +1,133 @@
+package cli_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/exit"
+)
+
+// repositoriesPerLayout keeps the test below 20 s.
+const repositoriesPerLayout = 12
+
+// TestCheckCommandsAndFixesWork checks generated repositories. The command of each finding must predict
+// the finding's harm. Each diff must apply, remove the finding and make the same command safe.
+func TestCheckCommandsAndFixesWork(t *testing.T) {
+	for _, layout := range slices.Sorted(maps.Keys(repositoryLayouts)) {
+		repositories := rapid.Custom(func(t *rapid.T) map[string]string { return repositoryLayouts[layout](t, drawWorkload(t)) })
+		diffs := 0
+		for seed := range repositoriesPerLayout {
+			t.Run(fmt.Sprint(layout, "/", seed), func(t *testing.T) {
+				files := repositories.Example(seed)
+				t.Chdir(t.TempDir())
+				defer func() {
+					for _, name := range slices.Sorted(maps.Keys(files)) {
+						if t.Failed() {
+							t.Logf("%s:\n%s", name, files[name])
+						}
+					}
+				}()
+				diffs += verifyFindings(t, files)
+			})
+		}
+		if t.Logf("%s: %d diffs", layout, diffs); diffs < repositoriesPerLayout/2 {
+			t.Errorf("%s: only %d diffs were offered", layout, diffs)
+		}
+	}
+}
+
+// verifyFindings checks files in the working directory, and returns the number of diffs it has tried.
+func verifyFindings(t *testing.T, files map[string]string) int {
+	restore := func() {
+		if err := writeTree(".", files); err != nil {
+			t.Fatal(err)
+		}
+	}
+	restore()
+	before, byDiff := checkWorkingDir(t), map[string][]findings.Finding{}
+	for _, f := range before {
+		if f.Rule == findings.RuleIDUnchecked || f.Severity == findings.SeverityError && (len(f.ReproduceArgs) == 0 || len(f.Fixes) == 0) {
+			t.Errorf("%s has no command or no fix: %s", f.Rule, f.Summary)
+		}
+		if harms := predictedHarms(t, f); len(f.ReproduceArgs) > 0 && len(harms) < len(f.Violations) {
+			t.Errorf("%s predicts only %v of %v", f.Command(), harms, f.Violations)
+		}
+		for _, fix := range f.Fixes {
+			if fix.Diff != "" {
+				byDiff[fix.Diff] = append(byDiff[fix.Diff], f)
+			} else if !fix.Unverified {
+				t.Errorf("%s: the fix %q has no diff", f.Rule, fix.Description)
+			}
+		}
+	}
+	for diff, fixed := range byDiff {
+		git := exec.CommandContext(t.Context(), "git", "apply")
+		git.Stdin, git.Env = strings.NewReader(diff), append(os.Environ(), "GIT_CONFIG_GLOBAL="+os.DevNull)
+		if output, err := git.CombinedOutput(); err != nil {
+			t.Fatalf("git apply: %s\n%s", output, diff)
+		}
+		for _, f := range checkWorkingDir(t) {
+			sameRule := func(other findings.Finding) bool { return other.Rule == f.Rule }
+			if slices.ContainsFunc(fixed, sameRule) || f.Severity == findings.SeverityError && !slices.ContainsFunc(before, sameRule) {
+				t.Errorf("%s is reported after this fix:\n%s", f.Rule, diff)
+			}
+		}
+		for _, f := range fixed {
+			if harms := predictedHarms(t, f); len(harms) > 0 {
+				t.Errorf("%s still predicts %v after this fix:\n%s", f.Command(), harms, diff)
+			}
+		}
+		restore()
+	}
+	return len(byDiff)
+}
+
+// checkWorkingDir returns the findings of all severities.
+func checkWorkingDir(t *testing.T) []findings.Finding {
+	t.Helper()
+	var r findings.Report
+	if _, stdout, stderr := inProcess(t, "check", ".", "-o", "json"); json.Unmarshal([]byte(stdout), &r) != nil {
+		t.Fatalf("check: %s%s", stdout, stderr)
+	}
+	return slices.Concat(r.Findings, r.Advisories)
+}
+
+// predictedHarms runs a finding's command with "predict" in place of "run", and returns the
+// violations of the finding that it predicts.
+func predictedHarms(t *testing.T, f findings.Finding) []findings.Violation {
+	t.Helper()
+	if len(f.ReproduceArgs) == 0 {
+		return nil
+	}
+	var cells []struct {
+		Claims []struct{ ID, Predicted string }
+		Guards []struct {
+			ID              string
+			Limit, Expected float64
+		}
+	}
+	code, stdout, stderr := inProcess(t, slices.Concat([]string{"predict"}, f.ReproduceArgs[1:], []string{"-o", "json"})...)
+	if code != exit.CodePass || json.Unmarshal([]byte(stdout), &cells) != nil || len(cells) != 1 {
+		t.Errorf("%s: exit code %d: %s%s", f.Command(), code, stdout, stderr)
+		return nil
+	}
+	harms := map[string]bool{}
+	for _, g := range cells[0].Guards {
+		harms[g.ID] = g.Expected > g.Limit
+	}
+	for _, c := range cells[0].Claims {
+		values := strings.Split(c.Predicted, " → ")
+		harms[c.ID+" is "+values[len(values)-1]] = true
+	}
+	return lists.Filter(f.Violations, func(v findings.Violation) bool { return harms[v.Guard+v.OutcomeClaim] })
+}
