@@ -23,12 +23,12 @@ const repositoriesPerLayout = 12
 // TestCheckCommandsAndFixesWork checks generated repositories. The command of each finding must predict
 // the finding's harm. Each diff must apply, remove the finding and make the same command safe.
 func TestCheckCommandsAndFixesWork(t *testing.T) {
-	for _, layout := range slices.Sorted(maps.Keys(repositoryLayouts)) {
+	for i, layout := range slices.Sorted(maps.Keys(repositoryLayouts)) {
 		repositories := rapid.Custom(func(t *rapid.T) map[string]string { return repositoryLayouts[layout](t, drawWorkload(t)) })
 		diffs := 0
 		for seed := range repositoriesPerLayout {
 			t.Run(fmt.Sprint(layout, "/", seed), func(t *testing.T) {
-				files := repositories.Example(seed)
+				files := repositories.Example(i*repositoriesPerLayout + seed)
 				t.Chdir(t.TempDir())
 				defer func() {
 					for _, name := range slices.Sorted(maps.Keys(files)) {

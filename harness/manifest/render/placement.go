@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -31,32 +32,33 @@ func (s *Result) placements(e Edit) []placement {
 		return nil
 	}
 	var out []placement
-	for _, c := range s.changesAt(s.FieldOrigin(e.Object, e.Field), e) {
-		out = append(out, placement{[]fileChange{c}, e})
+	add := func(effect Edit, changes []fileChange) {
+		for _, c := range changes {
+			out = append(out, placement{[]fileChange{c}, effect})
+		}
 	}
-	if s.units[e.Object.RenderingID] == nil {
+	at := s.FieldOrigin(e.Object, e.Field)
+	if add(e, s.changesAt(at, e)); s.isPlain(e.Object) {
 		return out
 	}
-	if e.Op == EditDelete && len(out) > 0 && !endsWithIndex(e.change().Path) {
-		out = append(out, overridesOf(out[0])...)
+	if e.Op == EditDelete && !endsWithIndex(e.change().Path) {
+		// Deleting a line may bring back a default. False turns a switch off instead, and null removes
+		// a Helm value or a field that a patch merges.
+		off, null := Edit{e.Object, EditSet, e.Field, false}, Edit{e.Object, EditSet, e.Field, nil}
+		if now, _ := valueAt(e.Object.Object, e.change().Path); now == true {
+			add(off, first(s.changesAt(at, off)))
+		}
+		add(e, first(s.changesAt(at, null)))
 	}
-	if c, ok := s.templateChange(e); ok {
-		out = append(out, placement{[]fileChange{c}, e})
-	}
+	add(e, s.templateChanges(e))
 	return out
 }
 
-// overridesOf returns the alternatives to deleting a line, for when that brings back a default.
-// False turns a switch off, and null removes a Helm value or a field that a patch merges.
-func overridesOf(deletion placement) []placement {
-	e, c := deletion.effect, deletion.changes[0]
-	c.Op, c.Value = EditSet, nil
-	out := []placement{{[]fileChange{c}, e}}
-	if now, _ := valueAt(e.Object.Object, e.change().Path); now == true {
-		c.Value, e.Op, e.Value = false, EditSet, false
-		out = slices.Insert(out, 0, placement{[]fileChange{c}, e})
-	}
-	return out
+func first(changes []fileChange) []fileChange { return changes[:min(1, len(changes))] }
+
+// isPlain reports whether an object is deployed as it is written in its file.
+func (s *Result) isPlain(o manifest.Object) bool {
+	return o.IsPlainManifest || s.units[o.RenderingID] == nil
 }
 
 // changesAt returns the changes of a YAML file that may have the effect of an edit, likeliest first.
@@ -74,6 +76,15 @@ func (s *Result) changesAt(at Origin, e Edit) []fileChange {
 	}
 	originPath := yamlpos.SplitPath(at.Field)
 	for _, f := range yamledit.FieldsAt(content, at.Line) {
+		switch item, name, ok := valueHolder(f); {
+		case !ok:
+		case e.Op == EditDelete:
+			add(sameValue, nil, item)
+		case slices.Contains(item, "parameters"): // Argo CD accepts only text
+			add(isOrigin, text(e.Value), item, []string{name})
+		default:
+			add(sameValue, e.Value, item, []string{name})
+		}
 		onPath := len(originPath) > 0 && commonSuffixLength(f.Path, originPath) == len(originPath)
 		for depth := len(want.Path); depth > 0; depth-- {
 			value, exists := valueAt(e.Object.Object, want.Path[:depth])
@@ -89,15 +100,6 @@ func (s *Result) changesAt(at Origin, e Edit) []fileChange {
 		}
 		if onPath {
 			add(decides, e.Value, f.Path)
-		}
-		switch item, name, ok := valueHolder(f); {
-		case !ok:
-		case e.Op == EditDelete:
-			add(decides, nil, item)
-		case slices.Contains(item, "parameters"): // Argo CD accepts only text
-			add(isOrigin, text(e.Value), item, []string{name})
-		default:
-			add(decides, e.Value, item, []string{name})
 		}
 	}
 	var out []fileChange

@@ -251,6 +251,7 @@ func (p *planner) values(name string) (*values, error) {
 	if err != nil {
 		return nil, fmt.Errorf("values file %s", oneLine(err))
 	}
+	v.isWholeFile = true
 	v.reread = func(files replacedFiles) (*values, error) { return readValues(v.from, files[name], 1) }
 	p.files[real] = v
 	return v, nil

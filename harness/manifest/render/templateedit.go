@@ -2,18 +2,21 @@ package render
 
 import (
 	"bytes"
+	"math"
 	"regexp"
 	"slices"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// templateChange returns the change of the Helm template that writes the edited field.
-func (s *Result) templateChange(e Edit) (fileChange, bool) {
+// templateChanges returns the changes that follow from the Helm template that writes the edited field:
+// new values that the template refers to, and then a change of the template itself.
+func (s *Result) templateChanges(e Edit) []fileChange {
 	ref, rendered := s.origins[e.Object.Unstructured]
 	if !rendered {
-		return fileChange{}, false
+		return nil
 	}
 	t, want := s.trace(ref, e.Object.Object), e.change()
 	t.once.Do(t.begin)
@@ -22,17 +25,58 @@ func (s *Result) templateChange(e Edit) (fileChange, bool) {
 		block = block[:len(block)-1]
 	}
 	at := t.lines.of(block)
-	written := yamlpos.SplitPath(at.Field)
+	template, written := s.editableText(at.File), yamlpos.SplitPath(at.Field)
 	if len(written) == 0 {
-		return fileChange{}, false
+		return nil
 	}
-	for _, f := range yamledit.FieldsAt(maskTemplate(s.editableText(at.File), at.Line), at.Line) {
-		if commonSuffixLength(f.Path, written) > 0 || endsWithIndex(written) && endsWithIndex(f.Path) {
-			want.Line, want.Path = at.Line, slices.Concat(f.Path, want.Path[len(written):])
-			return fileChange{Change: want, file: at.File, inTemplate: true, shared: at.SharedByReleases}, true
+	var out []fileChange
+	if e.Op == EditSet {
+		for _, path := range referredValues(template, at.Line, want.Path[len(want.Path)-1]) {
+			to := t.lastValuesFile()
+			out = append(out, fileChange{file: to.name, shared: to.readers > 1,
+				Change: yamledit.Change{Line: math.MaxInt, Path: slices.Concat(t.subchartPath, path), Value: e.Value}})
 		}
 	}
-	return fileChange{}, false
+	for _, f := range yamledit.FieldsAt(maskTemplate(template, at.Line), at.Line) {
+		if commonSuffixLength(f.Path, written) > 0 || endsWithIndex(written) && endsWithIndex(f.Path) {
+			want.Line, want.Path = at.Line, slices.Concat(f.Path, want.Path[len(written):])
+			return append(out, fileChange{Change: want, file: at.File, inTemplate: true, shared: at.SharedByReleases})
+		}
+	}
+	return out
+}
+
+// valueUse matches a Helm value in a template.
+var valueUse = regexp.MustCompile(`\.Values\.(\w+(?:\.\w+)*)`)
+
+// referredValues returns up to two Helm values that a template uses on a line or that are named like a
+// field. Tracing does not find a value that no file sets.
+func referredValues(template []byte, line int, field string) [][]string {
+	var found []string
+	for i, text := range bytes.Split(template, []byte("\n")) {
+		for _, m := range valueUse.FindAllSubmatch(text, -1) {
+			if i+1 == line || bytes.HasSuffix(m[0], []byte("."+field)) {
+				found = append(found, string(m[1]))
+			}
+		}
+	}
+	found = lists.Unique(found)
+	return lists.Map(found[:min(2, len(found))], yamlpos.SplitPath)
+}
+
+// lastValuesFile returns the release's values file with the highest precedence, or else the chart's own.
+func (r *rendering) lastValuesFile() *file {
+	for _, v := range slices.Backward(r.values) {
+		if v.isWholeFile {
+			return v.from
+		}
+	}
+	for _, f := range r.chart.chart.Raw {
+		if f.Name == valuesFile {
+			return r.charts.files[f]
+		}
+	}
+	return &file{}
 }
 
 // action matches an action of a Go template.

@@ -65,6 +65,14 @@ func (s *Result) TryEdits(edits []Edit) (Patch, error) {
 	return t.try(chosen)
 }
 
+// RenderedWith returns the number of objects that TryEdits renders for an edit of o.
+func (s *Result) RenderedWith(o manifest.Object) int {
+	if s.isPlain(o) {
+		return 0
+	}
+	return len(s.index().byUnit[o.RenderingID])
+}
+
 // patchSearch is the state of one call of TryEdits.
 type patchSearch struct {
 	*Result
@@ -151,13 +159,14 @@ func (s *Result) diffName(file string) string {
 
 // readAgain adds the versions of o and of the objects that are rendered with it, as the replaced
 // files give them. It fails if one of these objects is gone.
-func (s *Result) readAgain(o manifest.Object, files replacedFiles, to EditedObjects) error {
-	before := append(slices.Clip(s.index().byUnit[o.RenderingID]), o)
-	after, err := s.renderAgain(o, files)
-	if errors.Is(err, errNotRendered) {
-		before, after = []manifest.Object{o}, s.parseAgain(o, files[o.File])
-	} else if err != nil {
+func (s *Result) readAgain(o manifest.Object, files replacedFiles, to EditedObjects) (err error) {
+	before, after := []manifest.Object{o}, []manifest.Object(nil)
+	if s.isPlain(o) {
+		after = s.parseAgain(o, files[o.File])
+	} else if after, err = s.renderAgain(o, files); err != nil {
 		return err
+	} else {
+		before = append(before, s.index().byUnit[o.RenderingID]...)
 	}
 	for _, old := range before {
 		i := slices.IndexFunc(after, func(n manifest.Object) bool {

@@ -25,13 +25,14 @@ spec:
 
 var editedChart = map[string]string{
 	"chart/Chart.yaml":  "apiVersion: v2\nname: cart\nversion: 1.0.0\n",
-	"chart/values.yaml": "size: 2\nshrink: true\nwindow: {revisions: 2}\nsteps:\n- setWeight: 5\n- setWeight: 100\n",
+	"chart/values.yaml": "size: 2\ntiming: {}\nshrink: true\nwindow: {revisions: 2}\nsteps:\n- setWeight: 5\n- setWeight: 100\n",
 	"chart/templates/rollout.yaml": `apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata:
   name: {{ .Release.Name }}
 spec:
   replicas: {{ .Values.size }}
+  minReadySeconds: {{ .Values.timing.ready | default 5 }}
   {{- with .Values.window }}
   rollbackWindow:
     {{- toYaml . | nindent 4 }}
@@ -100,6 +101,10 @@ func TestTryEdits(t *testing.T) {
 		"a switch is turned off": {
 			files: withValues("shrink: true\n"), edits: []Edit{remove(canary + "dynamicStableScale")},
 			want: "env/prod.yaml|-shrink: true|+shrink: false",
+		},
+		"a value that no file sets": {
+			files: withValues("size: 3\n"), edits: []Edit{{Field: "spec.minReadySeconds", Value: int64(9)}},
+			want: "env/prod.yaml|+timing:|+ready: 9",
 		},
 		"a field that no value sets": {
 			files: withValues("{}\n"), edits: []Edit{{Field: canary + "maxUnavailable", Value: int64(0)}},

@@ -29,6 +29,8 @@ type values struct {
 	find func(path ...string) yamlpos.Position
 	// partOf, if not nil, is the built HelmRelease whose spec.values these are. A patch may have set them.
 	partOf *manifest.Object
+	// isWholeFile is set if the file holds nothing but these values.
+	isWholeFile bool
 	// reread, if not nil, returns the values after their file was replaced.
 	reread func(replacedFiles) (*values, error)
 }

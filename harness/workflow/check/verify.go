@@ -16,8 +16,12 @@ import (
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
-// maxFixTrials limits how many fixes one run verifies. docs/limits.md lists it.
-const maxFixTrials = 200
+// One run verifies at most maxFixTrials fixes. A fix counts once more for every objectsPerTrial objects
+// that must be rendered again for it. docs/limits.md lists these limits.
+const (
+	maxFixTrials    = 200
+	objectsPerTrial = 20
+)
 
 // fixTrial is one set of edits for one workload. Findings with the same cause share it.
 type fixTrial struct {
@@ -37,10 +41,9 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 	var byKey map[string]*fixTrial
 	if w.FixSource != nil {
 		var skipped int
-		if trials, byKey, skipped = planTrials(found); skipped > 0 {
+		if trials, byKey, skipped = w.planTrials(found); skipped > 0 {
 			w.report.Notes = append(w.report.Notes, fmt.Sprintf(
-				"fixes without a diff or verification: %d, because one run verifies at most %d; check fewer paths at a time",
-				skipped, maxFixTrials))
+				"fixes that were not verified and have no diff: %d; check fewer paths at a time to get them", skipped))
 		}
 	}
 	v := &fixVerifier{w, f, sync.OnceValue(func() pdbIndex { return workloadsByPDB(f) })}
@@ -63,7 +66,7 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 
 // planTrials selects the fixes to verify: errors before warnings, and within a severity the best fix
 // of every finding before the alternatives. It also returns the number of fixes beyond the limit.
-func planTrials(found []ruleFinding) (trials []*fixTrial, byKey map[string]*fixTrial, skipped int) {
+func (w *reportBuilder) planTrials(found []ruleFinding) (trials []*fixTrial, byKey map[string]*fixTrial, skipped int) {
 	type proposal struct{ severity, rank, finding int }
 	severities := []findings.Severity{findings.SeverityError, findings.SeverityWarning, findings.SeverityInfo}
 	var all []proposal
@@ -76,13 +79,15 @@ func planTrials(found []ruleFinding) (trials []*fixTrial, byKey map[string]*fixT
 	}
 	slices.SortStableFunc(all, func(a, b proposal) int { return cmp.Or(a.severity-b.severity, a.rank-b.rank) })
 	byKey = map[string]*fixTrial{}
+	spent := 0
 	for _, at := range all {
 		f := found[at.finding]
 		key := trialKey(f, f.proposed[at.rank])
 		if _, planned := byKey[key]; planned {
 			continue
 		}
-		if byKey[key] = nil; len(trials) < maxFixTrials {
+		if byKey[key] = nil; spent < maxFixTrials {
+			spent += 1 + w.FixSource.RenderedWith(f.workload)/objectsPerTrial
 			byKey[key] = &fixTrial{workload: f.workload, edits: f.proposed[at.rank].edits}
 			trials = append(trials, byKey[key])
 		}
