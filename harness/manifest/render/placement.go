@@ -9,9 +9,9 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// placement is one guess at how to write an edit into files. Rendering shows whether it is right.
+// placement is one guess at how to write an edit into a file. Rendering shows whether it is right.
 type placement struct {
-	changes []fileChange
+	fileChange
 	// effect is the edit, or an equivalent one.
 	effect Edit
 }
@@ -28,13 +28,13 @@ type fileChange struct {
 // placements returns the ways to write an edit, least invasive first: the line that decides the
 // field, then the template that writes it.
 func (s *Result) placements(e Edit) []placement {
-	if e.Object.ExportedFromCluster || e.Field == "" {
+	if e.Object.ExportedFromCluster || len(e.change().Path) == 0 {
 		return nil
 	}
 	var out []placement
 	add := func(effect Edit, changes []fileChange) {
 		for _, c := range changes {
-			out = append(out, placement{[]fileChange{c}, effect})
+			out = append(out, placement{c, effect})
 		}
 	}
 	at := s.FieldOrigin(e.Object, e.Field)

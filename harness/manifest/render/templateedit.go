@@ -5,6 +5,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/yamledit"
@@ -46,17 +47,14 @@ func (s *Result) templateChanges(e Edit) []fileChange {
 	return out
 }
 
-// valueUse matches a Helm value in a template.
-var valueUse = regexp.MustCompile(`\.Values\.(\w+(?:\.\w+)*)`)
-
 // referredValues returns up to two Helm values that a template uses on a line or that are named like a
 // field. Tracing does not find a value that no file sets.
 func referredValues(template []byte, line int, field string) [][]string {
 	var found []string
 	for i, text := range bytes.Split(template, []byte("\n")) {
-		for _, m := range valueUse.FindAllSubmatch(text, -1) {
+		for _, m := range valueReference.FindAllSubmatch(text, -1) {
 			if i+1 == line || bytes.HasSuffix(m[0], []byte("."+field)) {
-				found = append(found, string(m[1]))
+				found = append(found, strings.ReplaceAll(string(m[1]), ")", ""))
 			}
 		}
 	}

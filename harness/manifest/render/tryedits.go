@@ -26,7 +26,7 @@ type Patch struct {
 	Objects EditedObjects
 }
 
-// maxRendersPerPatch limits how many changes of files TryEdits renders.
+// maxRendersPerPatch limits how many changes of existing lines TryEdits renders.
 const maxRendersPerPatch = 12
 
 var errNoPatch = errors.New("no change of the files gives the edited object")
@@ -34,35 +34,23 @@ var errNoPatch = errors.New("no change of the files gives the edited object")
 // TryEdits finds a change of the files that has the effect of the edits. It tries the places that may
 // decide each field, and renders the changed files in memory. It may be called concurrently.
 func (s *Result) TryEdits(edits []Edit) (Patch, error) {
-	candidates := make([][]placement, len(edits))
-	for i, e := range edits {
-		if candidates[i] = s.placements(e); len(candidates[i]) == 0 {
-			return Patch{}, errNoPatch
-		}
+	if len(edits) == 0 {
+		return Patch{}, errNoPatch
 	}
-	t := &patchSearch{Result: s}
-	chosen := lists.Map(candidates, func(of []placement) placement { return of[0] })
-	patch, err := t.try(chosen)
-	if err == nil {
+	t, candidates := &patchSearch{Result: s}, lists.Map(edits, s.placements)
+	if patch, err := t.editInPlace(candidates); err == nil {
 		return patch, nil
 	}
-	for i, of := range candidates {
-		if len(edits) == 1 {
-			of = of[1:]
-		}
-		at := slices.IndexFunc(of, func(p placement) bool {
-			patch, err = t.try([]placement{p})
-			return err == nil
-		})
-		if at < 0 {
-			return Patch{}, errNoPatch
-		}
-		chosen[i] = of[at]
+	added, ok := s.overlayPatch(edits)
+	if !ok {
+		return Patch{}, errNoPatch
 	}
-	if len(edits) == 1 {
-		return patch, nil
+	t.renders = 0
+	patch, err := t.try([]fileChange{added}, edits)
+	if err != nil && len(edits) == 1 && len(candidates[0]) > 0 { // an entry of "replicas" overrides patches
+		return t.try([]fileChange{added, candidates[0][0].fileChange}, edits)
 	}
-	return t.try(chosen)
+	return patch, err
 }
 
 // RenderedWith returns the number of objects that TryEdits renders for an edit of o.
@@ -79,18 +67,47 @@ type patchSearch struct {
 	renders int
 }
 
-// try returns the patch that consists of the placements, or an error if it does not have their
-// effects.
-func (t *patchSearch) try(chosen []placement) (Patch, error) {
-	var changes []fileChange
-	for _, p := range chosen {
-		changes = append(changes, p.changes...)
+// editInPlace chooses one of the candidates of each edit. It tries the likeliest ones together, and if
+// that fails, it tries each edit's candidates on their own.
+func (t *patchSearch) editInPlace(candidates [][]placement) (Patch, error) {
+	if slices.ContainsFunc(candidates, func(of []placement) bool { return len(of) == 0 }) {
+		return Patch{}, errNoPatch
 	}
+	chosen := lists.Map(candidates, func(of []placement) placement { return of[0] })
+	patch, err := t.tryPlacements(chosen...)
+	if err == nil {
+		return patch, nil
+	}
+	for i, of := range candidates {
+		if len(candidates) == 1 {
+			of = of[1:]
+		}
+		at := slices.IndexFunc(of, func(p placement) bool {
+			patch, err = t.tryPlacements(p)
+			return err == nil
+		})
+		if at < 0 {
+			return Patch{}, errNoPatch
+		}
+		chosen[i] = of[at]
+	}
+	if len(candidates) == 1 {
+		return patch, nil
+	}
+	return t.tryPlacements(chosen...)
+}
+
+func (t *patchSearch) tryPlacements(chosen ...placement) (Patch, error) {
+	return t.try(lists.Map(chosen, func(p placement) fileChange { return p.fileChange }),
+		lists.Map(chosen, func(p placement) Edit { return p.effect }))
+}
+
+// try returns the patch that consists of the changes, or an error if it does not have the effects.
+func (t *patchSearch) try(changes []fileChange, effects []Edit) (Patch, error) {
 	files, err := t.changeFiles(changes)
 	if err != nil {
 		return Patch{}, err
 	}
-	effects := lists.Map(chosen, func(p placement) Edit { return p.effect })
 	want, err := ApplyEdits(effects)
 	if t.renders++; err != nil || t.renders > maxRendersPerPatch {
 		return Patch{}, errNoPatch

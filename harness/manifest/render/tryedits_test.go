@@ -59,11 +59,19 @@ spec:
       ` + strings.ReplaceAll(helm, "\n", "\n      ") + "\n"})
 }
 
+func editedOverlay(kustomization string) map[string]string {
+	return map[string]string{"base/kustomization.yaml": "resources: [all.yaml]\n", "base/all.yaml": editedRollout,
+		"prod/kustomization.yaml": "resources: [../base]\nnamePrefix: prod-\n" + kustomization}
+}
+
 func TestTryEdits(t *testing.T) {
 	t.Parallel()
 	const canary = "spec.strategy.canary."
 	remove := func(field string) Edit { return Edit{Op: EditDelete, Field: field} }
 	resize := []Edit{{Field: "spec.replicas", Value: int64(6)}}
+	const mergePatch = "patches:\n- patch: |-\n    apiVersion: argoproj.io/v1alpha1\n    kind: Rollout\n" +
+		"    metadata: {name: cart}\n    spec:\n      replicas: 3\n"
+	const jsonPatch = "patches:\n- target: {kind: Rollout}\n  patch: |-\n    - op: replace\n      path: /spec/replicas\n      value: 3\n"
 	withValues := func(text string) map[string]string {
 		return mergeFiles(editedChart, map[string]string{"env/prod.yaml": text})
 	}
@@ -116,6 +124,20 @@ func TestTryEdits(t *testing.T) {
 		},
 		"values of an Application":       {files: chartApplication("values: |\n  size: 3"), edits: resize, want: "app.yaml|-size: 3|+size: 6"},
 		"valuesObject of an Application": {files: chartApplication("valuesObject:\n  size: 3"), edits: resize, want: "app.yaml|-size: 3|+size: 6"},
+		"a base that overlays share": {
+			files: mergeFiles(editedOverlay(""), map[string]string{"test/kustomization.yaml": "resources: [../base]\n"}), edits: resize,
+			want: "base/all.yaml|-replicas: 4|+replicas: 6", shared: []string{"base/all.yaml"},
+		},
+		"a merge patch": {files: editedOverlay(mergePatch), edits: resize, want: "prod/kustomization.yaml|-replicas: 3|+replicas: 6"},
+		"a JSON patch":  {files: editedOverlay(jsonPatch), edits: resize, want: "prod/kustomization.yaml|-value: 3|+value: 6"},
+		"a field of the base and a merge patch": {
+			files: editedOverlay(mergePatch), edits: []Edit{remove("spec.replicas")},
+			want: "prod/kustomization.yaml|-replicas: 3|+replicas: null",
+		},
+		"a field of the base and a JSON patch": {
+			files: editedOverlay(jsonPatch), edits: []Edit{remove("spec.replicas")},
+			want: "prod/kustomization.yaml|+- patch: ||+- op: remove|+path: /spec/replicas|+target:|+kind: Rollout|+name: cart",
+		},
 		"a parameter of an Application": {
 			files: chartApplication("parameters:\n- name: size\n  value: '3'"), edits: resize, want: "app.yaml|-value: '3'|+value: '6'",
 		},

@@ -1,0 +1,69 @@
+package render
+
+import (
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"sigs.k8s.io/kustomize/api/konfig"
+	"sigs.k8s.io/yaml"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/yamledit"
+)
+
+// overlayPatch returns the change that adds the edits of one object as a JSON patch to the
+// kustomization that deploys it. That works where no single line decides a field, for example
+// because the base and a patch both set it.
+func (s *Result) overlayPatch(edits []Edit) (fileChange, bool) {
+	o := edits[0].Object
+	built, ok := s.units[o.RenderingID].(*overlay)
+	if !ok || slices.ContainsFunc(edits, func(e Edit) bool { return e.Object.Unstructured != o.Unstructured }) {
+		return fileChange{}, false
+	}
+	operations, err := yaml.Marshal(lists.Map(inApplyOrder(edits, Edit.change), jsonPatchOperation))
+	for _, name := range konfig.RecognizedKustomizationFileNames() {
+		file := path.Join(built.request.dir, name)
+		kustomization, ok := yamledit.ValueAt(s.editableText(file), math.MaxInt, nil).(map[string]any)
+		if !ok || err != nil {
+			continue
+		}
+		// Patches apply before the kustomization's own prefix and suffix.
+		target := strings.TrimPrefix(o.GetName(), manifest.StringAt(kustomization, "namePrefix"))
+		target = strings.TrimSuffix(target, manifest.StringAt(kustomization, "nameSuffix"))
+		patches, _ := kustomization["patches"].([]any)
+		_, _, line := yamledit.DocumentBounds(s.editableText(file), math.MaxInt)
+		return fileChange{file: file, Change: yamledit.Change{
+			Line: line, Op: EditInsert, Path: []string{"patches", strconv.Itoa(len(patches))},
+			Value: map[string]any{"target": map[string]any{"kind": o.GetKind(), "name": target}, "patch": string(operations)},
+		}}, true
+	}
+	return fileChange{}, false
+}
+
+// pointerEscapes escapes an element of a JSON pointer (RFC 6901).
+var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
+
+// jsonPatchOperation returns an edit as an operation of a JSON patch (RFC 6902).
+func jsonPatchOperation(e Edit) map[string]any {
+	c := e.change()
+	depth := len(c.Path)
+	for ; depth > 1; depth-- { // an operation does not create parents
+		if parent, _ := valueAt(e.Object.Object, c.Path[:depth-1]); parent != nil {
+			break
+		}
+	}
+	out := map[string]any{"op": "add", "path": "/" + strings.Join(lists.Map(c.Path[:depth], pointerEscapes.Replace), "/")}
+	if e.Op == EditDelete {
+		out["op"] = "remove"
+		return out
+	}
+	if _, exists := valueAt(e.Object.Object, c.Path[:depth]); exists && e.Op == EditSet {
+		out["op"] = "replace"
+	}
+	out["value"], _ = yamledit.Change{Path: c.Path[depth:], Value: e.Value}.ApplyToValue(nil)
+	return out
+}
