@@ -155,7 +155,8 @@ func (v *fixVerifier) run(t *fixTrial) {
 		}
 	}
 	related := v.relatedObjects(t)
-	if t.before, t.err = v.checkCopies(related); t.err == nil {
+	if before, err := v.checkCopies(related); err == nil {
+		t.before = before
 		t.after, t.err = v.checkCopies(lists.Map(related, t.patch.Objects.Of))
 	}
 }
