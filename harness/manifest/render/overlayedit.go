@@ -44,8 +44,8 @@ func (s *Result) overlayPatch(edits []Edit) (fileChange, bool) {
 	return fileChange{}, false
 }
 
-// pointerEscapes escapes an element of a JSON pointer (RFC 6901).
-var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
+// pointerEscaper escapes an element of a JSON pointer (RFC 6901).
+var pointerEscaper = strings.NewReplacer("~", "~0", "/", "~1")
 
 // jsonPatchOperation returns an edit as an operation of a JSON patch (RFC 6902).
 func jsonPatchOperation(e Edit) map[string]any {
@@ -56,7 +56,7 @@ func jsonPatchOperation(e Edit) map[string]any {
 			break
 		}
 	}
-	out := map[string]any{"op": "add", "path": "/" + strings.Join(lists.Map(c.Path[:depth], pointerEscapes.Replace), "/")}
+	out := map[string]any{"op": "add", "path": "/" + strings.Join(lists.Map(c.Path[:depth], pointerEscaper.Replace), "/")}
 	if e.Op == EditDelete {
 		out["op"] = "remove"
 		return out
