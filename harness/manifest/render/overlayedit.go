@@ -2,12 +2,10 @@ package render
 
 import (
 	"math"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
 
-	"sigs.k8s.io/kustomize/api/konfig"
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/manifest"
@@ -25,23 +23,17 @@ func (s *Result) overlayPatch(edits []Edit) (fileChange, bool) {
 		return fileChange{}, false
 	}
 	operations, err := yaml.Marshal(lists.Map(inApplyOrder(edits, Edit.change), jsonPatchOperation))
-	for _, name := range konfig.RecognizedKustomizationFileNames() {
-		file := path.Join(built.request.dir, name)
-		kustomization, ok := yamledit.ValueAt(s.editableText(file), math.MaxInt, nil).(map[string]any)
-		if !ok || err != nil {
-			continue
-		}
-		// Patches apply before the kustomization's own prefix and suffix.
-		target := strings.TrimPrefix(o.GetName(), manifest.StringAt(kustomization, "namePrefix"))
-		target = strings.TrimSuffix(target, manifest.StringAt(kustomization, "nameSuffix"))
-		patches, _ := kustomization["patches"].([]any)
-		_, _, line := yamledit.DocumentBounds(s.editableText(file), math.MaxInt)
-		return fileChange{file: file, Change: yamledit.Change{
-			Line: line, Op: EditInsert, Path: []string{"patches", strconv.Itoa(len(patches))},
-			Value: map[string]any{"target": map[string]any{"kind": o.GetKind(), "name": target}, "patch": string(operations)},
-		}}, true
-	}
-	return fileChange{}, false
+	text := s.editableText(built.root.file)
+	kustomization, ok := yamledit.ValueAt(text, math.MaxInt, nil).(map[string]any)
+	// Patches apply before the kustomization's own prefix and suffix.
+	target := strings.TrimPrefix(o.GetName(), manifest.StringAt(kustomization, "namePrefix"))
+	target = strings.TrimSuffix(target, manifest.StringAt(kustomization, "nameSuffix"))
+	patches, _ := kustomization["patches"].([]any)
+	_, _, line := yamledit.DocumentBounds(text, math.MaxInt)
+	return fileChange{file: built.root.file, shared: built.root.readers > 1, Change: yamledit.Change{
+		Line: line, Op: EditInsert, Path: []string{"patches", strconv.Itoa(len(patches))},
+		Value: map[string]any{"target": map[string]any{"kind": o.GetKind(), "name": target}, "patch": string(operations)},
+	}}, ok && err == nil
 }
 
 // pointerEscaper escapes an element of a JSON pointer (RFC 6901).

@@ -78,8 +78,11 @@ func (s *Result) changesAt(at Origin, e Edit) []fileChange {
 	for _, f := range yamledit.FieldsAt(content, at.Line) {
 		switch item, name, ok := valueHolder(f); {
 		case !ok:
+		case e.Op == EditDelete && name != want.Path[len(want.Path)-1]:
+			if add(sameValue, nil, item); leafCount(f.Value) == 1 {
+				continue // the item is not valid without its value
+			}
 		case e.Op == EditDelete:
-			add(sameValue, nil, item)
 		case slices.Contains(item, "parameters"): // Argo CD accepts only text
 			add(isOrigin, text(e.Value), item, []string{name})
 		default:
