@@ -59,6 +59,45 @@ spec:
       ` + strings.ReplaceAll(helm, "\n", "\n      ") + "\n"})
 }
 
+func chartHelmRelease(spec string) map[string]string {
+	return mergeFiles(editedChart, map[string]string{"release.yaml": `apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata: {name: shop, namespace: shop}
+spec: {url: "https://git.example.com/shop.git"}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: cart, namespace: shop}
+data:
+  values.yaml: |
+    size: 5
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: cart, namespace: shop}
+spec:
+  chart: {spec: {chart: ./chart, sourceRef: {kind: GitRepository, name: shop}}}
+  ` + spec + "\n"})
+}
+
+const chartApplicationSet = `apiVersion: argoproj.io/v1alpha1
+kind: ApplicationSet
+metadata: {name: carts}
+spec:
+  generators:
+  - list: {elements: [{env: prod}]}
+  template:
+    metadata: {name: 'cart-{{env}}'}
+    spec:
+      destination: {namespace: '{{env}}'}
+      source:
+        repoURL: https://git.example.com/shop.git
+        path: chart
+        helm:
+          valuesObject:
+            size: 3
+`
+
 func editedOverlay(kustomization string) map[string]string {
 	return map[string]string{"base/kustomization.yaml": "resources: [all.yaml]\n", "base/all.yaml": editedRollout,
 		"prod/kustomization.yaml": "resources: [../base]\nnamePrefix: prod-\n" + kustomization}
@@ -124,6 +163,15 @@ func TestTryEdits(t *testing.T) {
 		},
 		"values of an Application":       {files: chartApplication("values: |\n  size: 3"), edits: resize, want: "app.yaml|-size: 3|+size: 6"},
 		"valuesObject of an Application": {files: chartApplication("valuesObject:\n  size: 3"), edits: resize, want: "app.yaml|-size: 3|+size: 6"},
+		"values of an ApplicationSet": {
+			files: mergeFiles(editedChart, map[string]string{"set.yaml": chartApplicationSet}), edits: resize, want: "set.yaml|-size: 3|+size: 6",
+		},
+		"values of a HelmRelease": {
+			files: chartHelmRelease("values: {size: 3}"), edits: resize, want: "release.yaml|-values: {size: 3}|+values: {size: 6}",
+		},
+		"a ConfigMap of a HelmRelease": {
+			files: chartHelmRelease("valuesFrom: [{kind: ConfigMap, name: cart}]"), edits: resize, want: "release.yaml|-size: 5|+size: 6",
+		},
 		"a base that overlays share": {
 			files: mergeFiles(editedOverlay(""), map[string]string{"test/kustomization.yaml": "resources: [../base]\n"}), edits: resize,
 			want: "base/all.yaml|-replicas: 4|+replicas: 6", shared: []string{"base/all.yaml"},
