@@ -195,7 +195,7 @@ func (p *reconciler) otherSize(v View, rs *ReplicaSet) int {
 // rollout/replicaset.go:321 (v1.8.2), :397 (v1.9.2)
 func (p *reconciler) referenced(version string) bool {
 	s, w := &p.start.Status, &p.m.world
-	names := []string{s.StableVersion, s.CurrentVersion}
+	names := append(make([]string, 0, 6), s.StableVersion, s.CurrentVersion)
 	if s.HasWeights {
 		names = append(names, s.Weights.CanaryVersion, s.Weights.StableVersion)
 	}

@@ -61,12 +61,13 @@ func Run(f *manifest.Set, o Options) *findings.Report {
 // evaluateRules returns the findings of all rules, with fixes that are only proposed.
 func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 	invalid, f := w.specFindings(f)
-	groups := w.evaluateRollouts(f)
+	groups := groupRollouts(f)
+	simulated := w.modelFindings(groups)
 	w.report.Skipped = skippedRules(groups)
 	found := slices.Concat(
 		invalid,
 		w.autoscalerFindings(f),
-		w.modelFindings(groups),
+		simulated,
 		w.workloadFindings(f),
 	)
 	if w.FaultSearchDuration > 0 {
@@ -78,18 +79,12 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 	return found
 }
 
-// evaluateRollouts groups the Rollouts by spec and evaluates rolloutRules for each group.
-func (a *evaluator) evaluateRollouts(f *manifest.Set) []*specGroup {
+// groupRollouts reads the Rollouts and groups them by spec.
+func groupRollouts(f *manifest.Set) []*specGroup {
 	all := slices.Concat(f.Rollouts, f.DuplicateRollouts)
 	members := make([]rolloutEntry, len(all))
 	parallel.For(len(all), func(i int) { members[i] = readRollout(f, all[i]) })
-	groups := groupBySpec(members)
-	parallel.For(len(groups), func(i int) {
-		for at := range rolloutRules {
-			groups[i].results[at] = a.evaluateSizes(&rolloutRules[at], groups[i].normalizedSpec, groups[i].sizes)
-		}
-	})
-	return groups
+	return groupBySpec(members)
 }
 
 // readRollout normalizes a Rollout and determines its replica range.
@@ -151,11 +146,15 @@ func (k *specGroup) unsupportedReason(replicas int) string {
 // groupBySpec groups Rollouts by normalized spec.
 func groupBySpec(members []rolloutEntry) []*specGroup {
 	var out []*specGroup
-	of := map[string]*specGroup{}
+	type groupKey struct {
+		spec    specKey
+		problem string
+	}
+	of := map[groupKey]*specGroup{}
 	for _, m := range members {
-		key := m.problem
+		key := groupKey{problem: m.problem}
 		if m.normalizedSpec != nil {
-			key = string(m.normalizedSpec.key[:])
+			key.spec = m.key
 		}
 		k := of[key]
 		if k == nil {

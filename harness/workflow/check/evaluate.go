@@ -71,9 +71,9 @@ func once[T any](m *sync.Map, key string, do func() T) T {
 }
 
 func (a *evaluator) evaluate(s *rule, of *normalizedSpec, replicas int) evaluation {
-	entry, ok := a.bySpec.Load(of.key)
+	entry, ok := a.bySpec.Load(of.keyFor(s))
 	if !ok {
-		entry, _ = a.bySpec.LoadOrStore(of.key, &specResults{})
+		entry, _ = a.bySpec.LoadOrStore(of.keyFor(s), &specResults{})
 	}
 	known := entry.(*specResults)
 	known.mu.Lock()

@@ -134,6 +134,29 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 	})
 }
 
+// The evaluator shares the results of rules that do not roll back between specs that differ only in
+// rollbackWindow.
+func TestOnlyRollbacksDependOnTheWindow(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		of, replicas := specs(t), rapid.IntRange(1, 12).Draw(t, "replicas")
+		a := &evaluator{version: rapid.SampledFrom([]string{"v1.7.2", "v1.8.2", "v1.9.2", "v1.10.1"}).Draw(t, "version")}
+		for i := range rolloutRules {
+			if rolloutRules[i].RollsBack {
+				continue
+			}
+			result := func(window *v1alpha1.RollbackWindowSpec) string {
+				changed := of.with(func(spec *v1alpha1.RolloutSpec) { spec.RollbackWindow = window })
+				got := a.queryFor(&rolloutRules[i], changed).evaluate(a.version, replicas)
+				return fmt.Sprint(got.violations, got.impacts, got.unsupported)
+			}
+			if with, without := result(&v1alpha1.RollbackWindowSpec{Revisions: maxOrdinaryWindow}), result(nil); with != without {
+				t.Fatalf("%s: %s with a window, %s without", rolloutRules[i].ID, with, without)
+			}
+		}
+	})
+}
+
 // A printed reproduction command must parse and must predict the same violations, whether it names
 // the Rollout's file or repeats the options of the check.
 func TestReproduceCommandsPredictSameViolations(t *testing.T) {

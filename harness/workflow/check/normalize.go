@@ -32,8 +32,24 @@ type normalizedSpec struct {
 	parsed weak.Pointer[parsedSpec]
 }
 
-// specKey is a hash that identifies a normalized spec.
-type specKey [sha256.Size]byte
+// specKey identifies a normalized spec.
+type specKey struct {
+	hash [sha256.Size]byte
+	// rollbackWindow is the number of revisions, if hash leaves the field out.
+	rollbackWindow int32
+}
+
+// maxOrdinaryWindow is the largest rollbackWindow that every scenario accepts.
+const maxOrdinaryWindow = 10
+
+// keyFor returns a key that is equal for specs that have the same results for a rule. Most rules
+// have the same results with and without rollbackWindow, whose removal is a frequent fix.
+func (of *normalizedSpec) keyFor(s *rule) specKey {
+	if s.RollsBack {
+		return of.key
+	}
+	return specKey{hash: of.key.hash}
+}
 
 // parsedSpec is a normalized spec in the form that scenarios read.
 type parsedSpec struct {
@@ -80,11 +96,16 @@ func normalizeRollout(f *manifest.Set, ro manifest.Object) (of *normalizedSpec, 
 }
 
 func newNormalizedSpec(spec v1alpha1.RolloutSpec) *normalizedSpec {
-	key, err := json.Marshal(spec)
+	out := &normalizedSpec{spec: spec}
+	if w := spec.RollbackWindow; w != nil && 0 < w.Revisions && w.Revisions <= maxOrdinaryWindow {
+		out.key.rollbackWindow, spec.RollbackWindow = w.Revisions, nil
+	}
+	text, err := json.Marshal(spec)
 	if err != nil {
 		panic(err) // the value was decoded from JSON
 	}
-	return &normalizedSpec{spec: spec, key: sha256.Sum256(key)}
+	out.key.hash = sha256.Sum256(text)
+	return out
 }
 
 // steps returns the canary steps, or nil for a blue-green Rollout.

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"runtime"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -10,8 +11,34 @@ import (
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
-// modelFindings returns the findings of rolloutRules.
-func (w *reportBuilder) modelFindings(groups []*specGroup) []ruleFinding {
+// groupsPerProcessor sets the size of the batches in which groups are evaluated. Only one batch
+// keeps its parsed specs and candidate fixes in memory.
+const groupsPerProcessor = 16
+
+// modelFindings evaluates rolloutRules for each group, and returns the findings.
+func (w *reportBuilder) modelFindings(groups []*specGroup) (out []ruleFinding) {
+	for batch := range slices.Chunk(groups, groupsPerProcessor*runtime.GOMAXPROCS(0)) {
+		parsed := make([]*parsedSpec, len(batch))
+		parallel.For(len(batch), func(i int) {
+			k := batch[i]
+			if k.normalizedSpec != nil {
+				parsed[i] = k.parse()
+			}
+			for at := range rolloutRules {
+				k.results[at] = w.evaluateSizes(&rolloutRules[at], k.normalizedSpec, k.sizes)
+			}
+		})
+		out = append(out, w.batchFindings(batch)...)
+		runtime.KeepAlive(parsed)
+		for _, k := range batch {
+			k.diagnoses.Clear()
+		}
+	}
+	return out
+}
+
+// batchFindings returns the findings of groups whose rules are evaluated.
+func (w *reportBuilder) batchFindings(groups []*specGroup) []ruleFinding {
 	var members []rolloutEntry
 	var of []*specGroup
 	for _, k := range groups {
@@ -68,7 +95,7 @@ func (w *reportBuilder) diagnosedFinding(m rolloutEntry, d *diagnosis) ruleFindi
 	out.Severity, out.Summary = d.severity(m.normalizedSpec), d.rule.summary(d.violations[n], d.impacts[n])
 	out.CauseKey, out.FixedInVersion, out.ReproduceArgs = d.causeKey, d.fixedIn, w.reproduceArgs(d.rule, m, n)
 	if d.smallestFix != nil {
-		out.SuggestedEdit = &d.smallestFix.Edit
+		out.SuggestedEdit = new(d.smallestFix.Edit) // a copy, so that the candidates can be freed
 		w.locateFix(&out.Finding, m.Object)
 	}
 	out.proposed = lists.Map(d.fixes, func(fix *candidateFix) proposedFix { return fix.proposedFor(m.Object) })

@@ -20,6 +20,9 @@ type rule struct {
 	Scenario       string
 	ParamOverrides []string
 	FinalValues    []finalValue
+	// RollsBack is set if the scenario deploys an earlier version again. Other rules must not depend
+	// on spec.rollbackWindow.
+	RollsBack bool
 	// ExtraGuards lists the IDs of safety limits that this rule checks in addition to
 	// defaultGuards.
 	ExtraGuards []string
@@ -62,7 +65,7 @@ var rolloutRules = []rule{
 	},
 	{
 		ID: "rollback", Subject: "a rollback",
-		TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",
+		TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window", RollsBack: true,
 	},
 	{
 		ID: "abort", Subject: "an update that is aborted midway",
@@ -78,7 +81,7 @@ var rolloutRules = []rule{
 	{
 		ID: "undo", Subject: "an update that is rolled back midway",
 		TriggerEvent: "an update is rolled back midway", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{partial update}, roll back]"},
+		ParamOverrides: []string{"script=[{partial update}, roll back]"}, RollsBack: true,
 	},
 	{
 		ID: "promote-full", Subject: "an update with promote --full",
@@ -100,13 +103,13 @@ var rolloutRules = []rule{
 	{
 		ID: "blue-green-rollback", Subject: "a rollback",
 		TriggerEvent: "a blue-green Rollout is rolled back to the previous version",
-		Scenario:     "blue-green", ParamOverrides: []string{"course=rollback"},
+		Scenario:     "blue-green", ParamOverrides: []string{"course=rollback"}, RollsBack: true,
 		FinalValues: []finalValue{{ClaimID: "active", Value: "1",
 			FailureText: "the active Service still selects the version that was rolled back"}},
 	},
 	{
 		ID: "rollback-window", Subject: "if you set rollbackWindow, a rollback",
-		TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",
+		TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window", RollsBack: true,
 		ParamOverrides: []string{"rollbackWindow=1"},
 		Precondition:   "spec.rollbackWindow is set",
 	},

@@ -172,11 +172,31 @@ func (r *manifestReader) canary(out map[string]paramValue, canary v1alpha1.Canar
 // convertSteps returns steps as Steps, so that each scenario need not decode them again. It returns
 // invalid steps unchanged: decoding them into a parameter reports the error.
 func convertSteps(steps []v1alpha1.CanaryStep) any {
-	var out Steps
-	if raw, err := json.Marshal(steps); err != nil || json.Unmarshal(raw, &out) != nil {
-		return steps
+	out := make(Steps, len(steps))
+	for i, step := range steps {
+		var err error
+		switch {
+		case step.SetWeight != nil && step == (v1alpha1.CanaryStep{SetWeight: step.SetWeight}):
+			out[i] = SetWeight(int(*step.SetWeight))
+		case step.Pause != nil && step.Pause.Duration != nil && step == (v1alpha1.CanaryStep{Pause: step.Pause}):
+			out[i].Pause = &Pause{Duration: &PauseDuration{}}
+			err = reencode(step.Pause.Duration, out[i].Pause.Duration)
+		default:
+			err = reencode(step, &out[i])
+		}
+		if err != nil {
+			return steps
+		}
 	}
 	return out
+}
+
+func reencode(from any, to json.Unmarshaler) error {
+	raw, err := json.Marshal(from)
+	if err != nil {
+		return err
+	}
+	return to.UnmarshalJSON(raw)
 }
 
 func (r *manifestReader) blueGreen(out map[string]paramValue, blue v1alpha1.BlueGreenStrategy) {
