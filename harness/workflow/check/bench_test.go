@@ -90,7 +90,7 @@ func autoscalerOf(name string, minReplicas, maxReplicas int) string {
 	return fmt.Sprintf(`apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata: {name: %[1]s, namespace: shop}
-spec: {minReplicas: %[2]d, maxReplicas: %[3]d, scaleTargetRef: {kind: Rollout, name: %[1]s}}
+spec: {minReplicas: %[2]d, maxReplicas: %[3]d, scaleTargetRef: {apiVersion: argoproj.io/v1alpha1, kind: Rollout, name: %[1]s}}
 `, name, minReplicas, maxReplicas)
 }
 
