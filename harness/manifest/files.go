@@ -255,6 +255,7 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 	real := r.repo.RealPath(name)
 	switch {
 	case r.seen[real] || info.IsDir() && strings.HasPrefix(entry.Name(), "."):
+	case r.skipCharts && entry.Name() == "node_modules": // packages bring example manifests
 	case info.IsDir():
 		r.seen[real] = true
 		err = r.readDirectory(name)

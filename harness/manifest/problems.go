@@ -144,7 +144,7 @@ func invalidCompanion(o Object) (field []string, err error) {
 		case gvk.Kind == kind && gvk.Group != group && (gvk.Group == "" || suggest.DidYouMean(gvk.Group, []string{group}) != ""):
 			return []string{"apiVersion"}, fmt.Errorf("%s: apiVersion is %q, expected the group %s", o, o.GetAPIVersion(), group)
 		case gvk.Kind != kind && gvk.Group == group && isMisspelling(gvk.Kind, kind):
-			return []string{"kind"}, fmt.Errorf("unknown kind %q, did you mean %q?", gvk.Kind, kind)
+			return []string{"kind"}, fmt.Errorf("unknown kind %q; did you mean %q?", gvk.Kind, kind)
 		}
 	}
 	if s, ok := AsAutoscaler(o); ok {

@@ -241,7 +241,7 @@ func TestInvalidRolloutsAreMarked(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"a patch": {"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: web}\nspec: {replicas: 30}\n",
 			"neither spec.selector nor spec.workloadRef"},
-		"a Helm template":    {change("name: cart", `name: "{{ .Release.Name }}-cart"`), "it is a Helm template: render it first"},
+		"a Helm template":    {change("name: cart", `name: "{{ .Release.Name }}-cart"`), "it is a Helm template; render it first"},
 		"a text as a number": {change("spec:", "spec:\n  replicas: three"), "spec.replicas is a string, expected int32"},
 		"a number as a text": {change("setWeight: 20", `setWeight: "20"`), "setWeight is a string, expected int32"},
 		"a missing Service":  {change("canary: {", "canary: {stableService: gone, "), "refers to Service shop/gone, which"},

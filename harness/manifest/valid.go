@@ -17,14 +17,14 @@ import (
 // specs that the controller rejects.
 func InvalidReason(ro Object) string {
 	if anyString(ro.Object, isHelmAction) {
-		return "it is a Helm template: render it first"
+		return "it is a Helm template; render it first"
 	}
 	var typed v1alpha1.Rollout
 	if err := ConvertUnstructured(ro.Object, &typed); err != nil {
 		return "it is not valid: " + err.Error()
 	}
 	if typed.Spec.Selector == nil && typed.Spec.WorkloadRef == nil && ro.RenderingID == "" {
-		return "it has neither spec.selector nor spec.workloadRef, as a patch of Kustomize: render it first"
+		return "it has neither spec.selector nor spec.workloadRef; if it is a Kustomize patch, render it first"
 	}
 	return ""
 }

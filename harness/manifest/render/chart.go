@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/loader/archive"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 	"helm.sh/helm/v4/pkg/ignore"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -151,7 +153,17 @@ func (c *chartCache) read(dir string) (*chart.Chart, error) {
 	if err := w.files("."); err != nil {
 		return nil, err
 	}
-	return loader.LoadFiles(w.found)
+	out, err := loader.LoadFiles(w.found)
+	if err == nil {
+		return out, nil
+	}
+	_, noSubcharts := c.repo.Stat(path.Join(dir, subcharts))
+	if errors.Is(noSubcharts, fs.ErrNotExist) && !slices.ContainsFunc(w.found, func(f *archive.BufferedFile) bool {
+		return manifest.MentionsWorkload(f.Data) || bytes.Contains(f.Data, []byte("dependencies:"))
+	}) {
+		return nil, unrelatedChartError{err}
+	}
+	return nil, err
 }
 
 // admit counts a newly read chart against the size limits and indexes its files. It returns an

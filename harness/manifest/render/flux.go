@@ -32,11 +32,13 @@ type fluxState struct {
 	labels        map[string]int
 	// referable indexes sources, ConfigMaps and Secrets by kind and name.
 	referable map[string][]manifest.Object
+	// builds are the Kustomize builds so far, by name.
+	builds map[string]*overlay
 }
 
 func newFluxState() fluxState {
 	return fluxState{handled: map[*unstructured.Unstructured]bool{}, keys: map[string]bool{}, units: map[string]*fluxUnit{},
-		substitutions: map[string]*substitution{}, labels: map[string]int{}}
+		substitutions: map[string]*substitution{}, labels: map[string]int{}, builds: map[string]*overlay{}}
 }
 
 // fluxUnit is a planned Kustomization or HelmRelease.
@@ -87,6 +89,7 @@ func (p *planner) waitingFluxObjects() (kustomizations, releases []manifest.Obje
 	p.dropUnlistedFiles()
 	superseded := map[string]bool{}
 	for _, o := range p.kustomize.overlays {
+		p.flux.builds[o.request.name] = o
 		superseded[o.request.name] = o.request.declaredBy == nil && o.root.deployed
 	}
 	p.flux.referable = map[string][]manifest.Object{}

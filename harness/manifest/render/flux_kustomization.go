@@ -219,7 +219,7 @@ func (p *planner) reportSkippedObjects() {
 		p.reportFlux(s.kustomization, causeFluxVariables.errorAt("spec.postBuild.substituteFrom", "%s", detail))
 		for i, o := range p.found.Objects {
 			if o.RenderingID == name {
-				p.found.Objects[i].PartialReason = cmp.Or(o.PartialReason, causeFluxVariables.text)
+				p.found.Objects[i].PartialReason = cmp.Or(o.PartialReason, s.skipped[0])
 			}
 		}
 	}

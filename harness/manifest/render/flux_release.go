@@ -188,6 +188,7 @@ func (p *planner) addFluxValues(o manifest.Object, spec helmRelease, r *renderin
 		case !found:
 			r.failureCause, text = &causeFluxValues, unsetMarker
 			if ref.TargetPath == "" || isDecisiveKey(ref.TargetPath[strings.LastIndex(ref.TargetPath, ".")+1:]) {
+				r.missingValues = ref.String()
 				p.reportFlux(o, causeFluxValues.errorAt(field, "it is checked without %s, which is missing or encrypted", ref))
 				continue
 			}
@@ -206,8 +207,24 @@ func (p *planner) addFluxValues(o manifest.Object, spec helmRelease, r *renderin
 	if err != nil {
 		return causeInvalidValues.errorAt("spec.values", "spec.values is not a mapping")
 	}
+	if build := p.flux.builds[o.RenderingID]; build != nil {
+		inline.partOf, inline.reread = &o, func(files replacedFiles) (*values, error) { return rebuiltValues(build, o, files) }
+	}
 	r.values = slices.Concat(r.values, []*values{inline}, targeted)
 	return nil
+}
+
+// rebuiltValues returns the spec.values that a build gives a HelmRelease after files were replaced.
+func rebuiltValues(build *overlay, release manifest.Object, files replacedFiles) (*values, error) {
+	objects, err := renderWith(build, files)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(objects, func(o manifest.Object) bool { return o.String() == release.String() })
+	if i < 0 {
+		return nil, fmt.Errorf("the build no longer has %s", release)
+	}
+	return inlineValues(objects[i])
 }
 
 // targetPathValues returns values that set one path, as helm --set does.
@@ -246,9 +263,6 @@ func inlineValues(o manifest.Object) (*values, error) {
 	v, err := readValues(&file{name: o.File}, text, o.Line)             // gives numbers the type that Helm does
 	if err != nil {
 		return nil, err
-	}
-	if o.RenderingID != "" {
-		v.partOf = &o
 	}
 	inText := v.find
 	v.find = func(path ...string) yamlpos.Position {

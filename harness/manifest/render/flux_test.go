@@ -1,8 +1,11 @@
 package render
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"reckon.dev/reckon/harness/manifest"
 )
 
 func fluxObject(api, kind, name, spec string) string {
@@ -161,6 +164,13 @@ func TestHelmReleaseValuesAreTracedThroughPatches(t *testing.T) {
 	}))
 	if got := s.FieldOrigin(s.Objects.Rollouts[0], "spec.replicas"); len(s.Objects.Rollouts) != 1 || got.File != "live/size.yaml" || got.Line != 7 {
 		t.Errorf("got %+v of %q", got, deployments(s))
+	}
+	edited := []byte(fluxObject("helm", "HelmRelease", "web", "values:\n  replicas: 11"))
+	objects, err := s.renderAgain(s.Objects.Rollouts[0], replacedFiles{"live/size.yaml": edited})
+	if err != nil || !slices.ContainsFunc(objects, func(o manifest.Object) bool {
+		return manifest.MapAt(o.Object, "spec")["replicas"] == int64(11)
+	}) {
+		t.Errorf("the edited patch has no effect: %v", err)
 	}
 }
 

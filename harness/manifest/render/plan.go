@@ -103,7 +103,9 @@ func (p *planner) load() {
 		for _, beside := range l.used {
 			p.taken[p.charts.repo.RealPath(beside)] = true
 		}
-		if l.err != nil {
+		if _, unrelated := errors.AsType[unrelatedChartError](l.err); unrelated && l.chart == nil {
+			p.report(causeUnrelatedInvalidChart.at(path.Join(dir, chartFile), "", oneLine(l.err)))
+		} else if l.err != nil {
 			p.report(causeInvalidChart.at(path.Join(dir, chartFile), "", "the chart cannot be loaded: "+oneLine(l.err)))
 		} else if l.chart.Metadata.Type != "library" {
 			p.free = append(p.free, l)

@@ -195,10 +195,16 @@ func (s *Result) render(ctx context.Context, all []unit, found *manifest.ParseRe
 		if !isRelease {
 			continue
 		}
-		found.Unrendered = append(found.Unrendered, r.unrendered(made[i], errs[i])...)
+		missing := r.unrendered(made[i], errs[i])
+		found.Unrendered = append(found.Unrendered, missing...)
+		partial := r.missingValues
+		if len(missing) > 0 {
+			partial = "a part of " + r.title()
+		}
 		for _, one := range made[i] {
 			for item, o := range one.objects {
 				r.identity().mark(&o)
+				o.PartialReason = partial
 				out = append(out, o)
 				s.origins[o.Unstructured] = objectRef{r, one.template, item}
 			}

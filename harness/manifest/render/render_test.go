@@ -115,7 +115,7 @@ func TestWhatIsRendered(t *testing.T) {
 			problems: []string{"base/templates/x.yaml: chart base: line 1 of the template's output: yaml: mapping values are not allowed in this context"},
 		},
 		"a chart that is none": {
-			files:    map[string]string{"web/Chart.yaml": "name: web\n", "x.yaml": plain("till")},
+			files:    map[string]string{"web/Chart.yaml": "name: web\n", "web/templates/r.yaml": plain("web"), "x.yaml": plain("till")},
 			want:     []string{"default/till x.yaml:1"},
 			problems: []string{"web/Chart.yaml: the chart cannot be loaded: validation: chart.metadata.version is required"},
 		},

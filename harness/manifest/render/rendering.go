@@ -32,6 +32,8 @@ type rendering struct {
 	cluster            clusterAPIs
 	// failureCause, if not nil, replaces the cause of a template's error. It is set if the values are a guess.
 	failureCause *cause
+	// missingValues names a source of values that the release is rendered without, or is empty.
+	missingValues string
 }
 
 // output holds the objects that one Helm template or one Kustomize build produced, or its error.

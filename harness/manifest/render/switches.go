@@ -48,7 +48,7 @@ func (p *planner) reportDisabledRollouts() {
 		// Helm has parsed these templates within the sandbox's limits.
 		if s, ok := findRolloutSwitch(allTemplates(l.chart)); ok {
 			location := fmt.Sprintf("%s:%d", p.charts.files[s.file].name, s.line)
-			p.report(causeDisabledRollout.at(location, "chart "+l.chart.Name(), s.describe()))
+			p.report(causeDisabledRollout.at(location, l.title(), s.describe()))
 		}
 	}
 }

@@ -68,6 +68,11 @@ func (s *Result) renderAgain(o manifest.Object, files replacedFiles) ([]manifest
 	if u == nil {
 		return nil, errNotRendered
 	}
+	return renderWith(u, files)
+}
+
+// renderWith renders a unit with some files replaced.
+func renderWith(u unit, files replacedFiles) ([]manifest.Object, error) {
 	u, err := u.withFiles(files)
 	if err != nil {
 		return nil, err
@@ -98,7 +103,7 @@ func (r *rendering) withFiles(files replacedFiles) (unit, error) {
 	}
 	out.values = slices.Clone(r.values)
 	for i, v := range r.values {
-		if _, replaced := files[v.from.name]; !replaced {
+		if _, replaced := files[v.from.name]; !replaced && v.partOf == nil {
 			continue
 		}
 		if v.reread == nil {

@@ -34,8 +34,9 @@ var (
 	causeIncompleteDefaults = cause{manifest.RiskNone, "the chart does not render without the values of an environment", ""}
 	causeDisabledRollout    = cause{manifest.RiskNone, "the chart's Rollout is switched off",
 		"To check it, pass values that switch it on with --values."}
-	causeUnrelatedChart   = cause{manifest.RiskNone, "a chart without workloads fails to render", ""}
-	causeRemoteDependency = cause{manifest.RiskExternal, "a dependency of the chart is not in this repository",
+	causeUnrelatedChart        = cause{manifest.RiskNone, "a chart without workloads fails to render", ""}
+	causeUnrelatedInvalidChart = cause{manifest.RiskNone, "a chart without workloads cannot be loaded", ""}
+	causeRemoteDependency      = cause{manifest.RiskExternal, "a dependency of the chart is not in this repository",
 		"Run helm dependency build in the chart's directory first."}
 	causeBrokenDependency = cause{manifest.RiskBroken, "a local dependency of the chart cannot be loaded",
 		"Fix the dependency or its file:// path."}
@@ -43,7 +44,7 @@ var (
 		"If you deploy the chart with them, pass them with --values."}
 )
 
-// at returns an unrendered source with this cause. Its digest covers the name and the given content.
+// at returns an unrendered source with this cause. Its digest covers the given content.
 func (c cause) at(location, name, detail string, content ...any) manifest.UnrenderedSource {
 	return manifest.UnrenderedSource{Location: location, Name: name, Cause: c.text, Detail: detail, Remedy: c.remedy, Risk: c.risk,
 		Digest: manifest.DigestOf(c.text, content)}
@@ -121,12 +122,23 @@ func (r *rendering) failure(err error) manifest.UnrenderedSource {
 func (r *rendering) title() string {
 	switch {
 	case r.with == "":
-		return "chart " + r.chart.chart.Name()
+		return r.chart.title()
 	case r.with == r.file: // a values file
-		return "chart " + r.chart.chart.Name() + " with " + r.with
+		return r.chart.title() + " with " + r.with
 	}
 	return cmp.Or(r.deployedAs, r.with)
 }
+
+// title names a chart by its directory, because several may have the same name.
+func (l *loadedChart) title() string {
+	if l.dir == "." {
+		return "chart " + l.chart.Name()
+	}
+	return "chart " + l.dir
+}
+
+// unrelatedChartError is the error of a chart that Helm rejects, and that cannot contain a workload.
+type unrelatedChartError struct{ error }
 
 // content returns the templates and values of a release, for a digest.
 func (r *rendering) content() []any {

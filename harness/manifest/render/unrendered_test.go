@@ -87,6 +87,10 @@ func TestChartsThatNothingDeploys(t *testing.T) {
 		"a chart name that is not a valid release name": {
 			files: map[string]string{"base/Chart.yaml": chartNamed("Web_2")}, want: []string{"default/web-2 2 (base)"},
 		},
+		"an invalid chart without workloads": {
+			files: map[string]string{"starter/Chart.yaml": "name: {{ name }}\n"},
+			want:  []string{defaults}, gaps: []string{"starter/Chart.yaml: " + causeUnrelatedInvalidChart.text},
+		},
 		"a broken values file": {
 			files: map[string]string{"base/values-prod.yaml": "a: ["},
 			want:  []string{defaults}, gaps: []string{"base/values-prod.yaml: " + causeInvalidValues.text},
@@ -108,6 +112,7 @@ func TestChartsThatNothingDeploys(t *testing.T) {
 		"files without workloads": {
 			files: map[string]string{
 				"kind.yaml": "kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n", "tsconfig.json": "{ // comment\n", "ci.yaml": "a: b: c\n",
+				"node_modules/x/r.yaml": plain("x"), "Chart.dev.yaml": chartNamed("dev"),
 				"board.jsonnet": "{title: 'Latency'}", "results/runs/1/plan.json": "{}", "results/runs/1/seen.yaml": plain("seen"),
 			},
 			want: []string{defaults},
