@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
@@ -218,9 +219,10 @@ func Parse(name string, text []byte) *ParseResult {
 // there is neither a Rollout, Deployment or StatefulSet nor an unrendered source.
 func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 	f := &Set{Problems: found.Problems}
-	f.classify(found.Objects, namespace)
+	objects := lists.Filter(found.Objects, func(o Object) bool { return !isStatusAssertion(o) })
+	f.classify(objects, namespace)
 	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)
-	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
+	if f.indexWorkloads(objects, namespace); len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
 		return nil, NoWorkloadError{f.noRollout()}
 	}
 	return f, nil

@@ -29,6 +29,12 @@ func InvalidReason(ro Object) string {
 	return ""
 }
 
+// isStatusAssertion reports whether a Rollout has a status and no spec. End-to-end tests describe
+// expected states in that way, and it cannot be deployed.
+func isStatusAssertion(o Object) bool {
+	return o.GetKind() == "Rollout" && o.Object["spec"] == nil && o.Object["status"] != nil
+}
+
 // A TypeError reports a field whose value has the wrong type.
 type TypeError struct {
 	// Field is a path without list indexes, such as "spec.strategy.canary.steps.setWeight".

@@ -212,6 +212,10 @@ func (w *reportBuilder) referenceFinding(ro manifest.Object, problems []rolloutv
 		return out
 	}
 	fix := proposedFix{cost: "none"}
+	if isRenamedWith(ro, problems[0]) {
+		fix.cost = "the names then fit only this prefix or suffix. To let Kustomize update them instead, list Argo Rollouts' " +
+			"transformer configuration under configurations"
+	}
 	var names []string
 	for _, p := range problems {
 		value := p.Replacement
@@ -223,6 +227,14 @@ func (w *reportBuilder) referenceFinding(ro manifest.Object, problems []rolloutv
 	fix.description = "refer to " + strings.Join(lists.Unique(names), " and ")
 	out.proposed = []proposedFix{fix}
 	return out
+}
+
+// isRenamedWith reports whether a rendered Rollout has the same prefix and suffix as the object that it
+// probably means, as after Kustomize's namePrefix and nameSuffix.
+func isRenamedWith(ro manifest.Object, p rolloutvalidation.Problem) bool {
+	name, _ := p.Value().(string)
+	prefix, suffix, found := strings.Cut(p.Replacement, name)
+	return found && ro.RenderingID != "" && strings.HasPrefix(ro.GetName(), prefix) && strings.HasSuffix(ro.GetName(), suffix)
 }
 
 // droppedContainersFinding reports what a Kustomize patch removed. Losing fields can be how the owner

@@ -185,6 +185,45 @@ func TestBrokenReferences(t *testing.T) {
 	}
 }
 
+func TestOverlayFaults(t *testing.T) {
+	t.Parallel()
+	base := cartRollout("", "containers: [{name: app, image: cart, ports: [{containerPort: 80}]}]", "blueGreen: {activeService: live}")
+	patch := func(container string) string {
+		return "patches:\n- patch: |\n    apiVersion: argoproj.io/v1alpha1\n    kind: Rollout\n    metadata: {name: cart}\n" +
+			"    spec: {template: {spec: {containers: [{" + container + "}]}}}\n"
+	}
+	for overlay, want := range map[string]string{
+		"namespace: qa":   "",
+		"namePrefix: qa-": "error broken-reference",
+		patch("name: app, env: [{name: A, value: b}]"):               "error dropped-containers",
+		patch("name: logger, image: logger"):                         "error dropped-containers",
+		patch("name: app, image: new"):                               "warning dropped-containers",
+		patch("name: app, image: new, ports: [{containerPort: 80}]"): "",
+	} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, fstest.MapFS{
+			"base/all.yaml":           {Data: []byte(base + cartServices("live"))},
+			"base/kustomization.yaml": {Data: []byte("resources: [all.yaml]\n")},
+			"qa/kustomization.yaml":   {Data: []byte("resources: [../base]\n" + overlay)},
+		}); err != nil {
+			t.Fatal(err)
+		}
+		all := severitiesAndLines(checkedAt(t, "v1.9.2", render.Options{BaseDir: dir}, "."))
+		if got, _, _ := strings.Cut(all, ":"); got != want || strings.Contains(all, ";") {
+			t.Errorf("%s: got %q, want %q", overlay, all, want)
+		}
+	}
+}
+
+func TestStatusAssertionsAreNotWorkloads(t *testing.T) {
+	t.Parallel()
+	r := checked(t, "v1.9.2", cartRollout("", cartPod, "canary: {}")+
+		"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: cart}\nstatus: {phase: Healthy}\n")
+	if len(r.Rollouts) != 1 || len(r.Findings) > 0 {
+		t.Errorf("got %d Rollouts and %q, want 1 and no findings", len(r.Rollouts), severitiesAndLines(r))
+	}
+}
+
 func TestAutoscalerTargets(t *testing.T) {
 	t.Parallel()
 	const rollout = "apiVersion: argoproj.io/v1alpha1, kind: Rollout, name: "
