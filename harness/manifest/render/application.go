@@ -21,6 +21,8 @@ var (
 	causeRemoteValues     = cause{manifest.RiskExternal, "a values file is in another repository", repoMapRemedy}
 	causePlugin           = cause{manifest.RiskExternal, "the Application uses a config management plugin",
 		"Run the plugin and pipe the output to: reckon check -"}
+	causeParentDefaults = cause{manifest.RiskExternal, "the Application is not valid with the default values of the chart that creates it",
+		"Pass the values that you install that chart with as --values."}
 	causeOtherRevision = cause{manifest.RiskExternal, "the Application deploys another Git revision",
 		"Check out that revision and check it there."}
 	causeAssumedRevision = cause{manifest.RiskNone, "rendered from this checkout, but the Application deploys another Git revision",
@@ -29,7 +31,8 @@ var (
 
 // argoState is what the planner knows about Argo CD's objects.
 type argoState struct {
-	expander *appset.Expander
+	expander    *appset.Expander
+	renderAgain func(manifest.Object, replacedFiles) ([]manifest.Object, error)
 	// pendingSets are the ApplicationSets that are not expanded yet.
 	pendingSets []manifest.Object
 	clusters    []appset.Cluster
@@ -42,6 +45,8 @@ type argoState struct {
 	labels map[string]int
 	// sources are all queued sources, by the name of their unit.
 	sources map[string]*appSource
+	// withDefaults holds the names of the releases that have no values but the chart's defaults.
+	withDefaults map[string]bool
 	// claimed holds the absolute paths of the manifests that Applications deploy.
 	claimed map[string]bool
 	// fileNames maps the absolute paths of the manifests that were found to their names.
@@ -52,7 +57,7 @@ type argoState struct {
 }
 
 func newArgoState(found *manifest.ParseResult, repo *repofs.FS) argoState {
-	a := argoState{repositories: map[string]repository{}, planned: map[string]bool{},
+	a := argoState{repositories: map[string]repository{}, planned: map[string]bool{}, withDefaults: map[string]bool{},
 		checkouts: &checkoutCache{byRoot: map[string]*appset.Repository{}},
 		labels:    map[string]int{}, sources: map[string]*appSource{}, claimed: map[string]bool{}, fileNames: map[string]string{}}
 	for _, o := range found.Objects {
@@ -61,9 +66,26 @@ func newArgoState(found *manifest.ParseResult, repo *repofs.FS) argoState {
 	return a
 }
 
+func argoKey(o manifest.Object) string {
+	return manifest.DigestOf(o.GetKind(), o.GetName(), o.Location(), o.Object["spec"])
+}
+
+// noteNamesakes finds the new Applications that share a name, so that each gets a longer label.
+func (a *argoState) noteNamesakes(all []manifest.Object) {
+	first := map[string]string{}
+	for _, o := range all {
+		key := argoKey(o)
+		if a.planned[key] {
+			continue
+		} else if first[o.String()] = cmp.Or(first[o.String()], key); first[o.String()] != key {
+			a.labels[o.String()]++
+		}
+	}
+}
+
 // isNew reports whether an Application or ApplicationSet is seen for the first time.
 func (a *argoState) isNew(o manifest.Object) bool {
-	key := manifest.DigestOf(o.GetKind(), o.GetName(), o.Location(), o.Object["spec"])
+	key := argoKey(o)
 	seen := a.planned[key]
 	a.planned[key] = true
 	return !seen
@@ -73,7 +95,11 @@ func (a *argoState) isNew(o manifest.Object) bool {
 func (a *argoState) label(o manifest.Object) string {
 	label := o.String()
 	if a.labels[label]++; a.labels[label] > 1 {
-		label += " in " + cmp.Or(o.DeployedAs, o.File)
+		parent := o.DeployedAs
+		if parent == "" || o.IsPlainManifest {
+			parent = o.File
+		}
+		label += " in " + parent
 		if a.labels[label]++; a.labels[label] > 1 {
 			label += fmt.Sprintf(" (%d)", a.labels[label])
 		}
@@ -92,10 +118,6 @@ type application struct {
 	label string
 	// missing describes a source that is not rendered, or is empty.
 	missing string
-}
-
-func reloadFromFile(o manifest.Object) func(replacedFiles) (manifest.Object, error) {
-	return func(files replacedFiles) (manifest.Object, error) { return files.object(o) }
 }
 
 // isArgo reports whether an object has the given Argo kind.
@@ -118,8 +140,9 @@ func (p *planner) addObjects(objects []manifest.Object) {
 			p.found.Objects = append(p.found.Objects, o)
 		}
 	}
+	p.argo.noteNamesakes(all)
 	for _, o := range all {
-		p.planApplication(&application{Object: o, reload: reloadFromFile(o)})
+		p.planApplication(&application{Object: o, reload: p.reloader(o)})
 	}
 }
 
@@ -185,6 +208,8 @@ func (p *planner) reportSource(d *appSource, err error) {
 		e = &sourceError{causeOtherRevision, fmt.Sprintf("it deploys revision %s; in this checkout, %s", d.TargetRevision, e.detail), e.field}
 	} else if e.cause == causeInvalidSource && d.app.assumesCluster {
 		e = &sourceError{causeUnknownClusters, "for the cluster in-cluster: " + e.detail, e.field}
+	} else if e.cause == causeInvalidSource && p.argo.withDefaults[d.RenderingID] {
+		e = &sourceError{causeParentDefaults, e.detail, e.field}
 	}
 	d.app.missing = cmp.Or(d.app.missing, "a source of "+d.String())
 	p.report(e.at(d.location(e.field...), d.String(), e.detail, d.layers[0].content, d.destinationNamespace, p.readableValues(d)))
@@ -268,7 +293,9 @@ func (d *appSource) identity(p *planner) identity {
 // planAppChart queues the Helm release of a source.
 func (p *planner) planAppChart(d *appSource) error {
 	l := p.charts.load(d.dir)
-	p.taken[p.charts.repo.RealPath(d.dir)] = true
+	if !p.argo.withDefaults[d.RenderingID] { // otherwise only a valid source claims the chart
+		p.taken[p.charts.repo.RealPath(d.dir)] = true
+	}
 	if l.err != nil {
 		return atField(fmt.Errorf("the chart cannot be loaded: %w", l.err), "path")
 	}
@@ -288,6 +315,7 @@ func (p *planner) planAppChart(d *appSource) error {
 	if err := p.addAppValues(d, r); err != nil {
 		return err
 	}
+	p.taken[p.charts.repo.RealPath(d.dir)] = true
 	p.noteHelm3Difference(d, l)
 	p.add(r)
 	return nil

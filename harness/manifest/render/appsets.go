@@ -15,13 +15,13 @@ import (
 	"reckon.dev/reckon/harness/manifest/appset"
 )
 
-const appsetRemedy = "Save the output of argocd appset generate -o yaml in the repository's directory, and check that file."
-
 var (
 	causeUnknownClusters = cause{manifest.RiskExternal, "the ApplicationSet selects clusters that are not in the repository",
 		"Also pass a file with the cluster Secrets. It needs only their labels, annotations, name and server."}
-	causeOnlineGenerator = cause{manifest.RiskExternal, "the ApplicationSet has a generator that needs the network", appsetRemedy}
-	causeInvalidSet      = cause{manifest.RiskBroken, "the ApplicationSet cannot be expanded", "Fix its generators or its template."}
+	causeOnlineGenerator = cause{manifest.RiskExternal, "the ApplicationSet has a generator that needs the network",
+		"Run in the repository: argocd appset generate FILE -o yaml | reckon check -"}
+	causeInvalidSet = cause{manifest.RiskBroken, "the ApplicationSet cannot be expanded", "Fix its generators or its template."}
+	causeEmptySet   = cause{manifest.RiskNone, "the ApplicationSet generates no Application", ""}
 )
 
 // maxGeneratedApplications limits the Applications of all ApplicationSets together.
@@ -76,8 +76,6 @@ func (p *planner) expandSet(set manifest.Object) {
 	}
 }
 
-var causeEmptySet = cause{manifest.RiskNone, "the ApplicationSet generates no Application", ""}
-
 // generateApplications expands an ApplicationSet. The Applications' fields are located in its template.
 func (p *planner) generateApplications(set manifest.Object, in appset.Inputs) ([]*application, []appset.Failure, error) {
 	result, err := p.argo.expander.Expand(manifest.MapAt(set.Object, "spec"), in)
@@ -98,7 +96,7 @@ func (p *planner) generateApplications(set manifest.Object, in appset.Inputs) ([
 
 // regenerate returns one Application of an ApplicationSet after files were replaced.
 func (p *planner) regenerate(set manifest.Object, in appset.Inputs, files replacedFiles, name string) (manifest.Object, error) {
-	set, err := files.object(set)
+	set, err := p.reloader(set)(files)
 	if err != nil {
 		return set, err
 	}

@@ -136,7 +136,23 @@ func TestArgoCDRules(t *testing.T) {
 		"a branch of rendered manifests": {files: files{"app.yaml": app("web", "path: .\ntargetRevision: stage/prod")},
 			causes: []cause{causeOtherRevision}},
 		"equal names": {template: size, files: files{"a.yaml": app("web", "path: web"), "b.yaml": app("web", "path: web")},
-			want: []string{"shop 2" + web, "shop 2" + web + " in b.yaml"}},
+			want: []string{"shop 2" + web + " in a.yaml", "shop 2" + web + " in b.yaml"}},
+		"values that parent charts pass on": {template: size, files: files{
+			"root/Chart.yaml":         "apiVersion: v2\nname: root\nversion: 1.0.0\n",
+			"root/values.yaml":        "apps:\n- {name: other, values: {size: 5}}\n- {name: web, values: {size: 5}}\n",
+			"root/templates/app.yaml": app("apps", "path: apps\nhelm: {valuesObject: {{ toJson .Values }} }"),
+			"apps/Chart.yaml":         "apiVersion: v2\nname: apps\nversion: 1.0.0\n",
+			"apps/templates/app.yaml": app("web", "path: web\nhelm: {valuesObject: {{ toJson (last .Values.apps).values }} }"),
+		}, want: []string{"shop 5" + web}, origin: "root/values.yaml:3"},
+		"a parent chart that needs values": {template: size, files: files{
+			"root/Chart.yaml":         "apiVersion: v2\nname: root\nversion: 1.0.0\n",
+			"root/templates/app.yaml": app("web", "path: web\nhelm: {valueFiles: ['values-{{ .Values.env }}.yaml']}"),
+		}, want: []string{"default 2 web"}, causes: []cause{causeParentDefaults}},
+		"Kustomize options": {files: files{
+			"app.yaml": app("web", "path: m\nkustomize:\n  namespace: eu\n  patches:\n  - target: {kind: Rollout}\n"+
+				"    patch: '[{op: replace, path: /spec/replicas, value: 8}]'"),
+			"m/kustomization.yaml": "resources: [web.yaml]\n", "m/web.yaml": sizedRollout("3"),
+		}, want: []string{"eu 8" + web}, origin: "app.yaml:13"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -35,7 +35,7 @@ func (s *Result) FieldOrigin(o manifest.Object, field string) Origin {
 		found := o.FieldPosition(want...)
 		return Origin{File: o.File, Line: found.Line, Field: yamlpos.JoinPath(want[:found.MatchedDepth])}
 	}
-	return s.trace(at, o.Object).originOf(want)
+	return s.originInParent(at.rendering, s.trace(at, o.Object).originOf(want))
 }
 
 // trace returns the state for tracing a rendered object's fields to their source lines. It caches

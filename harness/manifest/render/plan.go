@@ -1,11 +1,9 @@
 package render
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"helm.sh/helm/v4/pkg/chart/common"
 	"path"
 	"regexp"
 	"slices"
@@ -55,7 +53,7 @@ func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner 
 			p.planRoots(mayCreateDeployers)
 			return nil
 		},
-		func() error { return p.planUnclaimed(mayCreateApplications) },
+		p.planParentCharts,
 		func() error { return p.fluxStage(false) },
 		func() error {
 			p.planRoots(func(*kustomization) bool { return true })
@@ -85,7 +83,7 @@ func (p *planner) next() ([]unit, error) {
 			continue
 		}
 		stage := p.stages[0]
-		p.stages = p.stages[1:]
+		p.stages, p.rounds = p.stages[1:], 1
 		if err := stage(); err != nil {
 			return nil, err
 		}
@@ -111,13 +109,6 @@ func (p *planner) load() {
 			p.free = append(p.free, l)
 		}
 	}
-}
-
-// mayCreateApplications reports whether a chart's templates mention Applications or HelmReleases.
-func mayCreateApplications(l *loadedChart) bool {
-	return slices.ContainsFunc(l.chart.Templates, func(f *common.File) bool {
-		return bytes.Contains(f.Data, []byte("kind: Application")) || bytes.Contains(f.Data, []byte("kind: HelmRelease"))
-	})
 }
 
 // planUnclaimed queues the charts that no Argo CD Application deploys and for which the function
@@ -232,6 +223,7 @@ func (p *planner) add(r *rendering) {
 		return
 	}
 	p.names[r.name] = true
+	p.argo.withDefaults[r.name] = r.application == nil && len(r.values) == 0
 	for _, v := range r.values {
 		v.from.readers++
 	}

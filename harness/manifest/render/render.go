@@ -139,7 +139,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	}
 	p := newPlanner(o, s.charts, found)
 	p.kustomize = newKustomizePlan(s.charts, s.builds, paths)
-	p.argo.expander = s.appsets
+	p.argo.expander, p.argo.renderAgain = s.appsets, s.renderAgain
 	for {
 		planned, err := p.next()
 		if err != nil {
