@@ -86,7 +86,7 @@ func (f *Set) sameEnvironment(o, w Object) bool {
 
 // deployedTogether reports whether two objects come from the same rendering or Application.
 func deployedTogether(a, b Object) bool {
-	return a.RenderingID != "" && a.RenderingID == b.RenderingID || a.Application != nil && a.Application == b.Application
+	return a.RenderingID != "" && a.IsDeployedWith(b)
 }
 
 // isPlainFor reports whether o is a plain manifest that may be in the same cluster as w.

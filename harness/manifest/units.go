@@ -9,19 +9,21 @@ import (
 var referableKinds = []string{"Service", "Ingress", "VirtualService", "DestinationRule", "AnalysisTemplate",
 	"ClusterAnalysisTemplate", "Rollout", "Deployment", "StatefulSet", "ReplicaSet", "PodTemplate"}
 
-// unit identifies objects that are deployed together: one rendering, or the plain manifests of one
-// directory.
-type unit struct{ rendering, dir string }
+// unit identifies objects that are deployed together: all sources of an Application, one rendering,
+// or the plain manifests of one directory.
+type unit struct{ application, rendering, dir string }
 
 func unitOf(o Object) unit {
-	if o.RenderingID != "" {
+	if o.Application != nil && o.DeployedAs != "" {
+		return unit{application: o.DeployedAs}
+	} else if o.RenderingID != "" {
 		return unit{rendering: o.RenderingID}
 	}
 	return unit{dir: path.Dir(o.File)}
 }
 
-// IsDeployedWith reports whether two objects come from the same rendering, or are plain manifests in
-// the same directory.
+// IsDeployedWith reports whether two objects come from the same Application or rendering, or are
+// plain manifests in the same directory.
 func (o Object) IsDeployedWith(other Object) bool { return unitOf(o) == unitOf(other) }
 
 type unitAndKind struct {

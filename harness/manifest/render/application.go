@@ -208,7 +208,7 @@ func (p *planner) reportSource(d *appSource, err error) {
 		e = &sourceError{causeOtherRevision, fmt.Sprintf("it deploys revision %s; in this checkout, %s", d.TargetRevision, e.detail), e.field}
 	} else if e.cause == causeInvalidSource && d.app.assumesCluster {
 		e = &sourceError{causeUnknownClusters, "for the cluster in-cluster: " + e.detail, e.field}
-	} else if e.cause == causeInvalidSource && p.argo.withDefaults[d.RenderingID] {
+	} else if e.cause == causeInvalidSource && p.lacksParentValues(d) {
 		e = &sourceError{causeParentDefaults, e.detail, e.field}
 	}
 	d.app.missing = cmp.Or(d.app.missing, "a source of "+d.String())
@@ -293,7 +293,7 @@ func (d *appSource) identity(p *planner) identity {
 // planAppChart queues the Helm release of a source.
 func (p *planner) planAppChart(d *appSource) error {
 	l := p.charts.load(d.dir)
-	if !p.argo.withDefaults[d.RenderingID] { // otherwise only a valid source claims the chart
+	if !p.lacksParentValues(d) { // otherwise only a valid source claims the chart
 		p.taken[p.charts.repo.RealPath(d.dir)] = true
 	}
 	if l.err != nil {
@@ -307,7 +307,8 @@ func (p *planner) planAppChart(d *appSource) error {
 		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Location(),
 		name: id.name, deployedAs: id.deployedAs, application: id.application,
 		release: cmp.Or(d.Helm.ReleaseName, d.GetName()), namespace: cmp.Or(d.Helm.Namespace, id.namespace),
-		cluster: clusterAPIs{KubeVersion: d.Helm.KubeVersion, APIVersions: d.Helm.APIVersions},
+		lacksParentValues: p.lacksParentValues(d),
+		cluster:           clusterAPIs{KubeVersion: d.Helm.KubeVersion, APIVersions: d.Helm.APIVersions},
 	}
 	if _, err := r.cluster.capabilities(); err != nil {
 		return atField(err, "helm", "kubeVersion")

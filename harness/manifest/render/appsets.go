@@ -144,7 +144,7 @@ func (p *planner) claimTemplateCharts(set manifest.Object) {
 			return strings.HasPrefix(file, "values") && path.Base(file) == file && file != valuesFile
 		}
 		if !slices.ContainsFunc(d.Helm.ValueFiles, beside) {
-			p.taken[p.charts.repo.RealPath(d.dir)] = true
+			p.claimWithChildren(d.dir)
 		}
 	}
 }

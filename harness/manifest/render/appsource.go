@@ -126,6 +126,14 @@ func lazyFinder(parse func() func(...string) yamlpos.Position) func(...string) y
 	return func(path ...string) yamlpos.Position { return find()(path...) }
 }
 
+// textFinder returns a function that finds positions in a valid YAML text.
+func textFinder(text []byte) func(...string) yamlpos.Position {
+	return lazyFinder(func() func(...string) yamlpos.Position {
+		parsed, _ := yamlpos.Parse(text, 1) // the caller has parsed it
+		return parsed.Find
+	})
+}
+
 // decode sets the fields of the source from its layers. Overrides cannot move the source.
 func (d *appSource) decode() error {
 	own := d.layers[0].content
@@ -174,10 +182,7 @@ func (d *appSource) applyOverrides(repo *repofs.FS, replaced replacedFiles) erro
 		} else if changed, ok := replaced[name]; ok {
 			text = changed
 		}
-		layer := sourceLayer{file: name, find: lazyFinder(func() func(...string) yamlpos.Position {
-			parsed, _ := yamlpos.Parse(text, 1) // it has been parsed
-			return parsed.Find
-		})}
+		layer := sourceLayer{file: name, find: textFinder(text)}
 		if err == nil {
 			err = yaml.Unmarshal(text, &layer.content)
 		}

@@ -91,6 +91,9 @@ func (d *appSource) inlineValues() ([]*values, error) {
 		if err := json.Unmarshal(text, &v.content); err != nil {
 			return nil, atField(err, "helm", "valuesObject")
 		}
+		if at := layer.find("helm", "valuesObject"); at.MatchedDepth < 2 { // a chart or a templatePatch wrote it
+			v.find = onLine(at.Line, textFinder(text))
+		}
 		out = append(out, v)
 	case d.Helm.Values != "":
 		layer := d.layerOf("helm", "values")
@@ -100,9 +103,7 @@ func (d *appSource) inlineValues() ([]*values, error) {
 			return nil, atField(err, "helm", "values")
 		}
 		if !at.IsBlockScalar {
-			v.find = func(path ...string) yamlpos.Position {
-				return yamlpos.Position{Line: at.Line, MatchedDepth: len(path), IsLeaf: true}
-			}
+			v.find = onLine(at.Line, v.find)
 		}
 		out = append(out, v)
 	}
@@ -123,6 +124,15 @@ func (d *appSource) inlineValues() ([]*values, error) {
 		*list = append(*list, v)
 	}
 	return append(out, forced...), nil
+}
+
+// onLine returns a function like find that locates every path on one line.
+func onLine(line int, find func(...string) yamlpos.Position) func(...string) yamlpos.Position {
+	return func(path ...string) yamlpos.Position {
+		found := find(path...)
+		found.Line = line
+		return found
+	}
 }
 
 // comma matches a comma that is not escaped.

@@ -150,7 +150,7 @@ func TestArgoCDRules(t *testing.T) {
 		}, want: []string{"default 2 web"}, causes: []cause{causeParentDefaults}},
 		"Kustomize options": {files: files{
 			"app.yaml": app("web", "path: m\nkustomize:\n  namespace: eu\n  patches:\n  - target: {kind: Rollout}\n"+
-				"    patch: '[{op: replace, path: /spec/replicas, value: 8}]'"),
+				"    patch: '- {op: replace, path: /spec/replicas, value: 8}'"),
 			"m/kustomization.yaml": "resources: [web.yaml]\n", "m/web.yaml": sizedRollout("3"),
 		}, want: []string{"eu 8" + web}, origin: "app.yaml:13"},
 	} {

@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 
 	"helm.sh/helm/v4/pkg/chart/common"
@@ -58,17 +59,49 @@ func (p *planner) pathInRepository(dir string) string {
 // are none.
 func unmentioned(charts []*loadedChart, name func(*loadedChart) string) []*loadedChart {
 	out := lists.Filter(charts, func(l *loadedChart) bool {
-		text := []byte(name(l))
-		return !slices.ContainsFunc(charts, func(other *loadedChart) bool {
-			return other != l && slices.ContainsFunc(other.chart.Raw, func(f *common.File) bool {
-				return path.Ext(f.Name) != ".md" && bytes.Contains(f.Data, text)
-			})
-		})
+		text := name(l)
+		return !slices.ContainsFunc(charts, func(other *loadedChart) bool { return other != l && other.mentions(text) })
 	})
 	if len(out) == 0 {
 		return charts
 	}
 	return out
+}
+
+// gapInPath matches what an unset value leaves in a path, as in "values-.yaml".
+var gapInPath = regexp.MustCompile(`[-_/](\.ya?ml$|/)|[-_]$`)
+
+// lacksParentValues reports whether a source comes from a chart that was rendered with its defaults,
+// and shows that those are incomplete. Such a chart gets its values from elsewhere, such as Terraform.
+func (p *planner) lacksParentValues(d *appSource) bool {
+	if !p.argo.withDefaults[d.RenderingID] {
+		return false
+	}
+	inline, _ := d.inlineValues() // invalid values show nothing
+	merged, _ := mergeValues(inline)
+	return gapInPath.MatchString(d.Path) || slices.ContainsFunc(d.Helm.ValueFiles, gapInPath.MatchString) ||
+		slices.ContainsFunc(slices.Collect(maps.Values(merged)), func(value any) bool { return value == nil || value == "" })
+}
+
+// claimWithChildren marks a chart as deployed, and the charts whose paths its Applications may name.
+func (p *planner) claimWithChildren(dir string) {
+	p.taken[p.charts.repo.RealPath(dir)] = true
+	i := slices.IndexFunc(p.free, func(l *loadedChart) bool { return p.charts.repo.RealPath(l.dir) == p.charts.repo.RealPath(dir) })
+	if i < 0 || !mayCreateApplications(p.free[i]) {
+		return
+	}
+	for _, l := range p.free {
+		if p.free[i].mentions(p.pathInRepository(l.dir)) && l.dir != "." {
+			p.taken[p.charts.repo.RealPath(l.dir)] = true
+		}
+	}
+}
+
+// mentions reports whether a text occurs in the chart's files, apart from its documentation.
+func (l *loadedChart) mentions(text string) bool {
+	return slices.ContainsFunc(l.chart.Raw, func(f *common.File) bool {
+		return path.Ext(f.Name) != ".md" && bytes.Contains(f.Data, []byte(text))
+	})
 }
 
 // reloader returns a function that gives an Application or ApplicationSet as it is after files were

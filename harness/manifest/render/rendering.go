@@ -24,6 +24,8 @@ type rendering struct {
 	// deployedAs and application become the fields of manifest.Object with those names.
 	deployedAs  string
 	application *manifest.Object
+	// lacksParentValues is the result of planner.lacksParentValues for its source.
+	lacksParentValues bool
 
 	charts             *chartCache
 	chart              *loadedChart

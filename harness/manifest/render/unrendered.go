@@ -115,6 +115,9 @@ func (r *rendering) failure(err error) manifest.UnrenderedSource {
 			why = causeRolloutFailed
 		}
 	}
+	if r.lacksParentValues && why.risk == manifest.RiskBroken {
+		why = causeParentDefaults
+	}
 	return why.at(location, r.title(), detail, r.content())
 }
 
