@@ -45,7 +45,8 @@ type argoState struct {
 	labels map[string]int
 	// sources are all queued sources, by the name of their unit.
 	sources map[string]*appSource
-	// withDefaults holds the names of the releases that have no values but the chart's defaults.
+	// withDefaults holds the names of the releases that have only a chart's defaults, or
+	// incomplete values from such a release.
 	withDefaults map[string]bool
 	// claimed holds the absolute paths of the manifests that Applications deploy.
 	claimed map[string]bool

@@ -223,7 +223,7 @@ func (p *planner) add(r *rendering) {
 		return
 	}
 	p.names[r.name] = true
-	p.argo.withDefaults[r.name] = r.application == nil && len(r.values) == 0
+	p.argo.withDefaults[r.name] = r.application == nil && len(r.values) == 0 || r.lacksParentValues
 	for _, v := range r.values {
 		v.from.readers++
 	}
