@@ -68,7 +68,8 @@ func (d *appSource) kustomizeEdits() (types.Kustomization, error) {
 	for i, one := range o.Replicas {
 		count, err := strconv.ParseInt(one.Count.String(), 10, 32)
 		if err != nil {
-			return out, atField(fmt.Errorf("the replica count %q is not an integer", one.Count.String()), "kustomize", "replicas", fmt.Sprint(i))
+			return out, atField(fmt.Errorf("the replica count %q is not an integer", one.Count.String()),
+				"kustomize", "replicas", fmt.Sprint(i))
 		}
 		out.Replicas = append(out.Replicas, types.Replica{Name: one.Name, Count: count})
 	}

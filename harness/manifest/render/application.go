@@ -206,7 +206,8 @@ func (p *planner) reportSource(d *appSource, err error) {
 	}
 	// The source may well be valid in the place that it is really deployed from.
 	if e.cause == causeInvalidSource && d.deploysOtherRevision() {
-		e = &sourceError{causeOtherRevision, fmt.Sprintf("it deploys revision %s; in this checkout, %s", d.TargetRevision, e.detail), e.field}
+		e = &sourceError{causeOtherRevision,
+			fmt.Sprintf("it deploys revision %s; in this checkout, %s", d.TargetRevision, e.detail), e.field}
 	} else if e.cause == causeInvalidSource && d.app.assumesCluster {
 		e = &sourceError{causeUnknownClusters, "for the cluster in-cluster: " + e.detail, e.field}
 	} else if e.cause == causeInvalidSource && p.lacksParentValues(d) {

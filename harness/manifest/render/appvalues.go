@@ -268,7 +268,8 @@ func (p *planner) noteHelm3Difference(d *appSource, l *loadedChart) {
 	for _, sub := range l.chart.Dependencies() {
 		overrides, _ := l.chart.Values[sub.Name()].(map[string]any)
 		if key := nulledKey(overrides, sub.Values); key != "" {
-			p.report(causeHelm3.at(path.Join(l.dir, valuesFile), d.String(), sub.Name()+"."+key+" is null, but keeps the subchart's default"))
+			p.report(causeHelm3.at(path.Join(l.dir, valuesFile), d.String(),
+				sub.Name()+"."+key+" is null, but keeps the subchart's default"))
 			return
 		}
 	}

@@ -99,10 +99,12 @@ func (p *planner) findPinInObject(o manifest.Object) {
 		}
 	case "HelmRelease":
 		if chart := manifest.MapAt(o.Object, "spec", "chart", "spec"); chart["chart"] == controllerName {
-			p.pinChart(manifest.StringAt(chart, "version"), manifest.MapAt(o.Object, "spec", "values"), at("spec", "chart", "spec", "version"))
+			p.pinChart(manifest.StringAt(chart, "version"), manifest.MapAt(o.Object, "spec", "values"),
+				at("spec", "chart", "spec", "version"))
 		}
 	case "OCIRepository":
-		if ref := manifest.MapAt(o.Object, "spec", "ref"); strings.HasSuffix(manifest.StringAt(o.Object, "spec", "url"), "argo-helm/"+controllerName) {
+		ref := manifest.MapAt(o.Object, "spec", "ref")
+		if strings.HasSuffix(manifest.StringAt(o.Object, "spec", "url"), "argo-helm/"+controllerName) {
 			p.pinChart(cmp.Or(manifest.StringAt(ref, "semver"), manifest.StringAt(ref, "tag")), nil, at("spec", "ref"))
 		}
 	}

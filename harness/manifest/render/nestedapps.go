@@ -79,7 +79,8 @@ func (p *planner) lacksParentValues(d *appSource) bool {
 	}
 	inline, _ := d.inlineValues() // invalid values show nothing
 	merged, _ := mergeValues(inline)
-	return gapInPath.MatchString(d.Path) || slices.ContainsFunc(d.Helm.ValueFiles, gapInPath.MatchString) ||
+	passesNothing := len(inline) > 0 && len(merged) == 0
+	return passesNothing || gapInPath.MatchString(d.Path) || slices.ContainsFunc(d.Helm.ValueFiles, gapInPath.MatchString) ||
 		slices.ContainsFunc(slices.Collect(maps.Values(merged)), func(value any) bool { return value == nil || value == "" })
 }
 

@@ -35,7 +35,7 @@ func pinnedVersion(pins []render.ControllerPin) versionChoice {
 	out := versionChoice{version: pin.Version, source: pin.Location}
 	if oldest := toolchain.ComponentByName(scenario.ArgoRollouts).Oldest; scenario.IsNewerRelease(oldest, pin.Version) {
 		out.version, out.source = oldest, fmt.Sprintf("%s, which pins the unsupported %s", pin.Location, pin.Version)
-		out.caveats = append(out.caveats, fmt.Sprintf("%s pins Argo Rollouts %s; checked against %s, the oldest version that Reckon supports",
+		out.caveats = append(out.caveats, fmt.Sprintf("%s pins Argo Rollouts %s; checked against %s, the oldest supported version",
 			pin.Location, pin.Version, oldest))
 	}
 	if scenario.IsNewerRelease(newest.Version, out.version) {
