@@ -1,6 +1,7 @@
 package render
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -34,6 +35,39 @@ func (s *Result) overlayPatch(edits []Edit) (fileChange, bool) {
 		Line: line, Op: EditInsert, Path: []string{"patches", strconv.Itoa(len(patches))},
 		Value: map[string]any{"target": map[string]any{"kind": o.GetKind(), "name": target}, "patch": string(operations)},
 	}}, ok && err == nil
+}
+
+// maxSiblingBuilds limits how many other overlays are built to verify the change of a shared file.
+const maxSiblingBuilds = 3
+
+// breaksSibling reports whether the changes make another overlay of the same base fail. A JSON patch
+// fails if the field or list item that it names is gone.
+func (s *Result) breaksSibling(o manifest.Object, changes []fileChange, files replacedFiles) bool {
+	built, ok := s.units[o.RenderingID].(*overlay)
+	if !ok || !slices.ContainsFunc(changes, func(c fileChange) bool { return c.shared && c.Op != EditSet }) {
+		return false
+	}
+	builds := 0
+	for _, name := range slices.Sorted(maps.Keys(s.units)) {
+		other, ok := s.units[name].(*overlay)
+		if !ok || other == built || other.failure != nil || len(s.index().byUnit[name]) == 0 ||
+			!slices.ContainsFunc(other.all, func(k *kustomization) bool { return len(k.patches) > 0 }) ||
+			!slices.ContainsFunc(other.all, func(k *kustomization) bool { return k.readsAny(files) }) {
+			continue
+		}
+		if _, err := s.renderAgain(s.index().byUnit[name][0], files); err != nil {
+			return true
+		}
+		if builds++; builds == maxSiblingBuilds {
+			break
+		}
+	}
+	return false
+}
+
+// readsAny reports whether one of the files is the kustomization or one of its inputs.
+func (k *kustomization) readsAny(files replacedFiles) bool {
+	return files[k.file] != nil || slices.ContainsFunc(k.inputs, func(in *input) bool { return files[in.name] != nil })
 }
 
 // pointerEscaper escapes an element of a JSON pointer (RFC 6901).

@@ -123,6 +123,9 @@ func (t *patchSearch) try(changes []fileChange, effects []Edit) (Patch, error) {
 			return Patch{}, errNoPatch
 		}
 	}
+	if t.breaksSibling(effects[0].Object, changes, files) {
+		return Patch{}, errNoPatch
+	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		out.Diff += unidiff.Diff(t.diffName(name), string(t.editableText(name)), string(files[name]))
 		if slices.ContainsFunc(changes, func(c fileChange) bool { return c.file == name && c.shared }) {

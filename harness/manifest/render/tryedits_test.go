@@ -176,6 +176,13 @@ func TestTryEdits(t *testing.T) {
 			files: mergeFiles(editedOverlay(""), map[string]string{"test/kustomization.yaml": "resources: [../base]\n"}), edits: resize,
 			want: "base/all.yaml|-replicas: 4|+replicas: 6", shared: []string{"base/all.yaml"},
 		},
+		"a step that another overlay patches": {
+			files: mergeFiles(editedOverlay(""), map[string]string{"test/kustomization.yaml": "resources: [../base]\n" +
+				strings.Replace(jsonPatch, "replicas", "strategy/canary/steps/3/setWeight", 1)}),
+			edits: []Edit{remove(canary + "steps[3]")},
+			want: "prod/kustomization.yaml|+patches:|+- patch: ||+- op: remove|+path: /spec/strategy/canary/steps/3|" +
+				"+target:|+kind: Rollout|+name: cart",
+		},
 		"a merge patch": {files: editedOverlay(mergePatch), edits: resize, want: "prod/kustomization.yaml|-replicas: 3|+replicas: 6"},
 		"a JSON patch":  {files: editedOverlay(jsonPatch), edits: resize, want: "prod/kustomization.yaml|-value: 3|+value: 6"},
 		"a field of the base and a merge patch": {

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // One run verifies at most maxFixTrials fixes. A fix counts once more for every objectsPerTrial objects
@@ -57,7 +58,7 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 			case t.err != nil || !t.removes(one) || t.addsError():
 				continue
 			default:
-				fix.Diff, fix.Cost = t.patch.Diff, withSharedFiles(p.cost, t.patch.SharedFiles)
+				fix.Diff, fix.Cost = t.patch.Diff, t.costOf(one, p.cost)
 			}
 			found[i].Fixes = append(found[i].Fixes, fix)
 		}
@@ -104,11 +105,16 @@ func trialKey(f ruleFinding, p proposedFix) string {
 	return key
 }
 
-func withSharedFiles(cost string, files []string) string {
-	if len(files) == 0 {
-		return cost
+// costOf returns a proposed cost together with the side effects that the trial has found.
+func (t *fixTrial) costOf(f ruleFinding, proposed string) string {
+	parts := []string{strings.TrimSuffix(proposed, ".")}
+	if t.leavesWarning(f) {
+		parts = append(parts, "a warning remains at "+plural.Count(sameRule(f, t.after)[0].Replicas, "replica"))
 	}
-	return strings.TrimPrefix(strings.TrimSuffix(cost, ".")+"; other releases or overlays also use "+strings.Join(files, " and "), "; ")
+	if files := t.patch.SharedFiles; len(files) > 0 {
+		parts = append(parts, "other releases or overlays also use "+strings.Join(files, " and "))
+	}
+	return strings.TrimPrefix(strings.Join(parts, "; "), "; ")
 }
 
 // sameRule returns the findings with the rule and the workload of f.
@@ -129,8 +135,15 @@ func (t *fixTrial) reproduces(f ruleFinding) bool {
 // a second missing reference.
 func (t *fixTrial) removes(f ruleFinding) bool {
 	left := sameRule(f, t.after)
-	return len(left) == 0 || len(left) < len(sameRule(f, t.before)) &&
+	return len(left) == 0 || t.leavesWarning(f) || len(left) < len(sameRule(f, t.before)) &&
 		!slices.ContainsFunc(left, func(other ruleFinding) bool { return other.Summary == f.Summary })
+}
+
+// leavesWarning reports whether the edits remove an error, but its rule still warns about an
+// autoscaler's minimum replica count, where the harm has another cause.
+func (t *fixTrial) leavesWarning(f ruleFinding) bool {
+	left := sameRule(f, t.after)
+	return len(left) == 1 && f.Severity == findings.SeverityError && left[0].Severity != f.Severity && left[0].Replicas < f.Replicas
 }
 
 // addsError reports whether a rule has more errors for a workload after the edits than before.
