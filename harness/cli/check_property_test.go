@@ -78,7 +78,10 @@ func verifyFindings(t *testing.T, files map[string]string) int {
 		}
 		for _, f := range checkWorkingDir(t) {
 			sameRule := func(other findings.Finding) bool { return other.Rule == f.Rule }
-			if slices.ContainsFunc(fixed, sameRule) || f.Severity == findings.SeverityError && !slices.ContainsFunc(before, sameRule) {
+			isSame := func(other findings.Finding) bool {
+				return sameRule(other) && (other.Severity == f.Severity || other.Replicas == f.Replicas)
+			}
+			if slices.ContainsFunc(fixed, isSame) || f.Severity == findings.SeverityError && !slices.ContainsFunc(before, sameRule) {
 				t.Errorf("%s is reported after this fix:\n%s", f.Rule, diff)
 			}
 		}

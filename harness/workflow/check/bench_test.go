@@ -114,8 +114,8 @@ func BenchmarkCheck(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				if r := check.Run(source.Objects,
-					check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin, ReferenceTo: source.ReferenceTo}); len(r.Rollouts) != in.rollouts {
+				o := check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin, ReferenceTo: source.ReferenceTo, FixSource: source}
+				if r := check.Run(source.Objects, o); len(r.Rollouts) != in.rollouts {
 					b.Fatal(len(r.Rollouts))
 				}
 			}
