@@ -111,8 +111,8 @@ func (l *trafficLoad) canaryOverloadImpact() judge.Impact {
 
 func (l *trafficLoad) trafficImpact(percent, pods float64) judge.Impact {
 	target := l.ofReplicas(pods)
-	if pods == 0 {
-		target = "a version with no ready pod"
+	if pods == 0 { // the overload lasts longer than the moment without any pod
+		target = "too few pods (at worst " + target + ")"
 	}
 	return judge.Impact{Verb: judge.VerbSend, Object: fmt.Sprintf("%.0f %% of traffic to %s", percent, target)}
 }
