@@ -2,7 +2,9 @@ package check
 
 import (
 	"fmt"
+	"slices"
 
+	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/scenario"
 )
 
@@ -18,8 +20,33 @@ func (w *reportBuilder) reproduceArgs(s *rule, m rolloutEntry, replicas int) []s
 	}
 	out := []string{"run", s.Scenario, "--version", scenario.ArgoRollouts + "=" + w.version,
 		"--rollout", w.ReferenceTo(m.Object).String(), "--set", fmt.Sprintf("replicas=%d", replicas)}
-	for _, set := range sets {
-		out = append(out, "--set", set)
+	return withSets(out, sets)
+}
+
+// reproduceWorkloadArgs is reproduceArgs for a workloadRule. The last scaled overrides of the rule fit
+// the workload's size to the scenario. They would hide a fix, so only those that change the result stay.
+func (w *reportBuilder) reproduceWorkloadArgs(h workloadRule, s scenario.Scenario, m podOwner, scaled int) []string {
+	if w.ReferenceTo == nil {
+		return nil
 	}
-	return out
+	sets := h.ParamOverrides
+	want := w.evaluateWorkload(h, s, m, sets)
+	for i := len(sets) - 1; i >= len(h.ParamOverrides)-scaled; i-- {
+		fewer := slices.Delete(slices.Clone(sets), i, i+1)
+		if got := w.evaluateWorkload(h, s, m, fewer); got.unsupported == nil && slices.Equal(got.violations, want.violations) {
+			sets = fewer
+		}
+	}
+	ref := w.ReferenceTo(m.Object)
+	if m.GetKind() != "Deployment" {
+		ref.Name = m.GetKind() + ":" + ref.Name
+	}
+	return withSets([]string{"run", drills.ScenarioPrefix + h.Scenario, "--deployment", ref.String()}, sets)
+}
+
+func withSets(args, sets []string) []string {
+	for _, set := range sets {
+		args = append(args, "--set", set)
+	}
+	return args
 }

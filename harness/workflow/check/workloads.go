@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 
-	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
@@ -105,10 +104,7 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, 
 		return out, false
 	}
 	out = ruleFinding{workload: m.Object, Finding: findings.Finding{Rule: h.ID, TriggerEvent: h.TriggerEvent, Violations: now.violations,
-		Severity: findings.SeverityWarning, Summary: h.summarize(m), ReproduceArgs: []string{"run", drills.ScenarioPrefix + h.Scenario}}}
-	for _, set := range now.sets {
-		out.ReproduceArgs = append(out.ReproduceArgs, "--set", set)
-	}
+		Severity: findings.SeverityWarning, Summary: h.summarize(m), ReproduceArgs: w.reproduceWorkloadArgs(h, s, m, len(sets))}}
 	if h.deliberateParam != nil && h.deliberateParam(m) != "" {
 		w.locate(&out.Finding, m.Object, m.fieldOf(h.deliberateParam(m)))
 		return out, true
@@ -128,15 +124,9 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, 
 	return out, true
 }
 
-// workloadEvaluation is an evaluation with the non-default parameters that produced it.
-type workloadEvaluation struct {
-	evaluation
-	sets []string
-}
-
 // evaluateWorkload evaluates a scenario for a manifest, with the overrides in sets.
-func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podOwner, sets []string) workloadEvaluation {
-	return once(&a.results, fmt.Sprint(h.ID, m.ValuesByParam, sets), func() workloadEvaluation {
+func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podOwner, sets []string) evaluation {
+	return once(&a.results, fmt.Sprint(h.ID, m.ValuesByParam, sets), func() evaluation {
 		params := s.Defaults()
 		_, err := m.FillParams(params, func(string) bool { return false })
 		for _, set := range sets {
@@ -145,10 +135,9 @@ func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podO
 			}
 		}
 		if err != nil {
-			return workloadEvaluation{evaluation: evaluation{unsupported: err}}
+			return evaluation{unsupported: err}
 		}
 		p, err := scenario.Evaluate(s, params, input(a.version))
-		return workloadEvaluation{evaluation{violations: h.violations(p, 0), unsupported: err},
-			scenario.NonDefaultSettings(s.Defaults(), params)}
+		return evaluation{violations: h.violations(p, 0), unsupported: err}
 	})
 }

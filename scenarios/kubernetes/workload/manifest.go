@@ -88,12 +88,13 @@ func LoadManifest(params any, given func(param string) (dir string, ok bool)) er
 	if err != nil {
 		return scenario.NewFieldError(param, "%v", err)
 	}
-	switch appsv1.StatefulSetUpdateStrategyType(manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type")) {
-	case appsv1.OnDeleteStatefulSetStrategyType:
+	switch strategy := appsv1.StatefulSetUpdateStrategyType(manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type")); {
+	case kind != "StatefulSet": // the scenario simulates the workload with a Deployment
+	case strategy == appsv1.OnDeleteStatefulSetStrategyType:
 		return scenario.NewFieldError(param,
 			"%s: spec.updateStrategy.type: OnDelete is not supported, because it updates pods only when they are deleted. "+
 				"Use RollingUpdate to run this scenario", r.Description)
-	case appsv1.RecreateStatefulSetStrategyType:
+	case strategy == appsv1.RecreateStatefulSetStrategyType:
 		return scenario.NewFieldError(param, "%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) "+
 			"is not modelled: it stops all pods on every update. Use RollingUpdate to run this scenario", r.Description)
 	}
