@@ -185,6 +185,9 @@ func (p *checkPage) addRemarks() {
 				t.paragraph(indent, r.text)
 				return
 			}
+			if r.label == labelNotRendered { // one line per cause
+				defer t.widenForLogs()()
+			}
 			for i, line := range wrap(Sanitize(r.label+": "+p.clip(r.text)), t.o.Width-len(indent)) {
 				t.print("%s%s\n", indent[:min(i, 1)*len(indent)], line)
 			}
@@ -215,7 +218,7 @@ func (p *checkPage) hint() string {
 		hidden = append(hidden, count(p.droppedGroups, "more finding"))
 	}
 	if p.shortened {
-		hidden = append(hidden, "the details that were left out")
+		hidden = append(hidden, "omitted details")
 	}
 	if len(p.existing) > 0 {
 		hidden = append(hidden, "existing findings")
@@ -229,10 +232,11 @@ func (p *checkPage) hint() string {
 	if len(p.failing)+len(p.warnings) > 0 {
 		out = append(out, "To explain a rule: reckon check --explain RULE")
 	}
-	if len(out) == 0 {
-		return ""
-	}
-	return p.block(func(t *textWriter) { t.paragraph("", strings.Join(out, " ")) })
+	return p.block(func(t *textWriter) {
+		for _, text := range out {
+			t.paragraph("", text)
+		}
+	})
 }
 
 func (p *checkPage) text() string {

@@ -142,6 +142,15 @@ func TestAnnotationsCountWhatGitHubHides(t *testing.T) {
 	}
 }
 
+func TestUnverifiedFixIsMarked(t *testing.T) {
+	t.Parallel()
+	f := checkFinding(findings.SeverityError, "rollback", "pay")
+	f.Fixes[0].Unverified = true
+	if got := checkOutput(t, "text", checkReport(f)); !strings.Contains(got, "Fix (not verified): remove the window.") {
+		t.Error(got)
+	}
+}
+
 func TestCheckColor(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder

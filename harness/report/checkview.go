@@ -361,11 +361,14 @@ func remarksOn(p findings.Problem) (out []string) {
 
 // fixText describes the i-th of the fixes without its diff.
 func fixText(fixes []findings.Fix, i int) string {
-	text := "Fix: "
+	text := "Fix"
 	if len(fixes) > 1 {
-		text = fmt.Sprintf("Fix %d: ", i+1)
+		text += fmt.Sprintf(" %d", i+1)
 	}
-	text += strings.TrimSuffix(fixes[i].Description, ".") + "."
+	if fixes[i].Unverified {
+		text += " (not verified)"
+	}
+	text += ": " + strings.TrimSuffix(fixes[i].Description, ".") + "."
 	if cost := fixes[i].Cost; cost != "" {
 		text += " Cost: " + strings.TrimSuffix(cost, ".") + "."
 	}
