@@ -8,14 +8,11 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"path"
 	"time"
 
-	"sigs.k8s.io/kustomize/api/konfig"
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/api/resource"
 	"sigs.k8s.io/kustomize/api/types"
-	"sigs.k8s.io/kustomize/kyaml/kio"
 	"sigs.k8s.io/kustomize/kyaml/openapi"
 	"sigs.k8s.io/kustomize/kyaml/yaml"
 
@@ -30,16 +27,19 @@ const (
 	maxErrorText = 16 << 10
 )
 
-func init() { sandbox.Serve(sandboxName, build) }
+func init() {
+	var a annotator
+	sandbox.Serve(sandboxName, func(job Job) ([]Resource, error) { return build(job, &a) })
+}
 
 // A Job is a directory to build, with every file that the build may read.
 type Job struct {
 	// Dir and the keys of Files are clean absolute paths.
 	Dir   string
 	Files map[string][]byte
-	// ChartOutputs lists the files that hold the output of helmCharts. Kustomize does not set the
-	// namespace of their objects.
-	ChartOutputs []string
+	// Manifests has the files that are resources. The value is true for the output of helmCharts, on
+	// which Kustomize sets no namespace.
+	Manifests map[string]bool
 	// SetsSchema must be true if any of the kustomizations has an openapi field.
 	SetsSchema bool
 }
@@ -49,7 +49,7 @@ type Resource struct {
 	// JSON is the object. A CustomResourceDefinition has no spec.
 	JSON []byte
 	// File is the key in Job.Files of the manifest that defines the object. It is empty for a
-	// generated object, and if the kustomization does not ask for originAnnotations.
+	// generated object, and where the file cannot be tracked.
 	File string
 }
 
@@ -89,7 +89,7 @@ func (offline) RoundTrip(*http.Request) (*http.Response, error) {
 }
 
 // build runs in the child process.
-func build(job Job) (out []Resource, err error) {
+func build(job Job, a *annotator) (out []Resource, err error) {
 	// No option keeps Kustomize from fetching a URL. It cannot find git, because a child has no PATH.
 	http.DefaultTransport = offline{}
 	// Kustomize prints deprecation warnings. The runtime still reports a crash on descriptor 2.
@@ -108,10 +108,8 @@ func build(job Job) (out []Resource, err error) {
 	if job.SetsSchema {
 		openapi.ResetOpenAPI()
 	}
-	for _, name := range job.ChartOutputs {
-		if job.Files[name], err = markAsChartOutput(job.Files[name]); err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
+	for name, isChartOutput := range job.Manifests {
+		job.Files[name] = a.annotated(name, job.Files[name], isChartOutput)
 	}
 	options := krusty.MakeDefaultOptions()
 	options.LoadRestrictions = types.LoadRestrictionsNone // the caller has confined the files
@@ -121,7 +119,7 @@ func build(job Job) (out []Resource, err error) {
 	}
 	size := 0
 	for _, r := range built.Resources() {
-		one, err := export(r, job.Dir)
+		one, err := export(r)
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: %w", r.GetKind(), r.GetName(), err)
 		}
@@ -133,25 +131,11 @@ func build(job Job) (out []Resource, err error) {
 	return out, nil
 }
 
-func markAsChartOutput(text []byte) ([]byte, error) {
-	nodes, err := kio.FromBytes(text)
-	if err != nil {
-		return nil, err
-	}
-	for _, node := range nodes {
-		if err := node.PipeE(yaml.SetAnnotation(konfig.HelmGeneratedAnnotation, "true")); err != nil {
-			return nil, err
-		}
-	}
-	out, err := kio.StringAll(nodes)
-	return []byte(out), err
-}
-
-func export(r *resource.Resource, dir string) (out Resource, err error) {
-	if origin, _ := r.GetOrigin(); origin != nil && origin.Path != "" { // a patch may have overwritten it
-		out.File = path.Join(dir, origin.Path)
-	}
-	if err := r.SetOrigin(nil); err != nil {
+func export(r *resource.Resource) (out Resource, err error) {
+	annotations := r.GetAnnotations()
+	out.File = annotations[fileAnnotation]
+	delete(annotations, fileAnnotation)
+	if err := r.SetAnnotations(annotations); err != nil {
 		return out, err
 	}
 	if r.GetKind() == "CustomResourceDefinition" {

@@ -70,6 +70,8 @@ type kustomization struct {
 	missing           []*missingPart
 	// err is the first reason why it cannot be built.
 	err error
+	// hasPlaceholders is set if the file is not valid and looks like a template.
+	hasPlaceholders bool
 
 	// included is set if another kustomization in the repository includes it, and deployed if an
 	// Application or a Flux Kustomization does.
@@ -167,6 +169,7 @@ func (l *kustomizeLoader) parse(dir string) *kustomization {
 	}
 	if err == nil {
 		err = k.spec.Unmarshal(in.text)
+		k.hasPlaceholders = err != nil && (bytes.Contains(in.text, []byte("{{")) || bytes.Contains(in.text, []byte("{%")))
 	}
 	if err != nil {
 		k.fail(k.locate(), err)

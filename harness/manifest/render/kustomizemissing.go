@@ -28,6 +28,8 @@ var (
 		checkoutRemedy}
 	causeKustomizePlugin = cause{manifest.RiskExternal, "a kustomization uses a plugin, which Reckon does not run",
 		"Run: kustomize build --enable-alpha-plugins DIR | reckon check -"}
+	causeKustomizationTemplate = cause{manifest.RiskExternal, "the kustomization is a template for another tool",
+		"Check the directory that the tool generates."}
 	causeBuildFailed     = cause{manifest.RiskBroken, "the kustomization cannot be built", "Fix it; kustomize build shows the same error."}
 	causeUnrelatedBuild  = cause{manifest.RiskNone, "a kustomization without workloads cannot be built", ""}
 	causeSecretPlugin    = cause{manifest.RiskNone, "a kustomization generates Secrets with a plugin", ""}
@@ -133,10 +135,20 @@ func (o *overlay) failedSource() manifest.UnrenderedSource {
 	switch {
 	case !mayDeploy:
 		why = causeUnrelatedBuild
+	case o.request.declaredBy == nil && o.root.isTemplate():
+		why = causeKustomizationTemplate
 	case o.loadError() == nil && slices.ContainsFunc(o.missing(), func(p *missingPart) bool { return p.changesOthers }):
 		why = causeIncompleteBuild
 	}
 	return why.at(location, name, detail, digestOfTexts(texts))
+}
+
+// templateDir matches the directories in which scaffolding tools keep their input.
+var templateDir = regexp.MustCompile(`(^|/)_?(templates?|skeleton)(/|$)`)
+
+// isTemplate reports whether a kustomization that cannot be built is probably not meant to be.
+func (k *kustomization) isTemplate() bool {
+	return templateDir.MatchString(k.dir) || k.hasPlaceholders
 }
 
 // partialReason names the missing parts that may hold or change workloads. It is empty if there are none.

@@ -200,7 +200,7 @@ func (o *overlay) recordUnusedEdits(patches []patchDocument) {
 // build runs Kustomize.
 func (o *overlay) build(mode buildMode) (buildResult, error) {
 	b := buildResult{bases: map[string]baseFile{}}
-	job := kustomize.Job{Dir: o.root.path, Files: map[string][]byte{}}
+	job := kustomize.Job{Dir: o.root.path, Files: map[string][]byte{}, Manifests: map[string]bool{}}
 	var marked []patchDocument
 	for _, k := range o.all {
 		spec := k.specFor(mode, &marked)
@@ -210,13 +210,10 @@ func (o *overlay) build(mode buildMode) (buildResult, error) {
 			}
 		}
 		for _, in := range k.manifests {
-			b.bases[in.path] = baseFile{objects: in.objects, from: in}
+			job.Manifests[in.path], b.bases[in.path] = false, baseFile{objects: in.objects, from: in}
 		}
 		if err := o.addChartOutputs(k, &spec, &job, b.bases); err != nil {
 			return b, err
-		}
-		if k == o.root {
-			spec.BuildMetadata = append(slices.Clip(spec.BuildMetadata), types.OriginAnnotations)
 		}
 		job.SetsSchema = job.SetsSchema || len(spec.OpenAPI) > 0
 		job.Files[path.Join(k.path, konfig.DefaultKustomizationFileName())] = []byte(jsonText(spec))
@@ -284,8 +281,8 @@ func (o *overlay) addChartOutputs(k *kustomization, spec *types.Kustomization, j
 			if len(one.objects) == 0 {
 				continue
 			}
-			name := path.Join(k.path, fmt.Sprintf("%schart-%d.yaml", generatedPrefix, len(job.ChartOutputs)))
-			job.Files[name], job.ChartOutputs = []byte(one.text), append(job.ChartOutputs, name)
+			name := path.Join(k.path, fmt.Sprintf("%schart-%d.yaml", generatedPrefix, len(job.Manifests)))
+			job.Files[name], job.Manifests[name] = []byte(one.text), true
 			spec.Resources = append(slices.Clip(spec.Resources), k.reference(name))
 			bases[name] = baseFile{objects: func() []manifest.Object { return one.objects }, release: r.rendering, template: one.template}
 		}

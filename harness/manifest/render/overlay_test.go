@@ -197,6 +197,52 @@ func TestKustomizeDeletedObjectIsNotDeployed(t *testing.T) {
 	}
 }
 
+func TestKustomizeLocatesObjectsWithTheSameName(t *testing.T) {
+	s := readOverlays(t, map[string]string{
+		"kustomization.yaml":   "resources: [a, b]\n",
+		"a/kustomization.yaml": "namespace: a\nresources: [cart.yaml]\n", "a/cart.yaml": cartBase["base/cart.yaml"],
+		"b/kustomization.yaml": "namespace: b\nresources: [cart.yaml]\n", "b/cart.yaml": "# b\n---\n" + cartBase["base/cart.yaml"],
+	}, Options{})
+	if got, want := names(s.Objects), []string{"a/cart a/cart.yaml:1", "b/cart b/cart.yaml:3"}; !slices.Equal(got, want) {
+		t.Errorf("Rollouts = %q, want %q", got, want)
+	}
+	if got := s.Objects.Rollouts[0].GetAnnotations(); len(got) > 0 {
+		t.Errorf("annotations = %v, want none", got)
+	}
+}
+
+func TestKustomizeRootThatAnApplicationDeploys(t *testing.T) {
+	// The Application is part of the kustomization that it deploys, so that is first built as a root.
+	s := readOverlays(t, mergeFiles(cartBase, map[string]string{
+		"live/kustomization.yaml": "resources: [../base, app.yaml]\n",
+		"live/app.yaml": `apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: shop, namespace: argocd}
+spec:
+  destination: {namespace: shop}
+  source:
+    repoURL: https://git.invalid/a/shop
+    path: live
+    kustomize:
+      patches:
+      - target: {kind: Rollout}
+        patch: |
+          - op: replace
+            path: /spec/replicas
+            value: 12
+`}), Options{})
+	if got := deployedRollouts(s); len(got) != 1 || !strings.HasSuffix(got[0], "shop/cart x12") {
+		t.Fatalf("Rollouts = %q, want only shop/cart with 12 replicas", got)
+	}
+	ro := s.Objects.Rollouts[0]
+	if at := s.FieldOrigin(ro, "spec.replicas"); at.File != "live/app.yaml" || at.Line != 15 {
+		t.Errorf("replicas are at %+v, want live/app.yaml:15", at)
+	}
+	if _, err := s.TryEdits([]Edit{{Object: ro, Field: "spec.replicas", Value: int64(3)}}); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestKustomizeMappedRepository(t *testing.T) {
 	s := readOverlays(t, map[string]string{"kustomization.yaml": "resources: ['git@git.invalid:a/shop.git//base?ref=v2']\n"},
 		Options{RepoMap: RepoMap{{"https://git.invalid/a/shop", write(t, cartBase)}}})

@@ -31,7 +31,7 @@ type builtObject struct {
 }
 
 // findBase records which manifest defines an object, and returns the object with that location.
-// Kustomize names the file, unless a patch replaced the annotation that holds it.
+// If the file is not known, it searches all of them.
 func (b *builtObject) findBase(built manifest.Object, file string, bases map[string]baseFile) manifest.Object {
 	files := []string{file}
 	if _, known := bases[file]; !known && built.GetKind() != "ConfigMap" && built.GetKind() != "Secret" {
