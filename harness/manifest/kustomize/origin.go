@@ -55,7 +55,7 @@ func annotate(document, file string, isChartOutput bool) string {
 		return document
 	}
 	for _, node := range nodes {
-		if node.GetKind() == "" || !isChartOutput && changesWhenWritten(node.YNode()) {
+		if node.GetKind() == "" {
 			return document
 		}
 		annotations := node.GetAnnotations()
@@ -66,11 +66,35 @@ func annotate(document, file string, isChartOutput bool) string {
 			return document
 		}
 	}
+	if len(nodes) == 1 && changesWhenWritten(nodes[0].YNode()) {
+		if out, ok := withMetadataOf(nodes[0], document); ok {
+			return out
+		}
+	}
 	out, err := kio.StringAll(nodes)
 	if err != nil {
 		return document
 	}
 	return out
+}
+
+// withMetadataOf returns a document in which only the lines of the metadata are written anew. It
+// fails if they cannot be separated from the rest.
+func withMetadataOf(node *yaml.RNode, document string) (out string, ok bool) {
+	lines, fields := strings.SplitAfter(document, "\n"), node.Content()
+	for i := 0; i+1 < len(fields); i += 2 {
+		from, to := fields[i].Line-1, len(lines)
+		if i+2 < len(fields) {
+			to = fields[i+2].Line - 1
+		}
+		if from < 0 || from >= to || to > len(lines) || !strings.HasPrefix(lines[from], "metadata:") {
+			continue
+		}
+		metadata, err := yaml.String(&yaml.Node{Kind: yaml.MappingNode, Content: fields[i : i+2]})
+		hasAnchor := strings.Contains(strings.Join(lines[from:to], ""), "&")
+		return strings.Join(slices.Concat(lines[:from], []string{metadata}, lines[to:]), ""), err == nil && !hasAnchor
+	}
+	return "", false
 }
 
 // changesWhenWritten reports whether a node has a folded scalar with an indented line, before which
