@@ -70,6 +70,9 @@ type Machine struct {
 	by      decisionSource
 	// before, start and others are scratch buffers for a reconcile's copies of the ReplicaSets.
 	before, start, others []ReplicaSet
+	// onlyCountedPods is true if the last reconcile only recorded the progress of an update in the
+	// status. No decision reads that, so a reconcile that follows immediately changes nothing.
+	onlyCountedPods bool
 	// lastBasis is the cache of basisOf.
 	lastBasis struct {
 		rule   Rule
@@ -298,6 +301,7 @@ func (m *Machine) wake(format string, args ...any) {
 // Reconcile runs the controller once and reports whether anything changed. The ReplicaSet
 // controller and the informers then catch up immediately.
 func (m *Machine) Reconcile() bool {
+	m.onlyCountedPods = false
 	if m.controllerDown {
 		m.recordExternalWrite(m.woken)
 		m.woken = ""
@@ -314,7 +318,9 @@ func (m *Machine) Reconcile() bool {
 	p.notifyWatcher()
 	m.syncPods()
 	p.notifyWatcher()
-	changed := before != m.world.State || !slices.EqualFunc(m.before, m.world.ReplicaSets, ReplicaSet.same)
+	sameSets := slices.EqualFunc(m.before, m.world.ReplicaSets, ReplicaSet.same)
+	changed := !sameSets || before != m.world.State
+	m.onlyCountedPods = changed && sameSets && m.watcher == nil && len(p.events) == 0 && onlyCountsDiffer(before, &m.world.State)
 	if m.specPaused {
 		m.world.Phase = PhasePaused // utils/rollout/rolloututil.go:102 (v1.8.2)
 	} else if p.err == "" {
@@ -331,6 +337,26 @@ func (m *Machine) Reconcile() bool {
 		}
 	}
 	return changed
+}
+
+// onlyCountsDiffer reports whether two states of an unpaused update differ only in the status's pod
+// counts and in the start of the progress deadline.
+func onlyCountsDiffer(was State, now *State) bool {
+	s := &was.Status
+	if s.Progress.Reason != ReasonUpdated || s.Paused || s.Healthy {
+		return false
+	}
+	s.PodCounts, s.Progress.DeadlineStartSeconds = now.Status.PodCounts, now.Status.Progress.DeadlineStartSeconds
+	return was == *now
+}
+
+// repeatReconcile records the reconcile that follows one with onlyCountedPods, without running it.
+// That saves a third of the reconciles while pods become ready one by one.
+func (m *Machine) repeatReconcile() {
+	t := m.trace
+	t.Rows = append(t.Rows, *t.lastRow())
+	row := t.lastRow()
+	row.Trigger, row.ReconcileNumber, m.onlyCountedPods = TriggerOwnWrite, len(t.Rows), false
 }
 
 // SwapPingPong swaps the roles and weights of the ping and pong Services, as a promotion does.

@@ -93,6 +93,38 @@ func TestAnyMovesStayInBounds(t *testing.T) {
 	})
 }
 
+func TestRepeatedReconcileEqualsARealOne(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		spec := genSpec(t)
+		spec.Routing = rapid.SampledFrom([]Routing{RoutingServices, RoutingSubsets, RoutingNone}).Draw(t, "any routing")
+		spec.DynamicStableScale = spec.Routing != RoutingNone && rapid.Bool().Draw(t, "dynamicStableScale")
+		spec.RollbackWindowRevisions, spec.ProgressDeadlineSeconds = rapid.IntRange(0, 2).Draw(t, "window"), 30
+		if rapid.IntRange(0, 3).Draw(t, "strategy") == 0 {
+			spec = Spec{Replicas: spec.Replicas, BlueGreen: &BlueGreen{RequiresManualPromotion: rapid.Bool().Draw(t, "manual")}}
+		}
+		m := NewDeployedSimulator(RulesForGroup(genGroup.Draw(t, "group")), spec).Machine
+		m.Deploy(V2)
+		for range 60 {
+			for n := 0; n < settleMax && m.Reconcile(); n++ {
+				if !m.onlyCountedPods {
+					continue
+				}
+				reconciled, repeated := m.Clone(), m.Clone()
+				repeated.repeatReconcile()
+				if reconciled.Reconcile() || !cmp.Equal(reconciled.World(), repeated.World()) ||
+					!cmp.Equal(reconciled.Trace().FinalRow(), repeated.Trace().FinalRow()) {
+					t.Fatalf("reconciled:\n%srepeated:\n%s", reconciled.Trace(), repeated.Trace())
+				}
+			}
+			if rs, _ := m.ReplicaSet(m.world.TemplateVersion); rapid.Bool().Draw(t, "one more pod") {
+				m.MakePodsAvailable(rs.Version, rs.Available+1)
+			} else {
+				drawMove(t, m)
+			}
+		}
+	})
+}
+
 func drawMove(t *rapid.T, m *Machine) {
 	version := rapid.SampledFrom([]string{"v1", "v2", "v3"}).Draw(t, "version")
 	switch rapid.SampledFrom([]string{"deploy", "ready", "abort", "retry", "promote", "full", "skip", "all",

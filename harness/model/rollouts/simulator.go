@@ -145,8 +145,13 @@ func (p *Simulator) ApplyUnrecorded(mv RolloutMove) bool {
 	if mv.Kind == MoveRestartPods {
 		clear(p.ReadyLimits)
 	}
-	for rounds, passes := 0, 0; rounds < movesMax && passes < settleMax; passes++ {
-		changed := m.Reconcile()
+	for rounds, passes, changed := 0, 0, false; rounds < movesMax && passes < settleMax; passes++ {
+		if changed && m.onlyCountedPods {
+			m.repeatReconcile()
+			changed = false
+		} else {
+			changed = m.Reconcile()
+		}
 		if mv.UntilWeight != nil && m.CanaryWeight() >= *mv.UntilWeight || !changed && !p.ready() {
 			return true
 		}

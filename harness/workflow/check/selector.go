@@ -37,9 +37,9 @@ func addSelectorChanges(old, now *revision, before, after *findings.Report) {
 			Summary:    fmt.Sprintf("spec.selector changes from %q to %q, so %s.", from, to, outcome),
 			Violations: []findings.Violation{{BadOutcome: outcome}},
 			Fixes: []findings.Fix{
-				{Description: "keep the selector, and add new labels only to the pod template"},
+				{Description: "keep the selector, and add new labels only to the pod template", Unverified: true},
 				{Description: "deploy it under a new name, and delete the old " + o.GetKind() + " afterwards",
-					Cost: "both run at full size for a while"},
+					Cost: "both run at full size for a while", Unverified: true},
 			},
 		}}
 		if at := now.source.FieldOrigin(o, changedSelectorField(was, o)); at.File != "" {
