@@ -76,6 +76,8 @@ var gapInPath = regexp.MustCompile(`[-_/](\.ya?ml$|/)|[-_]$`)
 func (p *planner) lacksParentValues(d *appSource) bool {
 	if !p.argo.withDefaults[d.RenderingID] {
 		return false
+	} else if d.Application != nil { // the parent is itself such a source
+		return true
 	}
 	inline, _ := d.inlineValues() // invalid values show nothing
 	merged, _ := mergeValues(inline)
