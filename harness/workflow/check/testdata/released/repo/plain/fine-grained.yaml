@@ -17,7 +17,7 @@ spec:
     canary:
       canaryService: fine-grained-canary
       stableService: fine-grained
-      trafficRouting: {maxTrafficWeight: 1000, istio: {virtualService: {name: fine-grained}}}
+      trafficRouting: {maxTrafficWeight: 1000, plugins: {example/router: {}}}
       steps:
       - setWeight: 5
 ---
@@ -30,13 +30,3 @@ apiVersion: v1
 kind: Service
 metadata: {name: fine-grained-canary, namespace: shop}
 spec: {selector: {app: fine-grained}, ports: [{port: 80}]}
----
-apiVersion: networking.istio.io/v1
-kind: VirtualService
-metadata: {name: fine-grained, namespace: shop}
-spec:
-  hosts: [fine-grained]
-  http:
-  - route:
-    - {destination: {host: fine-grained}, weight: 100}
-    - {destination: {host: fine-grained-canary}, weight: 0}
