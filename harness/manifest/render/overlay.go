@@ -282,7 +282,7 @@ func (o *overlay) addChartOutputs(k *kustomization, spec *types.Kustomization, j
 				continue
 			}
 			name := path.Join(k.path, fmt.Sprintf("%schart-%d.yaml", generatedPrefix, len(job.Manifests)))
-			job.Files[name], job.Manifests[name] = []byte(one.text), true
+			job.Files[name], job.Manifests[name] = []byte(one.text+"\n"), true // helm template ends each file with a newline
 			spec.Resources = append(slices.Clip(spec.Resources), k.reference(name))
 			bases[name] = baseFile{objects: func() []manifest.Object { return one.objects }, release: r.rendering, template: one.template}
 		}
