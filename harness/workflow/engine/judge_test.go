@@ -23,7 +23,7 @@ func TestPredictionRejectsUnknownCapabilities(t *testing.T) {
 		"a provider that is not known": {recording.Cluster{Provider: "cloud"}, "provider cloud is specified without its capabilities"},
 		"a name that is not known, misread": {recording.Cluster{Provider: cluster.ProviderKind,
 			Capabilities: []string{"kubelet", "trafic"}},
-			`offers "trafic"`},
+			`unknown provider capability "trafic"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := PredictFromHeader(recording.Header{Scenario: "rollback-window", Params: json.RawMessage(`{}`), Cluster: c.cluster,
