@@ -221,13 +221,13 @@ func TestNoDocumentIsLost(t *testing.T) {
 	}
 }
 
-// Parse keeps Rollouts whole, however their kind is quoted, and only the metadata of a Service.
+// Parse keeps Rollouts whole, however their kind is quoted, and only the metadata of an Endpoints object.
 func TestParseKeepsRolloutsWhole(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"kind: Rollout", "kind: Rollout # a canary", `"kind": "Rollout"`, "kind: 'Rollout'",
 		"kind:   Rollout  ", "kind: &k Rollout", "kind: !!str Rollout", "kind: >-\n  Rollout"} {
 		found := Parse("x", []byte(strings.Replace(rollout, "kind: Rollout", kind, 1)+
-			"---\napiVersion: v1\nkind: Service\nmetadata:\n  name: cart\nspec: {ports: []}\n"))
+			"---\napiVersion: v1\nkind: Endpoints\nmetadata:\n  name: cart\nspec: {ports: []}\n"))
 		if len(found.Objects) != 2 || found.Objects[0].Object["spec"] == nil || found.Objects[1].Object["spec"] != nil ||
 			found.Objects[1].GetName() != "cart" {
 			t.Errorf("%s: %v, problems %v", kind, found.Objects, found.Problems)
