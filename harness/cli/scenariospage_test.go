@@ -47,7 +47,7 @@ A scenario is one test of a controller. `+"`reckon predict NAME`"+` simulates it
 controller. A guard is a safety limit. Set parameters with `+"`--set NAME=VALUE`"+`, and guard limits in a [drill file](drills.md).
 Scenarios run on the `+"`embedded`"+` provider (simulated pods) unless their entry lists providers.
 
-Each section first lists the parameters and guards that its scenarios share. Parameters are shown with their defaults.
+Each section starts with tables of the parameters and safety limits that several of its scenarios have. Parameters are shown with their defaults.
 `+"`reckon scenarios NAME`"+` also prints their types and ranges, and the exact definition of each guard.
 `, generatedNotice)
 	titled := guardEntries(t)
@@ -221,6 +221,7 @@ func writeEntries(w io.Writer, kind string, entries, shared []referenceEntry) {
 		fmt.Fprintf(w, "\n| %s %s\n%s", kind, head, strings.Join(rows, ""))
 	}
 	if len(names) > 0 {
-		fmt.Fprintf(w, "\nShared %ss: %s\n", strings.ToLower(kind), strings.Join(names, ", "))
+		what := map[string]string{"Guard": "safety limits", "Parameter": "parameters"}[kind]
+		fmt.Fprintf(w, "\nIt has these %s from the shared table above: %s\n", what, strings.Join(names, ", "))
 	}
 }
