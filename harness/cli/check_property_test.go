@@ -25,7 +25,7 @@ const repositoriesPerLayout = 12
 func TestCheckCommandsAndFixesWork(t *testing.T) {
 	for i, layout := range slices.Sorted(maps.Keys(repositoryLayouts)) {
 		repositories := rapid.Custom(func(t *rapid.T) map[string]string { return repositoryLayouts[layout](t, drawWorkload(t)) })
-		diffs := 0
+		diffs, checked := 0, 0
 		for seed := range repositoriesPerLayout {
 			t.Run(fmt.Sprint(layout, "/", seed), func(t *testing.T) {
 				files := repositories.Example(i*repositoriesPerLayout + seed)
@@ -37,10 +37,11 @@ func TestCheckCommandsAndFixesWork(t *testing.T) {
 						}
 					}
 				}()
+				checked++
 				diffs += verifyFindings(t, files)
 			})
 		}
-		if t.Logf("%s: %d diffs", layout, diffs); diffs < repositoriesPerLayout/2 {
+		if t.Logf("%s: %d diffs", layout, diffs); diffs < checked/2 {
 			t.Errorf("%s: only %d diffs were offered", layout, diffs)
 		}
 	}

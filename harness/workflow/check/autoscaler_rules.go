@@ -123,7 +123,7 @@ func (w *reportBuilder) autoscalerFinding(s manifest.Autoscaler, missed missedTa
 			fix.edits = append(fix.edits, render.Edit{Object: s.Object, Field: targetField + "." + want[0], Value: want[1]})
 		}
 	}
-	if isSet && !syncKeepsReplicas(o) {
+	if isSet && !manifest.SyncKeepsReplicas(o) {
 		fix.description += ", and remove spec.replicas"
 		fix.cost += "; " + deleteReplicasCost
 		fix.edits = append(fix.edits, render.Edit{Object: o, Op: render.EditDelete, Field: "spec.replicas"})

@@ -86,7 +86,7 @@ func (o podOwner) applyParams() (sets []string, is bool) {
 	for _, param := range []string{"replicas", "minReplicas", "maxReplicas"} {
 		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.intParam(param)*takes/upper)))
 	}
-	return sets, o.ValuesByParam["maxReplicas"] != nil && o.ValuesByParam["field"] == nil && !syncKeepsReplicas(o.Object)
+	return sets, o.ValuesByParam["maxReplicas"] != nil && o.ValuesByParam["field"] == nil
 }
 
 func (o podOwner) hasNoSurge() bool { return strings.TrimSuffix(o.FormatValue("maxSurge"), "%") == "0" }

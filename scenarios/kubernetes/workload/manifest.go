@@ -371,6 +371,11 @@ func (m *Manifest) readAutoscaler() error {
 		m.set("minReplicas", s.MinField+" of "+by, lower)
 		m.set("maxReplicas", s.MaxField+" of "+by, s.MaxReplicas)
 		if manifest.MapAt(m.object.Object, "spec")["replicas"] != nil && !m.object.ExportedFromCluster {
+			if manifest.SyncKeepsReplicas(m.object) {
+				m.set("field", "spec.replicas", "absent")
+				m.Notes = append(m.Notes, "the Argo CD Application ignores spec.replicas, so a sync does not apply it")
+				return nil
+			}
 			m.Notes = append(m.Notes,
 				fmt.Sprintf("the manifest sets spec.replicas, so each apply resets the replica count to %v and overrides %s",
 					m.ValuesByParam["replicas"], by))
