@@ -215,7 +215,7 @@ func TestManifestInput(t *testing.T) {
 	}{
 		"predict rollback-window --rollout broken.yaml": {exit.CodeUsage, "broken.yaml:22: yaml: "},
 		"search --rollout broken.yaml":                  {exit.CodeUsage, "broken.yaml:22: yaml: "},
-		"predict eviction --deployment web":             {exit.CodeUsage, "pdb.yaml:3: yaml: "},
+		"predict eviction --deployment web":             {exit.CodeUsage, "pdb.yaml:2: yaml: "},
 		"predict eviction --deployment web.yaml":        {exit.CodePass, "unknown field spec.replica"},
 		"predict rollout --rollout misspelt.yaml":       {exit.CodePass, "misspelt.yaml:5: Rollout shop/pay: unknown field spec.replica"},
 		"predict rollout --rollout no-target.yaml":      {exit.CodePass, "so this autoscaler is ignored"},
