@@ -460,7 +460,7 @@ func checkRefusedRestarts(t *testing.T, c *Cluster) {
 		"the start of what runs": {c.StartComponent(t.Context(), cluster.ControllerManager), "kube-controller-manager is already running"},
 		"what cannot come back": {c.RestartComponent(t.Context(), etcdName),
 			`cannot restart "etcd"; restartable components: kube-apiserver and kube-controller-manager`},
-		"the stop of what cannot be back": {c.StopComponent(t.Context(), kwokName), `"kwok" cannot be restarted`},
+		"the stop of what cannot be back": {c.StopComponent(t.Context(), kwokName), `cannot restart "kwok"`},
 	} {
 		if do.err == nil || !strings.Contains(do.err.Error(), do.want) {
 			t.Errorf("%s: %v", name, do.err)
