@@ -23,12 +23,12 @@ func TestOversizedInputIsRejected(t *testing.T) {
 	list := func(item string, n int) string { return "[" + strings.Repeat(item+",", n-1) + item + "]" }
 	huge, large := sparse("huge", 8<<30), sparse("large", 400<<20)
 	for want, args := range map[string][]string{
-		"huge is larger than the limit of 512 MiB":          {"import", huge},
-		"limit of 1 GiB for all files together":             {"import", large, large, large},
-		"campaign.json is larger than the limit of 256 MiB": {"merge", filepath.Dir(sparse("campaign.json", 8<<30))},
-		"script: 201 moves exceed the limit of 200":         {"predict", "rollout", "--set", "script=" + list("update", 201)},
-		"steps: 501 steps exceed the limit of 500":          {"predict", "rollback-window", "--set", "steps=" + list("5", 501)},
-		"script[0].steps: 501 steps exceed the limit":       {"predict", "rollout", "--set", "script=[{steps: " + list("5", 501) + "}]"},
+		"huge is larger than the limit of 512 MiB":                 {"import", huge},
+		"limit of 1 GiB for all files together":                    {"import", large, large, large},
+		"campaign.json is larger than the limit of 256 MiB":        {"merge", filepath.Dir(sparse("campaign.json", 8<<30))},
+		"script: the script has 201 actions, but the limit is 200": {"predict", "rollout", "--set", "script=" + list("update", 201)},
+		"steps: 501 steps exceed the limit of 500":                 {"predict", "rollback-window", "--set", "steps=" + list("5", 501)},
+		"script[0].steps: 501 steps exceed the limit":              {"predict", "rollout", "--set", "script=[{steps: " + list("5", 501) + "}]"},
 	} {
 		if code, _, stderr := inProcess(t, args...); code != exit.CodeUsage || !strings.Contains(stderr, want) {
 			t.Errorf("got code %d and %.300s, want %q", code, stderr, want)

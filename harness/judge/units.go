@@ -46,6 +46,7 @@ var singularUnits = map[string]string{
 	"pods": "pod", "replicas": "replica", "proxies": "proxy", "connections": "connection", "requests": "request",
 	"responses": "response", "fields": "field", "services": "service", "cores": "core", "nodes": "node", "times": "time",
 	"Rollouts": "Rollout", "ReplicaSets": "ReplicaSet", "restarts": "restart", "evictions": "eviction", "writes": "write",
+	"threads": "thread", "periods": "period", "reconciles": "reconcile", "revisions": "revision",
 }
 
 func appendUnit(number, unit string) string {

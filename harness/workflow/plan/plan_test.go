@@ -291,7 +291,7 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 		"a step out of bounds": {plan.Overrides{ParamAssignments: []string{"steps=[5, 101]"}},
 			`--set steps=[5, 101]: steps[1].setWeight: weight 101 is out of range, expected 0 to 100`},
 		"a value that does not fit": {plan.Overrides{ParamAssignments: []string{"minPodsPerReplicaSet=30"}},
-			`--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: 30 exceeds the 20 replicas, so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later`},
+			`--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: a minimum of 30 pods exceeds the replicas (20), so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later`},
 		"unknown component": {plan.Overrides{Versions: []string{"argo-rollout=v1.8.2"}},
 			`--version argo-rollout=v1.8.2: unknown component "argo-rollout", did you mean "argo-rollouts"?; expected one of argo-rollouts, kubernetes, kube-controller-manager`},
 		"a version on its own": {plan.Overrides{Versions: []string{"v1.8.2"}},
@@ -332,7 +332,7 @@ func TestInvalidValueErrorHasLocation(t *testing.T) {
 		"a step of the matrix": {"    matrix:\n      steps:\n      - [5]\n      - - 5\n        - pause 1500ms\n",
 			`d.yaml:11: spec.scenarios[0].matrix.steps[1][1].pause.duration: 1.5s is not a whole number of seconds, which Argo Rollouts requires`},
 		"the nearest part of the file, when a default does not fit": {"    params: {minPodsPerReplicaSet: 1}\n    matrix: {replicas: [1], oldReplicaSet: [running]}\n",
-			`d.yaml:7: spec.scenarios[0].params.scaleDownDelaySeconds: 1 s is too short for oldReplicaSet=running; use at least 30`},
+			`d.yaml:7: spec.scenarios[0].params.scaleDownDelaySeconds: with a scale-down delay of 1 s, the old ReplicaSet may be gone before the rollback (oldReplicaSet=running); use at least 30`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -70,21 +70,28 @@ func defaultParams() *Params {
 func (p *Params) Check(runner.Environment) error {
 	switch {
 	case p.PreviewReplicaCount > p.Replicas:
-		return scenario.NewFieldError("previewReplicaCount", "%d exceeds the Rollout's %d replicas", p.PreviewReplicaCount, p.Replicas)
+		return scenario.NewFieldError("previewReplicaCount",
+			"a preview of %d pods exceeds the Rollout's replicas (%d); lower previewReplicaCount", p.PreviewReplicaCount, p.Replicas)
 	case p.Variant == variantSupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas ||
 		p.ApprovalMode != approvalManual):
-		return scenario.NewFieldError("course", "%s needs a previewReplicaCount from 1 to replicas - 1, and approval=%s",
+		return scenario.NewFieldError("course",
+			"the variant %q needs a preview smaller than the Rollout; set previewReplicaCount between 1 and replicas - 1, "+
+				"and approval=%s",
 			p.Variant, approvalManual)
 	case p.PromoteEarly && p.ApprovalMode != approvalTimed:
 		return scenario.NewFieldError("promoteEarly", "requires approval=%s", approvalTimed)
 	case p.PromoteFull && p.Variant != variantRollback:
-		return scenario.NewFieldError("promoteFull", "requires course=%s", variantRollback)
+		return scenario.NewFieldError("promoteFull", "only the rollback variant of this scenario sends promote --full; set course=%s",
+			variantRollback)
 	case p.MissingPods > 0 && p.Variant != variantRollbackEarly:
-		return scenario.NewFieldError("missingPods", "requires course=%s", variantRollbackEarly)
+		return scenario.NewFieldError("missingPods",
+			"only one variant of this scenario makes pods unready; set course=%s or missingPods=0", variantRollbackEarly)
 	case p.MissingPods > p.Replicas:
-		return scenario.NewFieldError("missingPods", "%d exceeds the Rollout's %d replicas", p.MissingPods, p.Replicas)
+		return scenario.NewFieldError("missingPods",
+			"%d unready pods exceed the Rollout's replicas (%d); lower missingPods", p.MissingPods, p.Replicas)
 	case p.Variant == variantRetry && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minAbortDelay:
-		return scenario.NewFieldError("abortScaleDownDelaySeconds", "%d s could expire before the retry; use 0 or at least %d",
+		return scenario.NewFieldError("abortScaleDownDelaySeconds",
+			"a scale-down delay of %d s could expire before the aborted update is retried; use 0 (no scale-down) or at least %d",
 			p.AbortScaleDownDelay, minAbortDelay)
 	}
 	return nil

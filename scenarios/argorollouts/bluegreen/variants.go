@@ -76,7 +76,8 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	if minDelay := 2 * len(drill); p.ScaleDownDelay < minDelay &&
 		slices.Contains([]string{variantSuperseded, variantSupersededApproved, variantRollbackEarly, variantRollForwardAgain}, p.Variant) {
 		plan.ValidationErr = scenario.NewFieldError("scaleDownDelaySeconds",
-			"%d s could expire before course=%s finishes; use at least %d", p.ScaleDownDelay, p.Variant, minDelay)
+			"a scale-down delay of %d s could expire before the scenario variant %q finishes; use at least %d",
+			p.ScaleDownDelay, p.Variant, minDelay)
 	}
 	return plan
 }

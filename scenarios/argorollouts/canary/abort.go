@@ -96,19 +96,25 @@ func (p *AbortParams) event() string {
 // nothing to abort.
 func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
 	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
-	c.RejectIf(p.Replicas < 1, "replicas", "must be at least 1, because a Rollout without pods has no update to abort")
+	c.RejectIf(p.Replicas < 1, "replicas", "a Rollout without pods has no update to abort; set replicas to 1 or more")
 	c.RejectIf(p.RetryMode == retryAtOnce && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minDelayForImmediateRetry,
-		"abortScaleDownDelaySeconds", "%d s is too short for retry=at-once; use at least %d", p.AbortScaleDownDelay,
+		"abortScaleDownDelaySeconds",
+		"a scale-down delay of %d s could expire before the immediate retry (retry=at-once); use at least %d",
+		p.AbortScaleDownDelay,
 		minDelayForImmediateRetry)
 	c.RejectIf(p.AbortAgainAfterRetry && p.RetryMode == retryNone, "again", "a second abort needs a retry; set retry to at-once or after")
 	c.UpdateToV2()
-	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps", "the update with steps %s finishes before the abort; add \"pause forever\"",
+	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps",
+		"the update with steps %s finishes before it can be aborted; add an indefinite pause step, written as \"pause forever\"",
 		p.Steps)
-	c.RejectIf(!c.Machine.Status().Paused, "steps", "with steps %s and %d replicas, Argo Rollouts %s never reaches a pause",
+	c.RejectIf(!c.Machine.Status().Paused, "steps",
+		"with steps %s and %d replicas, Argo Rollouts %s never reaches a pause; add an indefinite pause step",
 		p.Steps, p.Replicas, on.Version)
 	lose := func(field, version string, pods int) {
 		if has := c.ReplicaSetOf(version).Available; pods > 0 {
-			c.RejectIf(pods > has, field, "%d exceeds the %d pods that %s has at the time of the abort", pods, has, version)
+			c.RejectIf(pods > has, field,
+				"the number of unready pods (%d) exceeds the pod count (%d) of %s when the update is aborted; use a lower number",
+				pods, has, version)
 			c.AddPhase(version+" loses pods", rollouts.AllowReadyPods(version, max(0, has-pods)))
 		}
 	}

@@ -79,7 +79,8 @@ func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	plan := p.BuildPlan(c.Timeline, func(plan *runner.RolloutPlan, out *judge.Prediction) { p.addHPAPrediction(plan, on, out) })
 	if d := estimateHPADuration(plan); d > hpa.StabilizationWindow-time.Minute && plan.ValidationErr == nil {
 		plan.ValidationErr = scenario.NewFieldError("ramp",
-			"the run would take %s, but must end a minute before the HPA's %s stabilization window does; use a shorter ramp",
+			"the run would take %s, but must be a minute shorter than the HPA's %s stabilization window; "+
+				"lower the ramp parameter (the interval at which pods become ready)",
 			d.Round(time.Second), hpa.StabilizationWindow)
 	}
 	return plan
@@ -89,24 +90,26 @@ func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 func (p *AutoscaledParams) Check(on runner.Environment) error {
 	if _, timed := p.Steps.WithIndefinitePauses(); timed != nil {
 		return scenario.NewFieldError("steps",
-			"%s has a timed pause, which could end before the HPA syncs; use \"pause forever\"", p.Steps)
+			"the steps %s have a timed pause, which could end before the HPA syncs; use an indefinite pause, "+
+				"written as \"pause forever\"", p.Steps)
 	}
 	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
 		return scenario.NewFieldError("routing",
-			"%q is not supported, because this scenario checks traffic weights; use services or subsets", p.Routing)
+			"routing %q is not supported, because this scenario checks traffic weights; use services or subsets", p.Routing)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
-		return scenario.NewFieldError("replicas", "%d is outside the HPA's range of %d to %d replicas",
+		return scenario.NewFieldError("replicas", "the replica count %d is outside the HPA's minReplicas and maxReplicas; use %d to %d",
 			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
 	load := autoscaling.LoadToExternalMetric(p.InitialLoadPercent)
 	if n := p.initialHPA().SyncWithExternalMetric(load, p.Replicas).CurrentReplicas; n != p.Replicas {
 		return scenario.NewFieldError("load",
-			"at %d %%, the HPA would scale to %d replicas before the update starts; choose a load that keeps it at %d",
+			"at a load of %d %%, the HPA would scale to %d replicas before the update starts; choose a load that keeps it at %d",
 			p.InitialLoadPercent, n, p.Replicas)
 	}
 	if p.QuietPeriod.AsTimeDuration() < 2*autoscaling.SyncPeriod {
-		return scenario.NewFieldError("quiet", "%s is too short for two HPA syncs; use at least %s", p.QuietPeriod,
+		return scenario.NewFieldError("quiet",
+			"an observation time of %s is too short for two HPA syncs; use at least %s", p.QuietPeriod,
 			2*autoscaling.SyncPeriod)
 	}
 	return p.Params.Check(on)

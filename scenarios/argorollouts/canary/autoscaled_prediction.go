@@ -114,7 +114,8 @@ func hpaClaims(p *runner.RolloutPlan, k autoscaling.ClaimBuilder) []judge.Claim 
 		{ID: "desired", Title: "HPA desired replicas", Sentence: "the HPA's desired replica count follows the predicted sequence",
 			Basis: why, Check: desired},
 		k.ScalingActiveClaim(p.DrillWindow()),
-		k.MinSyncsClaim(syncs, "the HPA keeps syncing: before each command and after the last move", p.DrillWindow()),
+		k.MinSyncsClaim(syncs,
+			"the HPA keeps syncing: before the update and each promotion, and after the last scripted action", p.DrillWindow()),
 		k.SteadyStateClaim(runner.SeriesReplicas, p.QuietPeriod, runner.StepWindow(runner.StepQuietPeriod)),
 	}
 }

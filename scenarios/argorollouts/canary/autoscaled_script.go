@@ -46,7 +46,7 @@ func (s *hpaScript) sendMove(ctx context.Context, stop rollouts.MoveResult) erro
 		return nil
 	case isUserCommand(stop):
 		if err := s.waitForSync(ctx); err != nil {
-			return fmt.Errorf("before sending the command: %v", err)
+			return fmt.Errorf("waiting for an HPA sync before updating or promoting the Rollout: %v", err)
 		}
 	}
 	return s.SendMove(ctx, stop.Move)

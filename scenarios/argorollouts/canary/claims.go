@@ -115,21 +115,24 @@ const maxIdleReconciles = 15
 // steadyStateClaims predicts that no object changes or is written after the script ends. If the
 // simulated controller reconciles in an endless loop, it predicts that loop instead.
 func steadyStateClaims(p *runner.RolloutPlan) []judge.Claim {
-	quiet := p.UnchangedClaim("quiet", "Steady state", "the Rollout does not change after the last move", p.ProgressSeries()...)
+	quiet := p.UnchangedClaim("quiet", "Steady state",
+		"the Rollout does not change after the last scripted action", p.ProgressSeries()...)
 	grows := judge.CounterGrowthCheck{SeriesName: seriesReconcileCount, Max: maxIdleReconciles,
 		MinWindowLength: p.QuietPeriod, LivenessSeries: runner.SeriesControllerCPU,
 		MaxSilence: runner.MaxCPUSampleGap, Window: runner.StepWindow(runner.StepQuietPeriod)}
 	if p.IsHotLooping() {
 		grows.Min, grows.Max, grows.MinWindowLength = runner.MinSelectorFlaps, judge.UnboundedCount, 0
 		return []judge.Claim{quiet, p.SelectorFlappingClaim("restless", grows.Window),
-			p.NewClaim("reconciles", "Reconcile loop", "the controller keeps reconciling the Rollout after the last move", grows,
+			p.NewClaim("reconciles", "Reconcile loop",
+				"the controller keeps reconciling the Rollout after the last scripted action", grows,
 				rollouts.RuleCanaryService, rollouts.RuleCanaryServiceReset)}
 	}
 	return []judge.Claim{quiet, p.UnchangedClaim("unwritten", "Idle writes",
-		"the Rollout, its ReplicaSets and its routing objects are not updated after the last move",
+		"the Rollout, its ReplicaSets and its routing objects are not updated after the last scripted action",
 		WriteSeriesNames(p, runner.ResourceRollouts, runner.ResourceReplicaSets)...), {
-		ID: "reconciles", Title: "Idle reconciles", Sentence: "the controller reconciles the Rollout only a few times after the last move",
-		Basis: []string{"nothing triggers a reconcile in the simulation"}, Check: grows,
+		ID: "reconciles", Title: "Idle reconciles",
+		Sentence: "the controller reconciles the Rollout only a few times after the last scripted action",
+		Basis:    []string{"nothing triggers a reconcile in the simulation"}, Check: grows,
 	}}
 }
 

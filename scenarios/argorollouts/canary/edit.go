@@ -50,14 +50,16 @@ func (p *EditParams) Check(on runner.Environment) error {
 	}
 	switch {
 	case p.EditedField == editSteps && p.NewSteps.String() == p.Steps.String():
-		return scenario.NewFieldError("newSteps", "must differ from steps")
+		return scenario.NewFieldError("newSteps", "the edit would change nothing; set newSteps to a different list than steps")
 	case p.EditedField == editReplicas && p.NewReplicas == p.Replicas:
-		return scenario.NewFieldError("newReplicas", "must differ from replicas")
+		return scenario.NewFieldError("newReplicas",
+			"the edit would change nothing; set newReplicas to a different count than replicas")
 	case p.EditedField == editReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
-		return scenario.NewFieldError("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
+		return scenario.NewFieldError("newReplicas",
+			"the new replica count %d is below minPodsPerReplicaSet; raise newReplicas or lower minPodsPerReplicaSet", p.NewReplicas)
 	case p.EditedField == editReplicas && p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale",
-			"cannot be combined with edit=%s, because both ReplicaSets would be resized at once",
+			"edit=%s needs dynamicStableScale=false; otherwise both ReplicaSets would be resized at the same time",
 			editReplicas)
 	case p.RestoreReplicasAfterwards && p.EditedField != editReplicas:
 		return scenario.NewFieldError("scaleBack", "requires edit=%s", editReplicas)

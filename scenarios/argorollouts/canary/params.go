@@ -67,12 +67,12 @@ func (p *Params) Check(runner.Environment) error {
 	}
 	if p.DynamicStableScale {
 		return scenario.NewFieldError("dynamicStableScale",
-			"needs traffic routing; with routing=none, the stable ReplicaSet always scales down")
+			"dynamic scaling of the stable ReplicaSet needs traffic routing; set routing to services or subsets")
 	}
 	for i, step := range p.Steps {
 		if step.SetCanaryScale != nil {
 			return scenario.NewFieldError(fmt.Sprintf("steps[%d].setCanaryScale", i),
-				"needs traffic routing; with routing=none, setWeight determines the pod counts")
+				"a setCanaryScale step needs traffic routing; set routing to services or subsets, or remove the step")
 		}
 	}
 	return nil

@@ -57,11 +57,13 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	}
 	c := NewTimeline(on.Rules, spec)
 	c.Event = "an update with unready pods"
-	c.RejectIf(p.ThresholdUnit == thresholdPercent && p.ThresholdValue > 100, "enough", "%d %% exceeds 100 %%", p.ThresholdValue)
-	c.RejectIf(p.ReadyCanaryPods > p.Replicas, "ready", "%d exceeds the Rollout's %d replicas", p.ReadyCanaryPods, p.Replicas)
+	c.RejectIf(p.ThresholdUnit == thresholdPercent && p.ThresholdValue > 100, "enough",
+		"a replicaProgressThreshold of %d %% is out of range; use 0 to 100", p.ThresholdValue)
+	c.RejectIf(p.ReadyCanaryPods > p.Replicas, "ready",
+		"%d ready pods exceed the Rollout's replicas (%d); lower the ready parameter", p.ReadyCanaryPods, p.Replicas)
 	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 	c.RejectIf(p.ReadyCanaryPods > c.ReplicaSetOf(runner.V2).SpecReplicas, "ready",
-		"%d exceeds the %d pods that v2 has at its first step",
+		"%d ready pods exceed the canary's size at its first step (%d); lower the ready parameter",
 		p.ReadyCanaryPods, c.ReplicaSetOf(runner.V2).SpecReplicas)
 	if p.ReadyCanaryPods > 0 {
 		c.MakePodsReady("some pods of v2 become ready", runner.V2, p.ReadyCanaryPods)

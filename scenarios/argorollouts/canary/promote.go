@@ -12,8 +12,8 @@ import (
 type PromoteParams struct {
 	Params
 	Command             string `json:"command" enum:"promote,promote-full,skip-step,skip-all" doc:"command to send: promote, optionally with --full, --skip-current-step or --skip-all-steps"`
-	PromotePoint        string `json:"when" enum:"paused,scaling,no-pods,aborted" doc:"state of the update when the command is sent"`
-	AbortScaleDownDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"seconds that an aborted canary keeps its pods; the command is sent within this time"`
+	PromotePoint        string `json:"when" enum:"paused,scaling,no-pods,aborted" doc:"state of the update when the promote command is sent"`
+	AbortScaleDownDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"seconds that an aborted canary keeps its pods; the promote command is sent within this time"`
 }
 
 // Values of the "when" parameter, which selects the state of the update in which the promote command
@@ -64,20 +64,22 @@ func defaultPromoteParams() *PromoteParams {
 func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
 	c.Event = promoteEvents[p.Command] + " " + promotePoints[p.PromotePoint]
-	c.RejectIf(p.Replicas < 1, "replicas", "must be at least 1, because a Rollout without pods has nothing to promote")
-	c.RejectIf(len(p.Steps) == 0, "steps", "must not be empty, because an update without steps is promoted automatically")
+	c.RejectIf(p.Replicas < 1, "replicas", "a Rollout without pods has nothing to promote; set replicas to 1 or more")
+	c.RejectIf(len(p.Steps) == 0, "steps", "an update without canary steps is promoted automatically; specify at least one step")
 	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 	if p.PromotePoint != promoteWithoutPods {
 		c.MakePodsReady(phaseV2Ready, runner.V2, 0)
 		c.RejectIf(!c.Machine.Status().Paused, "steps",
-			"%s has no indefinite pause at which to send the command; add \"pause forever\"", p.Steps)
+			"the canary steps %s never wait for a manual promotion; add an indefinite pause step, written as \"pause forever\"",
+			p.Steps)
 	}
 	switch p.PromotePoint {
 	case promoteWhileScaling:
 		c.AddPhase("promote past the pause", rollouts.MoveOfKind(rollouts.MovePromote))
 		rs := c.ReplicaSetOf(runner.V2)
 		c.RejectIf(rs.SpecReplicas < rs.Available+2, "when",
-			"\"scaling\" needs the step after the first pause to add at least 2 pods; with steps %s and %d replicas, it adds %d",
+			"to promote during a scale-up (when=scaling), the step after the first pause must add at least 2 pods; "+
+				"with steps %s and replicas=%d it adds %d, so raise its weight or the replicas",
 			p.Steps, p.Replicas, rs.SpecReplicas-rs.Available)
 		c.AddPhase("one more pod of v2 becomes ready", rollouts.AllowReadyPods(runner.V2, rs.Available+1))
 	case promoteWhileAborted:
@@ -97,7 +99,8 @@ func addPromoteClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 	if !p.IsBasicCanary() {
 		out.Claims = append(out.Claims,
 			p.NewClaim("exposure", "Peak weight before ready",
-				"before v2 is fully available, the canary weight peaks at the predicted value and pod count",
+				"before v2 is fully available, the canary weight peaks at the predicted value, "+
+					"with the predicted number of available pods",
 				p.MaxCanaryWeightCheck(runner.V2), rollouts.RuleWeightOnPromoteFull, rollouts.RuleWeightOfPreviousStep,
 				rollouts.RuleWeightOfCurrentStep,
 				rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard))

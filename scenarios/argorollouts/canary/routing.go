@@ -74,13 +74,15 @@ func (p *RoutingParams) Check(on runner.Environment) error {
 	case p.Routing != string(rollouts.RoutingServices):
 		return scenario.NewFieldError("routing", "this scenario supports only routing=%s", rollouts.RoutingServices)
 	case p.DynamicStableScale:
-		return scenario.NewFieldError("dynamicStableScale", "this scenario does not support it; set it to false")
+		return scenario.NewFieldError("dynamicStableScale", "this scenario does not support dynamicStableScale; set it to false")
 	case p.RouteListing == routesOmitted && p.VirtualServiceCount > 1:
 		return scenario.NewFieldError("virtualServices", "a second VirtualService needs routes=listed")
 	case p.Variant == routingWeightEdited && p.HeaderRouteMode != headerRouteNone:
-		return scenario.NewFieldError("header", "cannot be combined with course=%s", routingWeightEdited)
+		return scenario.NewFieldError("header",
+			"a header route cannot be tested in the scenario variant %q; set header=none", routingWeightEdited)
 	case p.Variant == routingWeightEdited && (p.RouteListing == routesOmitted || p.EditedWeight == *p.Steps[0].SetWeight):
-		return scenario.NewFieldError("weight", "course=%s needs routes=listed and a weight that differs from the first step's",
+		return scenario.NewFieldError("weight",
+			"the scenario variant %q needs routes=listed, and a weight parameter that differs from the first setWeight step",
 			routingWeightEdited)
 	}
 	return nil

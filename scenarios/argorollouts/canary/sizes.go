@@ -40,7 +40,7 @@ func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec.MaxSurge, spec.MaxUnavailable = runner.NilIfNegative(p.MaxSurge), runner.NilIfNegative(p.MaxUnavailable)
 	c := NewTimeline(on.Rules, spec)
 	c.RejectIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable",
-		"cannot be 0 when maxSurge is 0; Argo Rollouts rejects that (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
+		"Argo Rollouts rejects a Rollout whose maxSurge and maxUnavailable are both 0; raise one of them")
 	c.UpdateToV2()
 	for range p.Steps {
 		if s := c.Machine.Status(); s.Paused && s.CurrentStepIndex < len(p.Steps) {

@@ -59,14 +59,18 @@ func (p *SupersededParams) Check(on runner.Environment) error {
 	}
 	switch {
 	case p.MissingPods > p.Replicas:
-		return scenario.NewFieldError("missingPods", "%d exceeds the Rollout's %d replicas", p.MissingPods, p.Replicas)
+		return scenario.NewFieldError("missingPods",
+			"%d unready pods exceed the Rollout's replicas (%d); lower missingPods", p.MissingPods, p.Replicas)
 	case p.MissingPods > 0 && p.Variant == supersededByOlder:
-		return scenario.NewFieldError("missingPods", "must be 0 with course=%s, in which v1 has no pods", supersededByOlder)
+		return scenario.NewFieldError("missingPods",
+			"the scenario variant %q leaves the first version (v1) no pods to make unready; set missingPods=0", supersededByOlder)
 	case p.MissingPods == 0 && p.Variant == supersededStableDegraded:
-		return scenario.NewFieldError("missingPods", "must be at least 1 with course=%s", supersededStableDegraded)
+		return scenario.NewFieldError("missingPods",
+			"the scenario variant %q needs unready stable pods; set missingPods to 1 or more", supersededStableDegraded)
 	case p.MissingPods > 0 && p.DynamicStableScale:
 		return scenario.NewFieldError("missingPods",
-			"cannot be combined with dynamicStableScale, which resizes the stable ReplicaSet during the update")
+			"unready stable pods cannot be simulated while dynamicStableScale resizes the stable ReplicaSet; "+
+				"set missingPods=0 or dynamicStableScale=false")
 	}
 	return nil
 }

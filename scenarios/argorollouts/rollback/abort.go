@@ -46,7 +46,8 @@ func (p *AbortParams) Check(on runner.Environment) error {
 			"abort cannot be simulated with dynamicStableScale, because it races with the scaling of v2; use escape=promote-full")
 	}
 	if reached := slices.Max(p.Params.Plan(on).WeightSequence()); p.AbortAtWeight > reached {
-		return scenario.NewFieldError("atWeight", "the canary weight never reaches %d %%: with steps %s, Argo Rollouts %s stops at %d %%",
+		return scenario.NewFieldError("atWeight",
+			"the canary weight never reaches %d %%: with steps %s, Argo Rollouts %s stops at %d %%; lower atWeight",
 			p.AbortAtWeight, p.Steps, on.Version, reached)
 	}
 	return nil

@@ -72,12 +72,14 @@ func (p *Params) Remarks() []string {
 // finish.
 func (p *Params) Check(on runner.Environment) error {
 	if p.OldReplicaSetState == oldReplicaSetRunning && p.ScaleDownDelay < 30 {
-		return scenario.NewFieldError("scaleDownDelaySeconds", "%d s is too short for oldReplicaSet=running; use at least 30",
+		return scenario.NewFieldError("scaleDownDelaySeconds",
+			"with a scale-down delay of %d s, the old ReplicaSet may be gone before the rollback (oldReplicaSet=running); "+
+				"use at least 30",
 			p.ScaleDownDelay)
 	}
 	if p.OldReplicaSetState == oldReplicaSetRunning && p.DynamicStableScale {
 		return scenario.NewFieldError("oldReplicaSet",
-			"\"running\" cannot be combined with dynamicStableScale, which leaves no old pods running")
+			"dynamicStableScale leaves no old pods running; set oldReplicaSet=gone or dynamicStableScale=false")
 	}
 	return cmp.Or(p.Steps.Check(), p.RequestParams.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
 }

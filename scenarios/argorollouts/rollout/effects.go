@@ -32,11 +32,13 @@ func (c *Simulation) restartPods(ScriptMove) {
 	w := c.Machine().World()
 	rs, _ := c.Machine().ReplicaSet(w.TemplateVersion)
 	other := func(o rollouts.ReplicaSet) bool { return o.SpecReplicas > 0 && o.Version != rs.Version }
-	if c.rejectIf(c.Machine().IsControllerDown(), "the controller is stopped, so it cannot restart pods") ||
+	if c.rejectIf(c.Machine().IsControllerDown(),
+		"the controller is stopped, so it cannot restart pods; start it earlier in the script") ||
 		c.rejectIf(rs.SpecReplicas == 0, "the Rollout has no pods to restart") ||
-		c.rejectIf(c.currentPhase.SkipWait, "the move after a restart cannot be \"at once\"") ||
+		c.rejectIf(c.currentPhase.SkipWait,
+			"a pod restart must finish before the next script action; remove the suffix \"at once\" (do not wait) from that action") ||
 		c.rejectIf(!w.Status.FullyPromoted() || rs.Available < rs.SpecReplicas || slices.ContainsFunc(w.ReplicaSets, other),
-			"a restart needs a single version with all pods ready; otherwise the result depends on random pod names") {
+			"a pod restart can be predicted only while one version runs and all its pods are ready; finish or abort the update first") {
 		return
 	}
 	c.do(rollouts.AdvanceClock(rollouts.CreationGapSeconds)) // a pod created in the same second does not count as older than restartAt
@@ -46,7 +48,8 @@ func (c *Simulation) restartPods(ScriptMove) {
 
 func (c *Simulation) update(move ScriptMove) {
 	c.rejectIf(move.UpdateAndScaleTo != nil && c.manifestSpec.TemplateFromWorkloadRef,
-		"with workloadRef, the template and the replicas are in different objects; use update and then scale")
+		"with workloadRef, the template and the replicas are in different objects; "+
+			"write \"update\" and \"scale\" as two script actions")
 	c.updated = fmt.Sprintf("v%d", len(c.versions)+1)
 	c.deploy(c.updated, move.UpdateAndScaleTo)
 }
@@ -58,14 +61,14 @@ func (c *Simulation) dropLastWeight(ScriptMove) {
 			return
 		}
 	}
-	c.noteNoOp("the Rollout has no setWeight step, so the move has no effect")
+	c.noteNoOp("the Rollout has no setWeight step, so this script action has no effect")
 }
 
 func (c *Simulation) rollBack(move ScriptMove) {
 	if version, ok := rollouts.UndoTarget(c.Machine().World().ReplicaSets, move.RollbackRevision); ok {
 		c.deploy(version, nil)
 	} else {
-		c.noteNoOp("there is no revision to roll back to, so the move has no effect")
+		c.noteNoOp("there is no revision to roll back to, so this script action has no effect")
 	}
 }
 
@@ -73,14 +76,14 @@ func (c *Simulation) rollBack(move ScriptMove) {
 // is none.
 func (c *Simulation) expectUpdate(ScriptMove) {
 	if c.Machine().Status().FullyPromoted() {
-		c.noteNoOp("no update is in progress at this point, so the move has no effect%s", c.finishedUpdateHint())
+		c.noteNoOp("no update is in progress at this point, so this script action has no effect%s", c.finishedUpdateHint())
 	}
 }
 
 // expectAnalysis warns the script's author if a move ends an analysis while none is running.
 func (c *Simulation) expectAnalysis(ScriptMove) {
 	if !c.Machine().IsWaitingForAnalysis() {
-		c.noteNoOp("no analysis is running at this point, so the move has no effect%s", c.finishedUpdateHint())
+		c.noteNoOp("no analysis is running at this point, so this script action has no effect%s", c.finishedUpdateHint())
 	}
 }
 
@@ -91,7 +94,9 @@ func (c *Simulation) finishedUpdateHint() string {
 	if first < 0 || c.manifestSpec.BlueGreen != nil || len(c.versions) == 1 || !c.Machine().Status().FullyPromoted() {
 		return ""
 	}
-	return fmt.Sprintf("; the update has already finished, so use `update, until %d` to act earlier", *c.steps[first].SetWeight)
+	return fmt.Sprintf(
+		"; the update has already finished. To act during it, write `update, until %d`, which continues at that canary weight",
+		*c.steps[first].SetWeight)
 }
 
 // deploy sets the pod template to version. If replicas is not nil, the same write sets spec.replicas.
@@ -125,10 +130,10 @@ func (c *Simulation) reapplyManifest(ScriptMove) {
 	}
 	switch c.modelMoves - made {
 	case 0:
-		c.noteNoOp("the Rollout already matches the manifest, so the move has no effect")
+		c.noteNoOp("the Rollout already matches the manifest, so this script action has no effect")
 	case 1:
 	default:
-		c.note("the Rollout differs from the manifest in several fields, which the script updates one at a time")
+		c.note("the Rollout differs from the manifest in several fields; Reckon restores them one at a time, not in one apply")
 	}
 }
 
@@ -147,12 +152,12 @@ func (c *Simulation) versionInRole(role string) string {
 func (c *Simulation) lose(pods PodSelection) {
 	rs, ok := c.Machine().ReplicaSet(c.versionInRole(pods.Role))
 	if !ok || rs.Available == 0 {
-		c.noteNoOp("no %s pod is ready at this point, so the move has no effect%s", pods.Role, c.finishedUpdateHint())
+		c.noteNoOp("no %s pod is ready at this point, so this script action has no effect%s", pods.Role, c.finishedUpdateHint())
 		return
 	}
 	n := min(pods.outOf(rs.Available), rs.Available)
 	if n < pods.Count {
-		c.note("the number of ready pods is only %d at this point, so all of them are made unready", n)
+		c.note("the script makes more pods unready than are ready at this point (%d), so all of them become unready", n)
 	}
 	// Remove pods one at a time. No API call removes several atomically, so the controller could
 	// see any intermediate count. Showing it every count keeps the run deterministic.
@@ -167,7 +172,7 @@ func (c *Simulation) regain(pods PodSelection) {
 	version := c.versionInRole(pods.Role)
 	switch {
 	case c.lost[version] == 0:
-		c.noteNoOp("no %s pod has been lost at this point, so the move has no effect", pods.Role)
+		c.noteNoOp("the script has made no %s pod unready at this point, so this script action has no effect", pods.Role)
 	case pods.Count == 0 && pods.Percent == 0:
 		c.setLost(version, 0)
 	default:

@@ -60,9 +60,11 @@ func (f *LiveRollout) checkUnchanged(p *Params) error {
 	routed := ro.Spec.Strategy.Canary != nil && ro.Spec.Strategy.Canary.TrafficRouting != nil
 	switch {
 	case ro.Spec.Replicas != nil && int(*ro.Spec.Replicas) != p.Replicas:
-		return scenario.NewFieldError("replicas", "cannot be overridden: the Rollout in the cluster has %d replicas", *ro.Spec.Replicas)
+		return scenario.NewFieldError("replicas",
+			"the replica count comes from the Rollout in the cluster (%d); remove the replicas parameter", *ro.Spec.Replicas)
 	case routed && (rollouts.Routing(p.Routing) == rollouts.RoutingServices) != (ro.Spec.Strategy.Canary.CanaryService != ""):
-		return scenario.NewFieldError("routing", "cannot be overridden: the Rollout in the cluster does not route traffic by %s", p.Routing)
+		return scenario.NewFieldError("routing",
+			"the Rollout in the cluster does not route traffic by %s; remove the routing parameter", p.Routing)
 	}
 	return nil
 }
@@ -94,9 +96,10 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 			}
 		}
 	}
-	not.skip(&out, "a move was made before the controller had reacted to the previous one", func(claim judge.Claim) bool {
-		return p.LiveRollout.MovesOverlap && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
-	})
+	not.skip(&out,
+		"the Rollout was changed again before the controller had reacted to the previous change", func(claim judge.Claim) bool {
+			return p.LiveRollout.MovesOverlap && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
+		})
 	for i := range out.Guards { // guards also cover the part of the recording that has no prediction
 		out.Guards[i].Window.LastStep = ""
 	}
@@ -122,8 +125,8 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 	if p.LiveRollout.NoPodsReason != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool {
 		return g.ID == runner.GuardNoReadyPodTraffic
 	}) {
-		out.Notes = append(out.Notes, fmt.Sprintf("guard %s is based on the status of ReplicaSets, because %s. "+
-			"The status lags behind deleted pods, so the guard can miss a short time without any pod",
+		out.Notes = append(out.Notes, fmt.Sprintf("the safety check %s is based on the status of ReplicaSets, because %s. "+
+			"The status lags behind deleted pods, so the check can miss a short time without any pod",
 			runner.GuardNoReadyPodTraffic, p.LiveRollout.NoPodsReason))
 	}
 	out.Chart.EventMarkSeries = nil // marks come from the controller log, which was not recorded

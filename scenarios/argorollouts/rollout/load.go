@@ -56,8 +56,8 @@ func (c *Simulation) simulateLoad(percent int) {
 		l.usage[rs.Version], l.busiest, total, pods = each, max(l.busiest, each), total+each*rs.Available, pods+rs.SpecReplicas
 	}
 	if c.rejectIf(meter.Spec.BlueGreen != nil,
-		"this move needs a canary Rollout; the HPA of a blue-green Rollout sees only the active pods") ||
-		c.rejectIf(c.hpaSync != nil, "a script can contain only one load move") ||
+		"simulated load needs a canary Rollout, because the HPA of a blue-green Rollout sees only the active pods") ||
+		c.rejectIf(c.hpaSync != nil, "a script can contain only one \"load\" action; remove the others") ||
 		c.rejectIf(total == 0, "no ready pod receives traffic at this point, so the HPA has nothing to measure") {
 		return
 	}

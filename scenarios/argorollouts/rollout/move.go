@@ -250,5 +250,5 @@ func (m ScriptMove) Action() rollouts.MoveKind { return m.definition().action }
 func (m ScriptMove) WriteTarget() (MoveWriteTarget, error) {
 	def := m.definition()
 	return def.live, errorIf(def.live == liveRefused, "%s: %s", m,
-		cmp.Or(def.refusal, "this move works only on clusters that Reckon creates; omit --context"))
+		cmp.Or(def.refusal, "this script action works only on clusters that Reckon creates; omit --context"))
 }

@@ -164,7 +164,7 @@ var moveTable = []*moveDefinition{
 		help: "retries an aborted update",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			if !c.Machine().Status().Abort {
-				c.noteNoOp("the Rollout is not aborted at this point, so the move has no effect")
+				c.noteNoOp("the Rollout is not aborted at this point, so this script action has no effect")
 			}
 		},
 	},
@@ -194,7 +194,7 @@ var moveTable = []*moveDefinition{
 		format: func(d MoveArguments) string { return "lose " + d.MakeUnready.String() },
 		check: func(m ScriptMove) error {
 			return errorIf(m.MakeUnready.Count < 1 && m.MakeUnready.Percent == 0,
-				"lose: specify at least 1 pod, as in %q", loseExample)
+				"the \"lose\" action must make at least 1 pod unready, as in %q", loseExample)
 		},
 		simulate: func(c *Simulation, m ScriptMove) { c.lose(*m.MakeUnready) },
 	},
@@ -205,7 +205,8 @@ var moveTable = []*moveDefinition{
 		parse:  func(d *MoveArguments, args []string) error { return parsePods(&d.MakeReadyAgain, args) },
 		format: func(d MoveArguments) string { return "regain " + d.MakeReadyAgain.String() },
 		check: func(m ScriptMove) error {
-			return errorIf(m.MakeReadyAgain.Count < 0, "regain: the number of pods cannot be negative, got %d", m.MakeReadyAgain.Count)
+			return errorIf(m.MakeReadyAgain.Count < 0,
+				"the \"regain\" action (make pods ready again) needs a pod count of 0 or more, got %d", m.MakeReadyAgain.Count)
 		},
 		simulate: func(c *Simulation, m ScriptMove) { c.regain(*m.MakeReadyAgain) },
 	},
@@ -252,14 +253,16 @@ var moveTable = []*moveDefinition{
 		format: func(d MoveArguments) string { return fmt.Sprintf("until %d", *d.UntilWeight) },
 		check: func(m ScriptMove) error {
 			return cmp.Or(errorIf(*m.UntilWeight < 0 ||
-				*m.UntilWeight > 100, "until: weight %d is out of range, expected 0 to 100", *m.UntilWeight),
-				errorIf(m.WithoutWaiting, "\"until\" waits for a weight, so it cannot be combined with \"at once\""))
+				*m.UntilWeight > 100, "the canary weight %d after \"until\" is out of range, expected 0 to 100", *m.UntilWeight),
+				errorIf(m.WithoutWaiting,
+					"\"until\" waits for a canary weight, so it cannot have the suffix \"at once\" (do not wait); remove one of them"))
 		},
 	},
 	{
 		name: MoveReapplyManifest, simulate: (*Simulation).reapplyManifest,
-		refusal: "Reckon has no manifest to apply on an existing cluster; list its changes as moves, with \"by git\" if Git applies them",
-		help:    "reapplies the last update's manifest",
+		refusal: "Reckon has no manifest to apply on an existing cluster; list each change in the script, " +
+			"with the suffix \"by git\" if a GitOps tool applies it",
+		help: "reapplies the last update's manifest",
 	},
 	{
 		name: "restart pods", aliases: []string{"restart"}, simulate: (*Simulation).restartPods,
@@ -281,7 +284,7 @@ var moveTable = []*moveDefinition{
 		format: func(d MoveArguments) string { return fmt.Sprintf("load %d", *d.HPALoadPercent) },
 		check: func(m ScriptMove) error {
 			return errorIf(*m.HPALoadPercent < 1 ||
-				*m.HPALoadPercent > 10000, "load: expected 1 to 10000 percent, not %d", *m.HPALoadPercent)
+				*m.HPALoadPercent > 10000, "the \"load\" action needs 1 to 10000 percent of the HPA target, got %d", *m.HPALoadPercent)
 		},
 		simulate: func(c *Simulation, m ScriptMove) { c.simulateLoad(*m.HPALoadPercent) },
 	},
@@ -291,7 +294,7 @@ var moveTable = []*moveDefinition{
 		simulate: func(c *Simulation, _ ScriptMove) {
 			c.note("the script triggers a reconcile; without one, the controller can take up to 15 minutes to notice the changed selector")
 			c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices,
-				"this move needs a stable Service, which routing=%s does not use",
+				"this script action needs a stable Service, which routing=%s does not use; set routing=services",
 				c.manifestSpec.Routing)
 		},
 	},
@@ -386,7 +389,8 @@ func (m ScriptMove) definition() *moveDefinition {
 // dispatch translates a script move into model moves and applies them.
 func (c *Simulation) dispatch(move ScriptMove) {
 	def := move.definition()
-	c.rejectIf(c.Machine().IsSpecPaused() && !def.whilePaused, "this move cannot be simulated while spec.paused is set; resume first")
+	c.rejectIf(c.Machine().IsSpecPaused() && !def.whilePaused,
+		"this script action cannot be simulated while spec.paused is set; put \"resume\" before it")
 	if def.simulate != nil {
 		def.simulate(c, move)
 	}

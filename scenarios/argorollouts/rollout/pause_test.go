@@ -43,8 +43,8 @@ func TestPausedRolloutScalesOnlyAfterResume(t *testing.T) {
 func TestPauseIsRefusedOutsideTheModel(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ script, version, want string }{
-		{"pause, update", "v1.8.2", "script[1]: update: this move cannot be simulated while spec.paused is set"},
-		{"update, pause, promote", "v1.8.2", "script[2]: promote: this move cannot be simulated"},
+		{"pause, update", "v1.8.2", "script[1]: update: this script action cannot be simulated while spec.paused is set"},
+		{"update, pause, promote", "v1.8.2", "script[2]: promote: this script action cannot be simulated"},
 		{"update, pause at once", "v1.8.2", "all pods ready"},
 		{"update, abort, pause", "v1.8.2", "healthy or at an indefinite pause step"},
 		{"stop controller, pause", "v1.8.2", "only while the controller runs"},

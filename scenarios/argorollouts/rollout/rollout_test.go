@@ -188,7 +188,7 @@ func TestSyntaxErrorsGiveLocationAndSuggestion(t *testing.T) {
 	for script, want := range map[string]string{
 		"- update\n- abrot":                `p:3: script[1]: unknown move "abrot", did you mean "abort"?`,
 		"- update\n- lose 3 canari":        `p:3: script[1]: unknown pod group "canari", expected canary or stable, did you mean "canary"?`,
-		"- lose canary":                    `p:2: script[0]: lose: specify at least 1 pod`,
+		"- lose canary":                    `p:2: script[0]: the "lose" action must make at least 1 pod unready`,
 		"- lose 3":                         `p:2: script[0]: lose: specify canary or stable pods`,
 		"- lose 3 4 canary":                `p:2: script[0]: lose: unexpected "4"`,
 		"- lose 120% stable":               `p:2: script[0]: lose: "120%" is not a number of pods or a whole percentage from 1 to 100`,
@@ -199,7 +199,7 @@ func TestSyntaxErrorsGiveLocationAndSuggestion(t *testing.T) {
 		"- wait 3":                         `p:2: script[0]: wait: invalid duration "3", expected a number with a unit`,
 		"- scale up":                       `p:2: script[0]: scale: "up" is not a whole number`,
 		"- controller 1.9.2":               `p:2: script[0]: controller: "1.9.2" is not a valid version, expected a form such as v1.9.2`,
-		"- until 101":                      `p:2: script[0]: until: weight 101 is out of range, expected 0 to 100`,
+		"- until 101":                      `p:2: script[0]: the canary weight 101 after "until" is out of range, expected 0 to 100`,
 		"- update by gti":                  `p:2: script[0]: unknown actor "gti" after "by", expected git or you, did you mean "git"?`,
 		"- roll back to v1":                `p:2: script[0]: roll back to v1: expected a revision number, such as "roll back to 12"`,
 		"- {steps: [{setWeigth: 5}]}":      `p:2: script[0].steps[0].setWeigth: unknown field, did you mean "setWeight"?`,
@@ -219,10 +219,10 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for params, want := range map[string]string{
 		`{script: []}`:               "script: the script is empty",
-		`{script: [until 5]}`:        `script[0]: "until 5" must follow another move, as in [update, until 25, abort]`,
+		`{script: [until 5]}`:        `script[0]: "until 5" waits for a canary weight, so it must follow an action that changes the Rollout, as in [update, until 25, abort]`,
 		`{steps: [101]}`:             "steps[0].setWeight: weight 101 is out of range, expected 0 to 100",
-		`{minPodsPerReplicaSet: 11}`: "minPodsPerReplicaSet: 11 exceeds the 10 replicas",
-		`{steps: [50, pause 5s, 100], script: [update, until 50, abort]}`: "script[2]: abort: the pause ends after 5 s, possibly before this move is applied; make it at least 10 s",
+		`{minPodsPerReplicaSet: 11}`: "minPodsPerReplicaSet: a minimum of 11 pods exceeds the replicas (10)",
+		`{steps: [50, pause 5s, 100], script: [update, until 50, abort]}`: "script[2]: abort: the pause ends after 5 s, possibly before this script action runs; lengthen it to at least 10 s",
 		`{script: [update, abort, retry at once]}`:                        "script[2]: retry at once: the scale-down delay ends after 5 s",
 		`{quiet: 1s}`: "quiet: 1s is too short, expected 5s",
 	} {

@@ -125,7 +125,8 @@ func (p *Params) Check(on runner.Environment) error {
 		return scenario.NewFieldError("script", "the script is empty; %s", syntaxHint())
 	}
 	if len(p.Script) > maxScriptMoves && p.LiveRollout == nil {
-		return scenario.NewFieldError("script", "%d moves exceed the limit of %d; split the script", len(p.Script), maxScriptMoves)
+		return scenario.NewFieldError("script",
+			"the script has %d actions, but the limit is %d; split it", len(p.Script), maxScriptMoves)
 	}
 	for i, move := range p.Script {
 		if move.Steps != nil {
@@ -134,7 +135,8 @@ func (p *Params) Check(on runner.Environment) error {
 			}
 		}
 		if move.UntilWeight != nil && (i == 0 || p.Script[i-1].UntilWeight != nil) {
-			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%q must follow another move, as in [update, until 25, abort]",
+			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i),
+				"%q waits for a canary weight, so it must follow an action that changes the Rollout, as in [update, until 25, abort]",
 				move)
 		}
 	}
@@ -152,7 +154,7 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 		plan.ValidationErr = cmp.Or(c.validationErr, plan.CheckReachesSteadyState(on.Version))
 	}
 	if _, requested := on.Guards[podUsageGuardID]; requested && c.hpaSync == nil {
-		plan.Notes = append(plan.Notes, "the usage guard is skipped, because the script has no \"load\" move")
+		plan.Notes = append(plan.Notes, "the safety check on pod usage is skipped, because the script has no \"load\" action")
 	}
 	if c.hpaSync != nil {
 		plan.AddClaims = func(out *judge.Prediction) {

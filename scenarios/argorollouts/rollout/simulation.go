@@ -106,14 +106,16 @@ func (c *Simulation) runScript(script Script) {
 	for _, l := range script.Phases() {
 		c.simulator.PhaseTitle, c.currentPhase = l.Title, l
 		what, left := c.expiringTimer()
-		c.rejectIf(what != "" && l.lastIndex > 0, "%s ends after %d s, possibly before this move is applied; make it at least %d s",
+		c.rejectIf(what != "" && l.lastIndex > 0,
+			"%s ends after %d s, possibly before this script action runs; lengthen it to at least %d s",
 			what, left, MinStateSeconds)
 		c.ApplyMove(l.Move)
 		if !l.SkipWait {
 			c.AdvanceUntilInputNeeded(l.UntilWeight)
 		}
 	}
-	c.rejectIf(c.Machine().IsControllerDown(), "the script ends with the controller stopped; add %q", MoveRestartController)
+	c.rejectIf(c.Machine().IsControllerDown(),
+		"the script ends with the controller stopped; add %q as its last action", MoveRestartController)
 	c.noteBlockedUpdate()
 	if c.isStuck() {
 		c.note("the update is stuck: %s is fully available and not paused, but is never promoted", c.Machine().Status().CurrentVersion)
@@ -314,7 +316,9 @@ func (c *Simulation) advance(until *int, patience int) {
 		}
 		if !c.readyNextPod() && !c.fireNextTimer(patience) {
 			if until != nil {
-				c.note("the canary weight stops at %d %%, below the weight that \"until\" waits for", c.ReachedCanaryWeight())
+				c.note(
+					"the canary weight stops at %d %%, below the weight that the script's \"until\" action waits for",
+					c.ReachedCanaryWeight())
 			}
 			return
 		}

@@ -222,7 +222,8 @@ func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differ
 			return nil
 		}
 		if s.Driver.Clock.Since(begin) > limit {
-			return fmt.Errorf("%s: %w within %s", strings.Join(what, ", "), driver.ErrNotReached, limit)
+			return fmt.Errorf(
+				"waiting for the predicted state (%s): %w within %s", strings.Join(what, ", "), driver.ErrNotReached, limit)
 		}
 		if err := s.Driver.Sleep(ctx, pollInterval); err != nil {
 			return err

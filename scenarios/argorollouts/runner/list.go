@@ -96,7 +96,8 @@ func (c *CanaryParams) Remarks() []string {
 func (c CanaryParams) Check(on Environment) error {
 	if c.DynamicStableScale && c.MinPodsPerReplicaSet > 0 {
 		return scenario.NewFieldError("minPodsPerReplicaSet",
-			"this scenario cannot combine it with dynamicStableScale, because the result depends on which ReplicaSet is scaled first")
+			"with both minPodsPerReplicaSet and dynamicStableScale, the result depends on which ReplicaSet is scaled first; "+
+				"unset one of them")
 	}
 	return cmp.Or(on.CheckMinPods(c.MinPodsPerReplicaSet, c.Replicas), ValidateCanarySteps("steps", c.Steps))
 }
@@ -108,12 +109,14 @@ func ValidateCanarySteps(field string, steps rolloutspec.Steps) error {
 		return err
 	}
 	if len(steps) < 2 || steps[0].SetWeight == nil || *steps[0].SetWeight == 0 || steps[1].Pause == nil {
-		return scenario.NewFieldError(field, "%s must start with a weight above 0 and a pause, such as [50, pause forever, 100]", steps)
+		return scenario.NewFieldError(field,
+			"the canary steps %s must start with a weight above 0 and an indefinite pause, such as [50, pause forever, 100]", steps)
 	}
 	for _, step := range steps {
 		if step.SetCanaryScale != nil || step.Pause != nil && step.Pause.Duration != nil {
 			return scenario.NewFieldError(field,
-				"%s may contain only weights and indefinite pauses (\"pause forever\") in this scenario", steps)
+				"in this scenario, the canary steps %s may contain only weights and indefinite pauses (written as \"pause forever\")",
+				steps)
 		}
 	}
 	return nil

@@ -186,7 +186,8 @@ func (p *RolloutPlan) CheckReachesSteadyState(version string) error {
 func (on Environment) CheckMinPods(minPods, replicas int) error {
 	if minPods > replicas && replicas > 0 && !on.Rules.MinPodsCappedToReplicas {
 		return scenario.NewFieldError("minPodsPerReplicaSet",
-			"%d exceeds the %d replicas, so Argo Rollouts %s would never report the Rollout as Healthy; lower it, or use v1.10 or later",
+			"a minimum of %d pods exceeds the replicas (%d), so Argo Rollouts %s would never report the Rollout as Healthy; "+
+				"lower it, or use v1.10 or later",
 			minPods, replicas, on.Version)
 	}
 	return nil

@@ -202,7 +202,7 @@ func TestNotesExplainSurprisingScripts(t *testing.T) {
 	s, _ := scenarios.Get("rollout")
 	for script, want := range map[string]string{
 		"update, {set: {minPodsPerReplicaSet: 20}}, promote": "the update is stuck",
-		"update, promote full, abort":                        "the update has already finished, so use `update, until ",
+		"update, promote full, abort":                        "the update has already finished. To act during it, write `update, until ",
 		"update, analysis fails":                             "no analysis is running at this point",
 	} {
 		if notes := predict(t, s, input(t, s, "v1.8.2", "script: ["+script+"]")).Notes; !strings.Contains(strings.Join(notes, "; "), want) {

@@ -233,15 +233,17 @@ func (p *RolloutPlan) steadyStateClaims() []judge.Claim {
 	switch {
 	case p.IsHotLooping():
 		return []judge.Claim{p.UnchangedClaim("quiet", "Steady state",
-			"after the last move, only the canary Service changes; replica counts and weights stay the same",
+			"after the last scripted action, only the canary Service changes; replica counts and weights stay the same",
 			append(unchanged, SeriesStableTarget)...)}
 	case !p.isBlueGreen() && !p.IsBasicCanary():
 		unchanged = append(unchanged, SeriesCanaryTarget, SeriesStableTarget)
 	}
 	return []judge.Claim{p.UnchangedClaim("quiet", "Steady state",
-		"after the last move, the controller changes no replica count, selector, weight or status", append(unchanged, SeriesWrites)...), {
-		ID: "calm", Title: "Idle reconciles", Sentence: "after the last move, the controller reconciles at most once per second on average",
-		Basis: []string{"after a reconcile that changes nothing, only a pending timer triggers another"},
+		"after the last scripted action, the controller changes no replica count, selector, weight or status",
+		append(unchanged, SeriesWrites)...), {
+		ID: "calm", Title: "Idle reconciles",
+		Sentence: "after the last scripted action, the controller reconciles at most once per second on average",
+		Basis:    []string{"after a reconcile that changes nothing, only a pending timer triggers another"},
 		Check: judge.EventCountCheck{SeriesName: SeriesReconciles, Max: maxIdleReconcilesPerSecond * int(p.QuietPeriod/time.Second),
 			LivenessSeries: SeriesControllerCPU, MinWindowLength: p.QuietPeriod, Window: StepWindow(StepQuietPeriod)},
 	}}

@@ -120,19 +120,20 @@ func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	s := c.Machine.Status()
 	rs := c.ReplicaSetOf(s.CurrentVersion)
 	c.RejectIf(p.UpdateStateAtUpgrade != whenRollingBack && s.FullyPromoted(), "steps",
-		"%s has no indefinite pause, so the update finishes before the controller is replaced; add one", p.Steps)
+		"the canary steps %s have no indefinite pause, so the update finishes before the controller is replaced; add one", p.Steps)
 	c.RejectIf(p.UpdateStateAtUpgrade == whenAnalysing && !c.Machine.IsWaitingForAnalysis(), "steps",
-		"with %s and %d replicas, the update never reaches its analysis step; add an indefinite pause, which the analysis replaces",
+		"with steps %s and %d replicas, the update never reaches its analysis step; add an indefinite pause, "+
+			"which the analysis replaces",
 		p.Steps, p.Replicas)
 	c.RejectIf(p.UpdateStateAtUpgrade == whenPaused && !s.Paused, "steps",
-		"with %s and %d replicas, the update never reaches a pause; add an indefinite pause",
+		"with steps %s and %d replicas, the update never reaches a pause; add an indefinite pause",
 		p.Steps, p.Replicas)
 	c.RejectIf((p.UpdateStateAtUpgrade == whenScaling || p.UpdateStateAtUpgrade == whenRollingBack && p.StopPoint == stopWhenIdle) &&
 		(rs.Available == 0 || rs.Available == rs.SpecReplicas),
-		"steps", "with %s and %d replicas, the first setWeight step needs %d pods; raise its weight so that it needs at least 2",
+		"steps", "with steps %s and %d replicas, the first setWeight step has a pod count of %d; raise its weight to get at least 2",
 		p.Steps, p.Replicas, rs.SpecReplicas)
 	c.RejectIf(p.UpdateStateAtUpgrade == whenAborting && p.StopPoint == stopWhenIdle && !s.Abort, "steps",
-		"with %s, the Rollout does not stay aborted until the controller is replaced; use other steps", p.Steps)
+		"with steps %s, the Rollout does not stay aborted until the controller is replaced; use other steps", p.Steps)
 }
 
 // addShutdownPhase simulates stopping the old controller. If last is set, the controller stops in the

@@ -93,25 +93,28 @@ func (p *Params) Check(on runner.Environment) error {
 	case err != nil:
 		return err
 	case p.Replicas < 2:
-		return scenario.NewFieldError("replicas", "expected at least 2, so that some pods can be ready while others are not")
+		return scenario.NewFieldError("replicas", "expected at least 2 replicas, so that some pods can be ready while others are not")
 	case p.AbortScaleDownDelay == 0:
 		return scenario.NewFieldError("abortScaleDownDelaySeconds",
-			"0 keeps the aborted canary forever, which leaves nothing for the new controller to do; use -1, or 1 or more")
+			"a delay of 0 keeps the aborted canary forever, which leaves nothing for the new controller to do; use -1, or 1 or more")
 	case p.UpdateStateAtUpgrade == whenRollingBack && p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale",
-			"cannot be combined with when=rolling-back, because the order of the scale-downs would depend on timing")
+			"when=rolling-back needs dynamicStableScale=false; otherwise the order of the scale-downs would depend on timing")
 	case p.StopPoint == stopWhenIdle:
 		return nil
 	case p.UpdateStateAtUpgrade == whenPaused || p.UpdateStateAtUpgrade == whenAnalysing:
 		return scenario.NewFieldError("at",
-			"at=write cannot be combined with when=%s, because the controller creates pods before its next weight change; use at=rest",
+			"with when=%s, the controller cannot be stopped right after a weight change (at=write), "+
+				"because it creates pods first; use at=rest to stop it while idle",
 			p.UpdateStateAtUpgrade)
 	case rollouts.Routing(p.Routing) == rollouts.RoutingNone:
 		return scenario.NewFieldError("at",
-			"at=write cannot be combined with routing=none, because the controller writes no weights; use at=rest")
+			"with routing=none, there is no weight change after which to stop the controller (at=write); "+
+				"use at=rest to stop it while idle")
 	case p.UpdateStateAtUpgrade == whenAborting && (p.DynamicStableScale || p.AbortScaleDownDelay < 0 || p.UnblockDuringDowntime):
 		return scenario.NewFieldError("at",
-			"at=write with when=aborting requires meanwhile=false, dynamicStableScale=false and "+
+			"to stop the controller right after an abort changes the weight (at=write, when=aborting), set meanwhile=false, "+
+				"dynamicStableScale=false and "+
 				"an abortScaleDownDelaySeconds, because the delay starts under the new controller")
 	}
 	return nil

@@ -156,11 +156,12 @@ func (k *predictor) notes() []string {
 			bulkapply.FormatNameList(promoted))
 	}
 	if n := len(k.Inventory.UnknownDocuments); n > 0 {
-		out = append(out, fmt.Sprintf("%d documents were ignored because Reckon does not load their kind; the first is %s",
+		out = append(out, fmt.Sprintf("YAML documents of a kind that Reckon does not load were ignored (%d in total); the first is %s",
 			n, k.Inventory.UnknownDocuments[0]))
 	}
 	if k.Inventory.SkippedCount > 0 {
-		out = append(out, fmt.Sprintf("%d objects were not loaded, because simulated pods do not need them", k.Inventory.SkippedCount))
+		out = append(out, fmt.Sprintf(
+			"objects that simulated pods do not need were not loaded (%d in total)", k.Inventory.SkippedCount))
 	}
 	return out
 }

@@ -86,7 +86,8 @@ func (p *Params) validate(map[string]string) error {
 		return err
 	}
 	if p.KeepPaused && p.ManifestPath == "" {
-		return scenario.NewFieldError("paused", "applies only to your own manifests; set fleet=PATH or remove it")
+		return scenario.NewFieldError("paused",
+			"only your own Rollouts can be left paused; pass their manifests with fleet=PATH, or set paused=false")
 	}
 	return nil
 }

@@ -71,12 +71,13 @@ func defaultAutoscaledParams() *AutoscaledParams {
 
 func (p *AutoscaledParams) validate(map[string]string) error {
 	if p.MaxReplicas <= p.Replicas {
-		return scenario.NewFieldError("maxReplicas", "got %d, expected more than replicas (%d)", p.MaxReplicas, p.Replicas)
+		return scenario.NewFieldError("maxReplicas",
+			"the HPA cannot scale out: its maximum (%d) must be higher than the replicas parameter (%d)", p.MaxReplicas, p.Replicas)
 	}
 	if up := p.scaleUpSizes(); len(up) < 2 {
 		return scenario.NewFieldError("storm", "a load of %d %% is too low for the HPA to add replicas; raise it", p.StormLoadPercent)
 	} else if lower := time.Duration(len(up)+1) * autoscaling.MaxSyncInterval; p.StormDuration.AsTimeDuration() < lower {
-		return scenario.NewFieldError("stormFor", "a storm of %s may end before the HPA reacts; use at least %s",
+		return scenario.NewFieldError("stormFor", "a load spike of %s may end before the HPA reacts; use at least %s",
 			p.StormDuration, lower)
 	}
 	return p.MeshParams.validateMesh()

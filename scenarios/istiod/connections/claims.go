@@ -147,7 +147,7 @@ func (r *replay) evenAgainTime(set *series.Set) (float64, string, int) {
 	seen := r.observed(cov, r.window, percent)
 	first := connmodel.FirstBalancedIndex(len(seen), func(i int) bool { return seen[i].At >= settled && seen[i].Value <= limit })
 	if first < 0 {
-		return 0, "not by the end", len(seen)
+		return 0, "not before the run ended", len(seen)
 	}
 	return seen[first].At.Seconds(), "", first + connmodel.BalancedReadingsRequired
 }
@@ -164,7 +164,7 @@ func (k claimBuilder) OutageClaims() []judge.Claim {
 			}
 			o := pick(all)
 			if !o.recovered {
-				return 0, "not by the end", len(all)
+				return 0, "not before the run ended", len(all)
 			}
 			return (o.to - o.from).Seconds(), "", len(all)
 		}

@@ -95,12 +95,12 @@ func (f MeshParams) rampTime() time.Duration {
 func (f MeshParams) validateMesh() error {
 	if f.InitialDistribution == StartTogether && f.BaselineDuration.AsTimeDuration() >= f.ConnectionLifetime().Shortest() {
 		return scenario.NewFieldError("steady",
-			"got %s, expected less than %s: with start=together, the first connections expire then",
+			"the initial observation time (%s) must be under %s, when the first connections expire with start=together",
 			f.BaselineDuration, f.ConnectionLifetime().Shortest())
 	}
 	if lower := float64(f.Connections) / float64(f.Replicas) / time.Hour.Seconds(); f.EffectiveRequestLimit() < lower {
 		return scenario.NewFieldError("requestLimit",
-			"at %g streams/s, %d replicas need over an hour to admit %d proxies; use more than %.2g",
+			"at %g streams/s, %d replicas need over an hour to admit %d proxies; set requestLimit above %.2g",
 			f.EffectiveRequestLimit(), f.Replicas, f.Connections, lower)
 	}
 	if f.Connections < 2*f.Replicas {

@@ -53,7 +53,8 @@ func (p *RestartParams) validate(map[string]string) error {
 	}
 	if p.MaxSurge.Value < 1 {
 		return scenario.NewFieldError("maxSurge",
-			"got %s, expected at least 1 replica, because an old replica stops only after a new one is Ready", p.MaxSurge)
+			"a surge of %s is too small; allow at least 1 extra replica, because an old replica stops only after a new one is Ready",
+			p.MaxSurge)
 	}
 	return p.MeshParams.validateMesh()
 }

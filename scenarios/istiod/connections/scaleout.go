@@ -46,10 +46,13 @@ func defaultScaleOutParams() *ScaleOutParams {
 
 func (p *ScaleOutParams) validate(map[string]string) error {
 	if p.TargetReplicas <= p.Replicas {
-		return scenario.NewFieldError("to", "got %d, expected more than replicas (%d)", p.TargetReplicas, p.Replicas)
+		return scenario.NewFieldError("to",
+			"the replica count after the scale-out (%d) must be higher than the replicas parameter (%d)", p.TargetReplicas, p.Replicas)
 	}
 	if p.AddedProxies == 0 && p.AddProxiesOver > 0 {
-		return scenario.NewFieldError("growOver", "%s has no effect without added proxies; also set grow", p.AddProxiesOver)
+		return scenario.NewFieldError("growOver",
+			"a period of %s for adding proxies has no effect when none are added; set grow to the number of proxies to add",
+			p.AddProxiesOver)
 	}
 	return p.MeshParams.validateMesh()
 }

@@ -127,7 +127,7 @@ func (a pushCountCheck) want() [4]float64 {
 
 func (a pushCountCheck) Predicted() string {
 	w := a.want()
-	return fmt.Sprintf("%.0f after the ramp, %.0f after the push, %.0f in the burst", w[ramp], w[push], w[burst])
+	return fmt.Sprintf("%.0f after connecting, %.0f after the full push, %.0f on reconnecting", w[ramp], w[push], w[burst])
 }
 
 func (a pushCountCheck) Expected() []series.Value {
@@ -151,7 +151,7 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 				Reason: fmt.Sprintf("the recording is missing samples of phase %q", p.name)}, nil
 		}
 	}
-	f.Observed = fmt.Sprintf("%.0f after the ramp, %.0f after the push, %.0f in the burst",
+	f.Observed = fmt.Sprintf("%.0f after connecting, %.0f after the full push, %.0f on reconnecting",
 		all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.Values = judge.RoundToDecimals(0, all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.SampleCount, f.DecidedAt = len(all), &all[burst].end

@@ -55,7 +55,7 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 		Event:    "a full push followed by a reconnect burst",
 		Model:    ModelName, SeriesDefinitions: definitions(), Chart: chart(),
 		Claims: []judge.Claim{
-			p.connected("connected", "Proxies connected after the ramp",
+			p.connected("connected", "Proxies connected after gradual startup",
 				"all proxies are connected after connecting one by one", StepMeasureRampHeap),
 			{ID: "services", Title: "Services known to istiod",
 				Sentence: "istiod knows the Services that the scenario created, plus at most 3 of the cluster's own",
@@ -65,7 +65,7 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 			{ID: "answers", Title: "CDS responses",
 				Sentence: "each proxy gets one CDS response when it connects, and one for each full push",
 				Basis:    []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
-			p.connected("connected-again", "Proxies connected after the burst",
+			p.connected("connected-again", "Proxies connected after a mass reconnect",
 				"all proxies reconnect to the second istiod replica after the first is killed", StepMeasureBurstHeap),
 		},
 	}
@@ -124,15 +124,15 @@ func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 			Check: judge.BoundCheck{SeriesName: of, Extreme: judge.ExtremumMax, Low: low, High: high, Unit: "MB",
 				Window: series.Window{FirstStep: step, LastStep: step}}}
 	}
-	ramp := claim("ramp", "Peak memory during the ramp",
+	ramp := claim("ramp", "Peak memory while proxies connect gradually",
 		"istiod's peak memory is in the predicted range while proxies connect one by one", memmodel.PeakRSSAfterRamp,
 		peakName(first), StepConnectOneByOne)
 	ramp.Check = rampCheck{ramp.Check.(judge.BoundCheck)}
 	return []judge.Claim{
-		claim("live-heap", "Live heap after the ramp",
-			"istiod's live heap matches the formula for this number of connections and endpoints", memmodel.LiveHeap,
+		claim("live-heap", "Live heap after proxies connect gradually",
+			"istiod's live heap is in the predicted range for this number of connections and endpoints", memmodel.LiveHeap,
 			liveName(heapRamp), StepMeasureRampHeap, basisHeap),
-		claim("live-heap-again", "Live heap after the burst",
+		claim("live-heap-again", "Live heap after a mass reconnect",
 			"istiod's live heap is the same whether proxies connect one by one or all at once", memmodel.LiveHeap,
 			liveName(heapBurst), StepMeasureBurstHeap, basisHeap),
 		ramp,
@@ -183,7 +183,8 @@ func (p *Params) notes() []string {
 		". For other versions, machines or meshes they are an extrapolation."}
 	if !p.isUnconstrained() {
 		out = append(out,
-			"The formulas were fitted without request or memory limits. This istiod has one, so predicted peaks are upper bounds.")
+			"The memory prediction is based on istiod without a request rate limit or memory limit. "+
+				"This run sets such a limit, so the real peaks may be lower.")
 	}
 	return out
 }

@@ -28,7 +28,7 @@ type Params struct {
 	EndpointsPerService      int     `json:"perService" min:"1" max:"1000" doc:"number of endpoints per Service"`
 	Namespaces               int     `json:"namespaces" min:"1" max:"100" doc:"number of namespaces that share the Services; the proxies run in the first"`
 	ServiceVisibility        string  `json:"scope" enum:"all,namespace" doc:"Services that each proxy receives: all, or only its namespace's (through a Sidecar resource)"`
-	RampConnectionsPerSecond int     `json:"ramp" min:"1" max:"1000" doc:"new connections per second during the slow ramp"`
+	RampConnectionsPerSecond int     `json:"ramp" min:"1" max:"1000" doc:"new connections per second while the proxies first connect"`
 	RequestLimit             float64 `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams per second per replica; 0 uses istiod's default (20 on one core)"`
 	MemoryLimitMiB           int     `json:"limit" min:"0" max:"65536" unset:"0" doc:"istiod's memory limit in MiB, which sets GOMEMLIMIT to 90 % of it; 0 means none"`
 }
@@ -39,7 +39,7 @@ const unlimitedRequestRate = 1000
 // Scenario defines istiod-cost.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "istiod-cost",
-	Summary: "how much memory and CPU does istiod need for a slow ramp, a full push and a reconnect burst?",
+	Summary: "how much memory and CPU does istiod need when proxies connect gradually, get a full push, or all reconnect?",
 
 	Guards:   guardDescriptions,
 	Defaults: defaultParams,

@@ -87,7 +87,8 @@ const (
 
 func (p *Params) validate(map[string]string) error {
 	if p.CPULimit < minCPU || p.CPULimit > maxCPU {
-		return scenario.NewFieldError("cpu", "got %s, expected %s to %s; with less CPU, istiod cannot reach its admission rate",
+		return scenario.NewFieldError("cpu",
+			"the CPU limit %s is outside the range of %s to %s; with less CPU, istiod cannot accept proxies at its configured rate",
 			p.CPULimit, minCPU, maxCPU)
 	}
 	if minimum := int(minSpan.Seconds() * p.admissionRate() / countedFraction); p.Connections < minimum {
@@ -95,11 +96,13 @@ func (p *Params) validate(map[string]string) error {
 			p.Connections, minimum)
 	}
 	if p.PushInterval.AsTimeDuration() < minEvery {
-		return scenario.NewFieldError("every", "got %s, expected at least %s; istiod would merge faster changes into one push",
+		return scenario.NewFieldError("every",
+			"the interval between configuration changes (%s) must be at least %s; istiod would merge faster changes into one push",
 			p.PushInterval, minEvery)
 	}
 	if p.PushDuration.AsTimeDuration() < max(minPush, p.PushInterval.AsTimeDuration()) {
-		return scenario.NewFieldError("push", "got %s, expected at least %s; a shorter time has too few pushes to measure",
+		return scenario.NewFieldError("push",
+			"the duration of the configuration pushes (%s) must be at least %s; a shorter time has too few pushes to measure",
 			p.PushDuration,
 			max(minPush, p.PushInterval.AsTimeDuration()))
 	}

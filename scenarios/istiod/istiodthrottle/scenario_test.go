@@ -69,12 +69,12 @@ func computedNames(p judge.Prediction) []string {
 func TestParametersThatCannotBeMeasuredAreRefused(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(p *istiodthrottle.Params){
-		"cpu: got 200m, expected 300m to 16":        func(p *istiodthrottle.Params) { p.CPULimit = 200 },
-		"cpu: got 17, expected 300m to 16":          func(p *istiodthrottle.Params) { p.CPULimit = 17000 },
-		"connections: 90 proxies are too few":       func(p *istiodthrottle.Params) { p.Connections = 90 },
-		"every: got 100ms, expected at least 200ms": func(p *istiodthrottle.Params) { p.PushInterval = scenario.Duration(100 * time.Millisecond) },
-		"push: got 3s, expected at least 5s":        func(p *istiodthrottle.Params) { p.PushDuration = scenario.Duration(3 * time.Second) },
-		"push: got 10s, expected at least 20s": func(p *istiodthrottle.Params) {
+		"cpu: the CPU limit 200m is outside the range of 300m to 16":                       func(p *istiodthrottle.Params) { p.CPULimit = 200 },
+		"cpu: the CPU limit 17 is outside the range of 300m to 16":                         func(p *istiodthrottle.Params) { p.CPULimit = 17000 },
+		"connections: 90 proxies are too few":                                              func(p *istiodthrottle.Params) { p.Connections = 90 },
+		"every: the interval between configuration changes (100ms) must be at least 200ms": func(p *istiodthrottle.Params) { p.PushInterval = scenario.Duration(100 * time.Millisecond) },
+		"push: the duration of the configuration pushes (3s) must be at least 5s":          func(p *istiodthrottle.Params) { p.PushDuration = scenario.Duration(3 * time.Second) },
+		"push: the duration of the configuration pushes (10s) must be at least 20s": func(p *istiodthrottle.Params) {
 			p.PushDuration, p.PushInterval = scenario.Duration(10*time.Second), scenario.Duration(20*time.Second)
 		},
 	} {

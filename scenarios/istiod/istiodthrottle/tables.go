@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // measured returns the names of the histogram series that the results table needs.
@@ -26,7 +27,8 @@ func (k claimBuilder) measured() []string {
 
 // table returns the measurements of the quiet and push steps.
 func (k claimBuilder) table(set *series.Set, cgroup cpumodel.Cgroup) (*judge.Table, error) {
-	t := &judge.Table{Title: fmt.Sprintf("CPU use of istiod, with a limit of %s on a machine with %d CPUs", cgroup.Limit, cgroup.CPUs),
+	t := &judge.Table{Title: fmt.Sprintf("CPU use of istiod, with a limit of %s on a machine with %s", cgroup.Limit,
+		plural.Count(cgroup.CPUs, "CPU")),
 		Head: []string{"measurement", StepQuietPeriod, StepPush}}
 	for _, step := range t.Head[1:] {
 		in, ok := set.ResolveWindow(series.Window{FirstStep: step, LastStep: step})

@@ -57,7 +57,8 @@ func defaultApplyParams() *ApplyParams {
 
 func (p *ApplyParams) validate(map[string]string) error {
 	if p.MinReplicas > p.MaxReplicas {
-		return scenario.NewFieldError("minReplicas", "%d exceeds maxReplicas (%d); lower minReplicas or raise maxReplicas",
+		return scenario.NewFieldError("minReplicas",
+			"the HPA's minimum (%d) exceeds maxReplicas (%d); lower minReplicas or raise maxReplicas",
 			p.MinReplicas, p.MaxReplicas)
 	}
 	return nil

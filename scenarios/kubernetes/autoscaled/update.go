@@ -49,16 +49,18 @@ func (p *UpdateParams) validate(map[string]string) error {
 		return err
 	}
 	if p.Strategy == workload.Recreate {
-		return scenario.NewFieldError("strategy", "%q creates no surge pods, which this scenario tests; use %s", p.Strategy,
+		return scenario.NewFieldError("strategy",
+			"the strategy %q creates no surge pods, which this scenario tests; use %s", p.Strategy,
 			workload.RollingUpdate)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
-		return scenario.NewFieldError("replicas", "%d is outside the HPA's minReplicas and maxReplicas; expected %d to %d",
+		return scenario.NewFieldError("replicas",
+			"the replica count %d is outside the HPA's minReplicas and maxReplicas; expected %d to %d",
 			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
 	if lower, _ := p.PodBounds(); lower == 0 {
 		return scenario.NewFieldError("maxUnavailable",
-			"this value lets all pods be unavailable, which leaves the HPA without metrics; keep at least one pod available")
+			"the update could make all pods unavailable, which leaves the HPA without metrics; lower maxUnavailable")
 	}
 	if p.PodStartupTime.AsTimeDuration() < autoscaling.MaxSyncInterval {
 		return scenario.NewFieldError("startup", "with a startup time of %s, the surge can end between two HPA syncs; use at least %s",

@@ -134,10 +134,10 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*autoscaled.UpdateParams){
 		"<nil>": nil,
-		`strategy: "Recreate" creates no surge pods, which this scenario tests; use RollingUpdate`:                                       func(p *autoscaled.UpdateParams) { p.Strategy = "Recreate" },
-		"replicas: 8 is outside the HPA's minReplicas and maxReplicas; expected 9 to 20":                                                 func(p *autoscaled.UpdateParams) { p.MinReplicas = 9 },
-		"replicas: 8 is outside the HPA's minReplicas and maxReplicas; expected 1 to 7":                                                  func(p *autoscaled.UpdateParams) { p.MaxReplicas = 7 },
-		"maxUnavailable: this value lets all pods be unavailable, which leaves the HPA without metrics; keep at least one pod available": func(p *autoscaled.UpdateParams) { p.MaxUnavailable = deployment.Percent(100) },
+		`strategy: the strategy "Recreate" creates no surge pods, which this scenario tests; use RollingUpdate`:                  func(p *autoscaled.UpdateParams) { p.Strategy = "Recreate" },
+		"replicas: the replica count 8 is outside the HPA's minReplicas and maxReplicas; expected 9 to 20":                       func(p *autoscaled.UpdateParams) { p.MinReplicas = 9 },
+		"replicas: the replica count 8 is outside the HPA's minReplicas and maxReplicas; expected 1 to 7":                        func(p *autoscaled.UpdateParams) { p.MaxReplicas = 7 },
+		"maxUnavailable: the update could make all pods unavailable, which leaves the HPA without metrics; lower maxUnavailable": func(p *autoscaled.UpdateParams) { p.MaxUnavailable = deployment.Percent(100) },
 		"startup: with a startup time of 1s, the surge can end between two HPA syncs; use at least 6s": func(p *autoscaled.UpdateParams) {
 			p.PodStartupTime = scenario.Duration(time.Second)
 		},

@@ -83,7 +83,8 @@ func (p *RollingUpdateParams) validate(map[string]string) error {
 		return err
 	}
 	if p.ChangeDuringUpdate != duringUpdateNothing && p.Strategy == workload.Recreate {
-		return scenario.NewFieldError("meanwhile", "%q needs strategy RollingUpdate, because a Recreate update cannot be held partway",
+		return scenario.NewFieldError("meanwhile",
+			"a second change (%q) during the update needs strategy=RollingUpdate, because a Recreate update cannot be held partway",
 			p.ChangeDuringUpdate)
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/deployment"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -136,7 +137,8 @@ func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step 
 	for _, v := range []string{workload.V1, workload.V2} {
 		size := trace.FinalRow().Version(v).Replicas
 		out = append(out, k.NewClaim(id+"-"+v, "Size of "+v+" when "+id,
-			fmt.Sprintf("the ReplicaSet of %s has this size after the update is %s with %d ready v2 pods", v, id, p.HoldAtReadyPods),
+			fmt.Sprintf("the ReplicaSet of %s has this size after the update is %s with %s", v, id,
+				plural.Count(p.HoldAtReadyPods, "ready v2 pod")),
 			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), workload.StepWindow(step), size),
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling))
 	}

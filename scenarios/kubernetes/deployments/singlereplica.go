@@ -65,7 +65,8 @@ func (p *SingleReplicaRestartParams) validate(map[string]string) error {
 	}
 	if p.FlapReadiness && p.MinReadySeconds < 3 {
 		return scenario.NewFieldError("flap",
-			"flap needs minReadySeconds of at least 3, got %d; otherwise the pod could become available in the %s before it flaps",
+			"making the new pod briefly unready (flap) needs minReadySeconds of at least 3, got %d; "+
+				"otherwise the pod could become available in the %s before it flaps",
 			p.MinReadySeconds, flapTime)
 	}
 	return cmp.Or(p.ServingParams.Check(p.DeploymentParams), p.DeploymentParams.Check())

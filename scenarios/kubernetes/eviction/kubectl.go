@@ -37,7 +37,7 @@ func (r *scriptRun) kubectlDrain(ctx context.Context) error {
 		all.Go(func() error { return r.evictWithRetry(ctx, limited, pod) })
 	}
 	if err := all.Wait(); err != nil {
-		return fmt.Errorf("eviction of all pods from the node (%v): %w", err, driver.ErrNotReached)
+		return fmt.Errorf("waiting for all pods to be evicted from the node (%v): %w", err, driver.ErrNotReached)
 	}
 	if err := r.waitAllRunning(ctx); err != nil || r.ReplacementReadiness == ReplacementNeverReady {
 		return err

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/disruption"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -67,7 +68,7 @@ func (p *Params) event() string {
 	case p.Evictions == 1 || p.Replicas == 1:
 		return "a pod eviction"
 	}
-	return fmt.Sprintf("a series of %d eviction requests", p.Evictions)
+	return "a series of " + plural.Count(p.Evictions, "eviction request")
 }
 
 func (k claimBuilder) apiBasis(rules ...disruption.Rule) []string { return basis(k.api, rules) }
@@ -231,7 +232,7 @@ func (k claimBuilder) podClaims() []judge.Claim {
 		lower := k.minReady()
 		out = append(out, judge.Claim{
 			ID: "floor", Title: "Minimum ready pods",
-			Sentence: fmt.Sprintf("at least %d pods stay ready (the PDB's desiredHealthy, or the initial ready count if lower)",
+			Sentence: fmt.Sprintf("the number of ready pods never drops below %d (the PDB's desiredHealthy, or the initial ready count if lower)",
 				lower),
 			Basis: append(k.apiBasis(disruption.RuleBudgetExhausted), k.countBasis(disruption.RuleDisruptionsAllowed)...),
 			Check: workload.ExpectMinPods(workload.SeriesReadyPods, ClaimWindow, lower, false),

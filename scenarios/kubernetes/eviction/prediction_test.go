@@ -198,10 +198,10 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, p := range map[string]*eviction.Params{
 		"unready: 4 unready pods exceed the 3 replicas; lower unready or raise replicas": params(func(p *eviction.Params) { p.UnreadyPods = 4 }),
-		"budgets: budgets=2 conflicts with budget=none; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
+		"budgets: cannot create 2 PodDisruptionBudgets with budget=none; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
 			p.PDBLimitField, p.PDBCount = eviction.NoPDB, 2
 		}),
-		"unhealthyPodEvictionPolicy: this policy needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
+		"unhealthyPodEvictionPolicy: an eviction policy for unhealthy pods needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
 			p.PDBLimitField, p.UnhealthyPodEvictionPolicy = eviction.NoPDB, "AlwaysAllow"
 		}),
 		"replicas: 0 is too small, expected 1 to 100":                                              params(func(p *eviction.Params) { p.Replicas = 0 }),

@@ -81,12 +81,13 @@ func (p *Params) validate(map[string]string) error {
 			p.UnreadyPods, p.Replicas)
 	}
 	if p.PDBLimitField == NoPDB && p.PDBCount > 1 {
-		return scenario.NewFieldError("budgets", "budgets=%d conflicts with budget=none; set budget to minAvailable or maxUnavailable",
+		return scenario.NewFieldError("budgets",
+			"cannot create %d PodDisruptionBudgets with budget=none; set budget to minAvailable or maxUnavailable",
 			p.PDBCount)
 	}
 	if p.PDBLimitField == NoPDB && p.UnhealthyPodEvictionPolicy != PolicyUnset {
 		return scenario.NewFieldError("unhealthyPodEvictionPolicy",
-			"this policy needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable")
+			"an eviction policy for unhealthy pods needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable")
 	}
 	return p.workload().Check()
 }

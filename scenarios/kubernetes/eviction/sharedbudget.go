@@ -47,7 +47,8 @@ func defaultSharedBudgetParams() *SharedBudgetParams {
 
 func (p *SharedBudgetParams) validate(map[string]string) error {
 	if p.MinAvailable > p.pods() {
-		return scenario.NewFieldError("minAvailable", "%d exceeds the total of %d pods; lower minAvailable, or raise sets or replicas",
+		return scenario.NewFieldError("minAvailable",
+			"the PDB requires %d pods, but the StatefulSets have only %d; lower minAvailable, or raise sets or replicas",
 			p.MinAvailable, p.pods())
 	}
 	return nil

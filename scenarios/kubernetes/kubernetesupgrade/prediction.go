@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/k8supgrade"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
@@ -167,7 +168,7 @@ func (k claimBuilder) tables() []judge.Table {
 
 func formatOutcome(o k8supgrade.Outcome) string {
 	if o.ReplacedPods > 0 {
-		return fmt.Sprintf("%s, %d pods", o.Effect, o.ReplacedPods)
+		return fmt.Sprintf("%s, %s", o.Effect, plural.Count(o.ReplacedPods, "pod"))
 	}
 	return string(o.Effect)
 }
@@ -181,10 +182,11 @@ func (k claimBuilder) notes() []string {
 		}
 	}
 	if n := len(k.Inventory.Problems); n > 0 {
-		out = append(out, fmt.Sprintf("%d YAML documents could not be loaded; the first is %s", n, k.Inventory.Problems[0]))
+		out = append(out, fmt.Sprintf(
+			"not all YAML documents could be loaded (%d failed); the first failure is %s", n, k.Inventory.Problems[0]))
 	}
 	if k.Inventory.SkippedCount > 0 {
-		out = append(out, fmt.Sprintf("%d objects were skipped, because simulated pods do not need them", k.Inventory.SkippedCount))
+		out = append(out, fmt.Sprintf("objects that simulated pods do not need were skipped (%d in total)", k.Inventory.SkippedCount))
 	}
 	return out
 }

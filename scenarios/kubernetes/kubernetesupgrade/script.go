@@ -94,7 +94,7 @@ func (p *Params) waitIdle(ctx context.Context, st *driver.Driver) error {
 			return err
 		}
 	}
-	return fmt.Errorf("a steady state of all workloads: %w within %s", driver.ErrNotReached, limit)
+	return fmt.Errorf("waiting for all workloads to stop changing: %w within %s", driver.ErrNotReached, limit)
 }
 
 // hasUnsyncedAutoscaler reports whether an HPA has not had its first sync. That sync occurs one

@@ -62,10 +62,10 @@ func (p *Params) validate(map[string]string) error {
 	}
 	if p.Action == ActionDelete && p.RevisionHistoryLimit == 0 {
 		return scenario.NewFieldError("revisionHistoryLimit",
-			"act=delete needs an old ReplicaSet to observe; expected at least 1")
+			"testing a deletion (act=delete) needs an old ReplicaSet to observe; set revisionHistoryLimit to 1 or more")
 	}
 	if p.Replicas == 0 && !p.undoes() {
-		return scenario.NewFieldError("replicas", "act=%s needs pods; expected at least 1 replica", p.Action)
+		return scenario.NewFieldError("replicas", "the operation %q needs pods; set replicas to 1 or more", p.Action)
 	}
 	return nil
 }

@@ -155,17 +155,17 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"undo without pods": {func(p *revisions.Params) { p.Replicas = 0 }, ""},
 		"adopt without pods": {func(p *revisions.Params) {
 			p.Action, p.Replicas = revisions.ActionAdopt, 0
-		}, "replicas: act=adopt needs pods; expected at least 1 replica"},
+		}, "replicas: the operation \"adopt\" needs pods; set replicas to 1 or more"},
 		"delete without pods": {func(p *revisions.Params) {
 			p.Action, p.Replicas = revisions.ActionDelete, 0
-		}, "replicas: act=delete needs pods; expected at least 1 replica"},
+		}, "replicas: the operation \"delete\" needs pods; set replicas to 1 or more"},
 		"an unknown act": {func(p *revisions.Params) { p.Action = "undoto" },
 			`act: unknown value "undoto", expected undo | undo-to | adopt | delete, did you mean "undo-to"?`},
 		"revision 0": {func(p *revisions.Params) { p.ToRevision = 0 }, "toRevision: 0 is too small, expected 1 to 1000"},
 		"an unknown policy": {func(p *revisions.Params) { p.DeletionPropagation = "orphans" },
 			`propagation: unknown value "orphans", expected background | foreground | orphan, did you mean "orphan"?`},
 		"a deadline too early": {func(p *revisions.Params) { p.ProgressDeadlineSeconds, p.MinReadySeconds = 5, 5 },
-			"progressDeadlineSeconds: 5 must be greater than minReadySeconds (5)"},
+			"progressDeadlineSeconds: the progress deadline (5 s) must be greater than minReadySeconds (5)"},
 	} {
 		err := check(params(c.change))
 		if got := fmt.Sprint(err); c.want == "" && err != nil || c.want != "" && got != c.want {

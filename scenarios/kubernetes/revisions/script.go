@@ -101,7 +101,8 @@ func (run *scriptRun) gone(resource string, match func(series.ObjectView) bool) 
 		for _, o := range run.objects(resource, match) {
 			err := run.Recorder.WaitGone(ctx, resource, run.Namespace, o.Metadata.Name)
 			if err != nil && errors.Is(context.Cause(ctx), driver.ErrNotReached) {
-				return fmt.Errorf("deletion of %s %s: %w within %s", resource, o.Metadata.Name, driver.ErrNotReached, run.Timeout)
+				return fmt.Errorf(
+					"waiting for %s %s to be deleted: %w within %s", resource, o.Metadata.Name, driver.ErrNotReached, run.Timeout)
 			}
 			if err != nil {
 				return err

@@ -43,7 +43,7 @@ func parse(text string, verbs []string) (move, error) {
 		}
 	}
 	if !numbered && len(words) > 0 && slices.Contains(verbs, words[0]+" N") {
-		return out, fmt.Errorf("move %q needs a number of 0 or more, such as: %s 2", text, words[0])
+		return out, fmt.Errorf("the script action %q needs a number of 0 or more, such as: %s 2", text, words[0])
 	}
 	if !slices.Contains(verbs, out.verb) {
 		return out, fmt.Errorf("unknown move %q%s; valid moves: %s", text, suggest.DidYouMean(out.verb, verbs),

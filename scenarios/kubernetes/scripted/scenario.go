@@ -38,7 +38,7 @@ const maxMoves = 20
 // simulate runs the script on the model. An error names the invalid parameter or move.
 func simulate(s scenarioParams, versions map[string]string) (*simulation, error) {
 	if n := len(s.scriptParams().Script); n == 0 || n > maxMoves {
-		return nil, scenario.NewFieldError("script", "the script has %d moves; expected 1 to %d", n, maxMoves)
+		return nil, scenario.NewFieldError("script", "the script has %d actions; expected 1 to %d", n, maxMoves)
 	}
 	return simulateScript(s, versions, s.scriptParams().Script)
 }

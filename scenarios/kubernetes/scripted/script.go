@@ -81,7 +81,7 @@ func (r scriptRun) await(ctx context.Context, want podCounts) error {
 			return err
 		}
 	}
-	return fmt.Errorf("ready/total pod counts %s: %w within %s", want, driver.ErrNotReached, r.Timeout)
+	return fmt.Errorf("waiting for the ready/total pod counts to become %s: %w within %s", want, driver.ErrNotReached, r.Timeout)
 }
 
 // has reports whether the current pods match want and none is terminating.

@@ -102,14 +102,14 @@ func TestInvalidMovesAreReported(t *testing.T) {
 		of           scenario.Scenario
 		script, want string
 	}{
-		{DeploymentScenario.AsScenario(), ``, "0 moves; expected 1 to 20"},
+		{DeploymentScenario.AsScenario(), ``, "0 actions; expected 1 to 20"},
 		{DeploymentScenario.AsScenario(), `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
 		{DeploymentScenario.AsScenario(), `"roll back"`, "needs an earlier update"},
 		{DeploymentScenario.AsScenario(), `"delete 1"`, "unknown move"},
 		{DeploymentScenario.AsScenario(), `"scale N"`, "needs a number"},
 		{DeploymentScenario.AsScenario(), `"scale 0"`, "expected 1 to 3000 replicas"},
 		{StatefulSetScenario.AsScenario(), `"delete 3"`, "no pod has ordinal 3"},
-		{StatefulSetScenario.AsScenario(), `"bad update","break"`, "needs a ready pod, but v2 has none"},
+		{StatefulSetScenario.AsScenario(), `"bad update","break"`, "makes a ready pod unready, but v2 has none"},
 	} {
 		if err := c.of.Check(paramsOf(t, c.of, `{"script":[`+c.script+`]}`), nil); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.script, err, c.want)

@@ -130,7 +130,7 @@ func (c *simulation) applyMove(m move) error {
 		c.template, c.previous = c.previous, c.template
 	case moveMakePodsUnready:
 		if c.pods(c.template).ready == 0 {
-			return fmt.Errorf("\"break\" needs a ready pod, but %s has none at this point in the script", c.template)
+			return fmt.Errorf("the \"break\" action makes a ready pod unready, but %s has none at this point in the script", c.template)
 		}
 		c.good = slices.DeleteFunc(c.good, func(v string) bool { return v == c.template })
 	}

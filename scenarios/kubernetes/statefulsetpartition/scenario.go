@@ -58,7 +58,8 @@ func (p *Params) validate(map[string]string) error {
 	}
 	if p.NeverReadyOrdinal < p.Partition {
 		return scenario.NewFieldError("stuck",
-			"ordinal %d is below partition %d, so its pod is never updated; raise stuck or lower partition",
+			"ordinal %d is below partition %d, so its pod is never updated; set the stuck parameter to a higher ordinal, "+
+				"or lower partition",
 			p.NeverReadyOrdinal, p.Partition)
 	}
 	return nil

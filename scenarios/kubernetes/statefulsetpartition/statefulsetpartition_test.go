@@ -178,13 +178,13 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*Params){
 		"<nil>": func(p *Params) { p.NeverReadyOrdinal = 4 },
-		"stuck: ordinal 5 does not exist with 5 replicas; ordinals start at 0":                               func(p *Params) { p.NeverReadyOrdinal = 5 },
-		"stuck: ordinal 1 is below partition 2, so its pod is never updated; raise stuck or lower partition": func(p *Params) { p.NeverReadyOrdinal = 1 },
-		"stuck: -2 is too small, expected -1 to 49":                                                          func(p *Params) { p.NeverReadyOrdinal = -2 },
-		"policy: unknown value \"Serial\", expected OrderedReady | Parallel":                                 func(p *Params) { p.PodManagementPolicy = "Serial" },
-		"partition: -1 is too small, expected 0 to 1000":                                                     func(p *Params) { p.Partition = -1 },
-		"thenPartition: -2 is too small, expected -1 to 1000":                                                func(p *Params) { p.SecondPartition = -2 },
-		"replicas: 51 is too large, expected 0 to 50":                                                        func(p *Params) { p.Replicas = 51 },
+		"stuck: ordinal 5 does not exist with 5 replicas; ordinals start at 0":                                                                func(p *Params) { p.NeverReadyOrdinal = 5 },
+		"stuck: ordinal 1 is below partition 2, so its pod is never updated; set the stuck parameter to a higher ordinal, or lower partition": func(p *Params) { p.NeverReadyOrdinal = 1 },
+		"stuck: -2 is too small, expected -1 to 49":                                                                                           func(p *Params) { p.NeverReadyOrdinal = -2 },
+		"policy: unknown value \"Serial\", expected OrderedReady | Parallel":                                                                  func(p *Params) { p.PodManagementPolicy = "Serial" },
+		"partition: -1 is too small, expected 0 to 1000":                                                                                      func(p *Params) { p.Partition = -1 },
+		"thenPartition: -2 is too small, expected -1 to 1000":                                                                                 func(p *Params) { p.SecondPartition = -2 },
+		"replicas: 51 is too large, expected 0 to 50":                                                                                         func(p *Params) { p.Replicas = 51 },
 	} {
 		p := Scenario.Defaults()
 		change(p)

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // ClaimBuilder builds claims about one Deployment from the model of one Kubernetes version.
@@ -81,7 +82,7 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 			ExpectMinPods(SeriesAvailablePods, window, lower, false),
 			deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets),
 		k.NewClaim("floor-pods", "Minimum ready pods",
-			fmt.Sprintf("at least %d pods stay ready", lower),
+			"the ready count never drops below "+plural.Count(lower, "pod"),
 			ExpectMinPods(SeriesReadyPods, window, lower, false),
 			deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets, deployment.RulePodDeletionOrder),
 	}

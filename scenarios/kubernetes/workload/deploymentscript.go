@@ -88,7 +88,8 @@ func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
 			return err
 		}
 		if s.Clock.Since(begin) > s.Timeout {
-			return fmt.Errorf("the desired pod count in every ReplicaSet: %w within %s", driver.ErrNotReached, s.Timeout)
+			return fmt.Errorf(
+				"waiting for every ReplicaSet to have its desired pod count: %w within %s", driver.ErrNotReached, s.Timeout)
 		}
 	}
 }

@@ -42,7 +42,8 @@ func DefaultDeployment(replicas int) DeploymentParams {
 // (pkg/apis/apps/validation/validation.go, ValidateDeploymentSpec, v1.37.2).
 func (p DeploymentParams) Check() error {
 	if p.ProgressDeadlineSeconds <= p.MinReadySeconds {
-		return scenario.NewFieldError("progressDeadlineSeconds", "%d must be greater than minReadySeconds (%d)",
+		return scenario.NewFieldError("progressDeadlineSeconds",
+			"the progress deadline (%d s) must be greater than minReadySeconds (%d)",
 			p.ProgressDeadlineSeconds, p.MinReadySeconds)
 	}
 	if p.Strategy == Recreate {

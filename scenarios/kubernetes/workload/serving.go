@@ -39,7 +39,8 @@ func (p ServingParams) Check(d DeploymentParams) error {
 		return scenario.NewFieldError("preStop", "the preStop sleep must be a whole number of seconds, got %s", p.PreStopSleep)
 	case p.SIGTERMBehavior == driver.OnTermExit && d.TerminationDelay > 0:
 		return scenario.NewFieldError("linger",
-			"linger=%s conflicts with shutdown=exit, which stops the pod immediately; set linger=0s or shutdown=drain",
+			"a pod termination time of %s conflicts with shutdown=exit, which stops the pod immediately; "+
+				"set linger=0s or shutdown=drain",
 			d.TerminationDelay)
 	}
 	return nil

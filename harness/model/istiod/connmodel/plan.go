@@ -242,14 +242,17 @@ func (p SimulationPlan) Validate() error {
 	}
 	switch connections, replicas := p.total(); {
 	case p.Connections < 0 || p.Replicas < 0:
-		return fmt.Errorf("%d connections on %d replicas: both must be 0 or more", p.Connections, p.Replicas)
+		return fmt.Errorf(
+			"invalid count of connections (%d) or istiod replicas (%d); both must be 0 or more", p.Connections, p.Replicas)
 	case p.Connections > 0 && p.Replicas == 0:
 		return fmt.Errorf("%d initial connections need at least one replica; add them with an arrival event instead", p.Connections)
 	case connections > maxConnections || replicas > maxReplicas:
 		return fmt.Errorf("%d connections and %d replicas exceed the maximum of %d connections and %d replicas",
 			connections, replicas, maxConnections, maxReplicas)
 	case p.InitialDistribution != AgesInEquilibrium && p.InitialDistribution != AllConnectedAtStart:
-		return fmt.Errorf("start %q is neither %q nor %q", p.InitialDistribution, AgesInEquilibrium, AllConnectedAtStart)
+		return fmt.Errorf(
+			"unknown initial distribution of connection ages %q; expected %q or %q",
+			p.InitialDistribution, AgesInEquilibrium, AllConnectedAtStart)
 	case p.RequestLimit < 0 || math.IsNaN(p.RequestLimit) || math.IsInf(p.RequestLimit, 0):
 		return fmt.Errorf("invalid request limit %g; expected streams per second, or 0 for no limit", p.RequestLimit)
 	case p.MaxReconnectDelay < 0:
@@ -281,7 +284,7 @@ func (p SimulationPlan) validateEvents() error {
 			known++
 		case ConnectionsArrive:
 			if e.Connections < 0 {
-				return fmt.Errorf("%d connections arrive at %v: must be 0 or more", e.Connections, e.At)
+				return fmt.Errorf("invalid number of new connections (%d) at %v; expected 0 or more", e.Connections, e.At)
 			}
 		case ReplicaLeaves:
 			if e.Replica < 0 || e.Replica >= known {

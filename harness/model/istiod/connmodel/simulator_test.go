@@ -232,7 +232,7 @@ func TestPlansThatAreRefused(t *testing.T) {
 		{func(p *SimulationPlan) { p.Replicas = 0 }, "need at least one replica"},
 		{func(p *SimulationPlan) { p.Connections = 1 << 25 }, "exceed the maximum"},
 		{func(p *SimulationPlan) { p.Lifetime.MaxConnectionAge = time.Millisecond }, "at least 1s"},
-		{func(p *SimulationPlan) { p.InitialDistribution = "slow" }, "neither"},
+		{func(p *SimulationPlan) { p.InitialDistribution = "slow" }, "unknown initial distribution"},
 		{func(p *SimulationPlan) { p.RequestLimit = math.NaN() }, "request limit"},
 		{func(p *SimulationPlan) { p.RequestLimit = -1 }, "request limit"},
 		{func(p *SimulationPlan) { p.MaxReconnectDelay = -1 }, "reconnect delay"},
@@ -269,7 +269,7 @@ func TestPlansThatAreRefused(t *testing.T) {
 			p.Events, p.RoutingRules = ReplicaReadyEvents(2),
 				[]KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}, Replicas: FirstReplicaNumbers(3)}}
 		}, "not Ready yet"},
-		{func(p *SimulationPlan) { p.Events = []Event{{Kind: ConnectionsArrive, Connections: -1}} }, "arrive"},
+		{func(p *SimulationPlan) { p.Events = []Event{{Kind: ConnectionsArrive, Connections: -1}} }, "invalid number of new connections"},
 		{func(p *SimulationPlan) { p.Events = []Event{{Kind: "sleeps"}} }, "unknown event"},
 	} {
 		plan := good

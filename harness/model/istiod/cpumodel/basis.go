@@ -42,7 +42,7 @@ func PushThrottleSourceRefs() []string {
 		sourceref.Basis{FilePath: "pilot/pkg/features/tuning.go", Line: 55, ReleaseTag: istioTag,
 			Note: "PushThrottle is min(15 + 5*GOMAXPROCS, 100)"},
 		sourceref.Basis{FilePath: "pilot/pkg/features/tuning.go", Line: 74, ReleaseTag: istioTag,
-			Note: "RequestLimit has the same formula"},
+			Note: "RequestLimit has the same formula as PushThrottle"},
 		sourceref.Basis{FilePath: "pilot/pkg/xds/discovery.go", Line: 607, ReleaseTag: istioTag,
 			Note: "a new stream waits up to 1 s for the rate limiter"})
 }

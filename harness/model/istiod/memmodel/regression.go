@@ -71,7 +71,7 @@ type Regression struct {
 }
 
 // ErrTooFewMeasurements is returned if the measurements do not determine all coefficients.
-var ErrTooFewMeasurements = errors.New("the measurements do not determine all coefficients of the formula")
+var ErrTooFewMeasurements = errors.New("the measurements are too few or too similar to fit istiod's memory formula")
 
 // Fit fits the memory formula once for each candidate exponent, and returns the fit with the
 // smallest relative error. Choosing the exponent costs one degree of freedom.
