@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/predict"
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
@@ -27,8 +28,8 @@ func (a *app) previewPredictions(b *toolchain.Builder, st *progress.Printer, cel
 		return
 	}
 	for _, c := range cells {
-		if p, err := predictCell(c, false); err == nil { // the run reports an error later
-			st.Printf("%s: %s  %s", c.Name, p.label, p.Summary)
+		if p, err := predict.ForCell(c, false); err == nil { // the run reports an error later
+			st.Printf("%s: %s  %s", c.Name, p.Label, p.Summary)
 		}
 	}
 	st.Printf("fetching %s", describeBuildWait(lacking, runtime.GOMAXPROCS(0)))
