@@ -92,7 +92,7 @@ The last line of the report tells how much of that was checked.
 	flags.StringVar(&f.baseline, "baseline", "", "fail only on findings that are not in this file, written by -o json=FILE")
 	flags.StringArrayVarP(&f.outputs, "output", "o", nil,
 		strings.Join(checkFormats(), ", ")+"; or FORMAT=FILE (repeatable; default: text)")
-	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of moves for this long, such as --deep=5m")
+	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
 	flags.Lookup("deep").NoOptDefVal = "30s"
 	flags.StringVar(&f.failOn, "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
 	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool")

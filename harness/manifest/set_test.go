@@ -133,7 +133,7 @@ func TestWithoutARolloutThereIsNoFleet(t *testing.T) {
 		"no YAML":     {"a: [\n", "for example x.yaml:"},
 		"a table":     {"NAMESPACE   NAME   DESIRED\nshop        cart   3\n", "add -o yaml"},
 		"of Markdown": {"```yaml\n" + rollout + "```\n",
-			"x.yaml:1: yaml: found character that cannot start any token; the line belongs to a Markdown page, not to the file"},
+			"x.yaml:1: yaml: found character that cannot start any token; remove this Markdown code fence, which is not YAML"},
 		"JSON's remark": {"// exported\n{\n  \"kind\": \"List\"\n}\n",
 			"x.yaml:1: yaml: mapping values are not allowed in this context; a comment begins with #"},
 		"a web page's": {"apiVersion:\u00a0v1\nkind: List\n",

@@ -57,7 +57,7 @@ func comparisonLead(c compare.Comparison, exitCode int) lead {
 		exitReason = out.Sentence
 	case slices.ContainsFunc(c.Cells, isNoteworthy):
 		out.Label, out.Sentence = "NO CONFIRMED DIFFERENCE", "A and B may differ, but there are too few runs to rule out chance"
-		exitReason = "no difference between A and B is confirmed"
+		exitReason = "the runs are too few to confirm any difference between A and B"
 	}
 	out.Details = []string{ComparisonSummary(c) + "."}
 	verdicts := slices.Concat(lists.Map(c.Cells, func(cell compare.CellPair) []judge.Verdict { return cell.B.Verdicts })...)

@@ -14,7 +14,7 @@ func (p Problem) DescribePanic() string {
 	if p.FixedIn == "" {
 		return "the controller panics on this Rollout: " + p.Message
 	}
-	return fmt.Sprintf("the controller panics on this Rollout before %s: %s", p.FixedIn, p.Message)
+	return fmt.Sprintf("the controller panics on this Rollout in releases before %s: %s", p.FixedIn, p.Message)
 }
 
 // panics returns the pod anti-affinity term on which the controller panics. If the strategy has

@@ -107,7 +107,7 @@ func SyntaxHint(text []byte, line int) string {
 	case strings.HasPrefix(strings.TrimSpace(got), "//"):
 		return "; a comment begins with #"
 	case strings.HasPrefix(got, "```"):
-		return "; the line belongs to a Markdown page, not to the file"
+		return "; remove this Markdown code fence, which is not YAML"
 	}
 	return ""
 }
