@@ -50,6 +50,9 @@ func (g *coverageGaps) coverage(f *manifest.Set, found []ruleFinding) findings.C
 		}
 		out.Kinds[i].Checked++
 		reasons := slices.Compact(slices.Sorted(slices.Values(g.reasons[o.Unstructured])))
+		if o.PartialReason != "" { // the list of unrendered sources names the part
+			reasons = append(reasons, "a part of the overlay, release or Application was not rendered")
+		}
 		out.Kinds[i].Partial += min(1, len(reasons))
 		for _, reason := range reasons {
 			out.Partial = append(out.Partial, findings.WorkloadNote{Workload: rolloutOf(o), Text: reason})
