@@ -59,10 +59,12 @@ The last line of the report tells how much of that was checked.
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
 			"reckon check . --from v1.8.3 --to v1.9.2", "reckon check --explain rollback"),
 		Args: func(cmd *cobra.Command, args []string) error {
-			if cmd.Flags().Changed("explain") {
-				return cobra.MaximumNArgs(0)(cmd, args)
+			if !cmd.Flags().Changed("explain") {
+				return cobra.MinimumNArgs(1)(cmd, args)
+			} else if len(args) > 0 {
+				return fmt.Errorf("--explain describes a rule and checks nothing; remove %q", args[0])
 			}
-			return cobra.MinimumNArgs(1)(cmd, args)
+			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("explain") {

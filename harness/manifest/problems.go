@@ -43,6 +43,12 @@ func (p Problem) MayHideWorkload() bool {
 	return p.Kind != ProblemDuplicate && p.Kind != ProblemUnrelated
 }
 
+// lineSuffix matches the line at the end of a location. A file name may contain colons too.
+var lineSuffix = regexp.MustCompile(`:\d+$`)
+
+// File returns the problem's location without the line.
+func (p Problem) File() string { return lineSuffix.ReplaceAllString(p.Location, "") }
+
 // Remarks returns the locations and messages of problems.
 func Remarks(problems []Problem) []Remark {
 	var out []Remark

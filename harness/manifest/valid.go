@@ -10,6 +10,8 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
 // InvalidReason returns why a document cannot be read as a Rollout, or "". It finds unrendered
@@ -54,7 +56,11 @@ func ConvertUnstructured(object map[string]any, into any) error {
 	}
 	raw, _ := json.Marshal(object) // anything read from YAML can be marshalled
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(raw, into)); ok {
-		return &TypeError{Field: wrong.Field, Got: wrong.Value, Want: wrong.Type.String()}
+		want := wrong.Type.String()
+		if strings.ContainsAny(want, ".[") { // only the names of basic types also occur in API schemas
+			want = strictyaml.DescribeType(wrong.Type)
+		}
+		return &TypeError{Field: wrong.Field, Got: wrong.Value, Want: want}
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/util/sandbox"
+	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
 // Limits of one ApplicationSet. docs/limits.md lists them.
@@ -144,7 +145,7 @@ type expansion struct {
 
 func expand(j job) (response, error) {
 	x := &expansion{job: j, queried: map[string]bool{}, names: map[string]bool{}}
-	err := json.Unmarshal(j.Spec, &x.spec)
+	err := strictyaml.ExplainTypeError(json.Unmarshal(j.Spec, &x.spec))
 	if err == nil {
 		x.templater, err = newTemplater(x.GoTemplate, x.GoTemplateOptions)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/yaml"
+
+	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
 // parameters are the values for one Application. They are nested for Go templates, and otherwise
@@ -79,7 +81,8 @@ func (x *expansion) generate(fields map[string]any, outer parameters, depth int)
 	case g.Clusters != nil:
 		sets, err = x.generateClusters(g.Clusters, outer)
 	case g.Matrix == nil && g.Merge == nil:
-		err = fmt.Errorf("unknown generator %q", strings.Join(slices.Sorted(maps.Keys(fields)), ", "))
+		err = fmt.Errorf("unknown generator %q, expected one such as list, git, clusters, matrix or merge",
+			strings.Join(slices.Sorted(maps.Keys(fields)), ", "))
 	case depth == maxNesting:
 		err = errors.New("matrix and merge generators can be nested only once")
 	case g.Matrix != nil:
@@ -122,7 +125,7 @@ func (x *expansion) decodeGenerator(fields map[string]any, outer parameters) (g 
 	}
 	text, err := json.Marshal(fields)
 	if err == nil {
-		err = json.Unmarshal(text, &g)
+		err = strictyaml.ExplainTypeError(json.Unmarshal(text, &g))
 	}
 	return g, err
 }

@@ -97,8 +97,8 @@ func build(job Job, a *annotator) (out []Resource, err error) {
 	os.Stderr = nil
 	defer func() {
 		os.Stderr = stderr
-		if failure := recover(); failure != nil { // such as for an invalid schema
-			err = fmt.Errorf("%v", failure)
+		if failure := recover(); failure != nil {
+			err = fmt.Errorf("the build crashed (%v); look for an empty list item or an invalid openapi schema", failure)
 			openapi.ResetOpenAPI()
 		}
 		if err != nil && len(err.Error()) > maxErrorText {

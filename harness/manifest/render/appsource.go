@@ -18,6 +18,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/mergepatch"
+	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -156,11 +157,7 @@ func (d *appSource) decode() error {
 	if revision := own["targetRevision"]; revision != nil { // YAML reads a version such as 1.2 as a number
 		d.TargetRevision = fmt.Sprint(revision)
 	}
-	err = json.Unmarshal(text, &d.source)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("%s cannot be of type %s", wrong.Field, wrong.Value)
-	}
-	return err
+	return strictyaml.ExplainTypeError(json.Unmarshal(text, &d.source))
 }
 
 // maxOverrideSize limits an .argocd-source.yaml file, which is parsed outside the sandbox.

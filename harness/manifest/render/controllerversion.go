@@ -135,7 +135,7 @@ func (p *planner) findPinsInFiles() {
 		p.findPinInChart(p.charts.load(dir))
 	}
 	for _, problem := range p.found.Problems {
-		if file, _, _ := strings.Cut(problem.Location, ":"); slices.Contains(konfig.RecognizedKustomizationFileNames(), path.Base(file)) {
+		if file := problem.File(); slices.Contains(konfig.RecognizedKustomizationFileNames(), path.Base(file)) {
 			p.findPinInKustomization(file)
 		}
 	}

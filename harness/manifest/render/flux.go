@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
 // This file decides in which order Flux objects are rendered. A Kustomization may patch other Flux
@@ -252,7 +253,7 @@ func (p *planner) fluxData(from manifest.Object, ref fluxReference) (source *man
 func decodeSpec(o manifest.Object, into any) *sourceError {
 	raw, _ := json.Marshal(o.Object["spec"]) // anything read from YAML can be marshalled
 	if err := json.Unmarshal(raw, into); err != nil {
-		return causeInvalidSource.errorAt("spec", "%s", oneLine(err))
+		return causeInvalidSource.errorAt("spec", "%s", oneLine(strictyaml.ExplainTypeError(err)))
 	}
 	return nil
 }

@@ -181,6 +181,8 @@ func (p *planner) addFluxValues(o manifest.Object, spec helmRelease, r *renderin
 		source, data := p.fluxData(o, ref.fluxReference)
 		text, found := data[key]
 		switch {
+		case ref.Kind == "" || ref.Name == "":
+			return causeInvalidSource.errorAt(field, "an item of valuesFrom needs a kind and a name")
 		case !found && ref.Optional && (source == nil || data != nil):
 			continue
 		case !found && ref.Kind != "Secret" && ref.TargetPath == "":

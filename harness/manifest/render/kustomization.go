@@ -6,7 +6,6 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strings"
 
 	"sigs.k8s.io/kustomize/api/types"
 
@@ -216,10 +215,7 @@ func (p *planner) dropOwnedFiles() {
 		return p.kustomize.inputs[p.charts.repo.AbsPath(file)] != nil || owned[p.charts.repo.RealPath(file)]
 	})
 	p.found.Objects = slices.DeleteFunc(p.found.Objects, func(o manifest.Object) bool { return o.RenderingID == "" && isOwned(o.File) })
-	p.found.Problems = slices.DeleteFunc(p.found.Problems, func(r manifest.Problem) bool {
-		file, _, _ := strings.Cut(r.Location, ":")
-		return isOwned(file)
-	})
+	p.found.Problems = slices.DeleteFunc(p.found.Problems, func(r manifest.Problem) bool { return isOwned(r.File()) })
 }
 
 // dropUnlistedFiles removes the manifests that lie beside a kustomization file and that no kustomization

@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/kustomize/api/types"
 
+	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -100,7 +101,7 @@ func (req kustomizeRequest) withFiles(files replacedFiles) (kustomizeRequest, er
 		}
 	}
 	if err := json.Unmarshal([]byte(jsonText(block)), &edits); err != nil {
-		return req, fmt.Errorf("%s: %w", yamlpos.JoinPath(req.editsAt), err)
+		return req, fmt.Errorf("%s: %w", yamlpos.JoinPath(req.editsAt), strictyaml.ExplainTypeError(err))
 	}
 	req.declaredBy, req.edits.Patches, req.edits.Replicas = &by, edits.Patches, nil
 	for _, r := range edits.Replicas {

@@ -167,13 +167,21 @@ func (l *kustomizeLoader) parse(dir string) *kustomization {
 	if err == nil && len(in.text) > maxValuesSize {
 		err = fmt.Errorf("the file is larger than the limit of %d MiB", maxValuesSize>>20)
 	}
-	if err == nil {
-		err = k.spec.Unmarshal(in.text)
-		k.hasPlaceholders = err != nil && (bytes.Contains(in.text, []byte("{{")) || bytes.Contains(in.text, []byte("{%")))
-	}
 	if err != nil {
 		k.fail(k.locate(), err)
 		return k
+	}
+	if err := k.spec.Unmarshal(in.text); err != nil {
+		k.hasPlaceholders = bytes.Contains(in.text, []byte("{{")) || bytes.Contains(in.text, []byte("{%"))
+		k.failToParse(err, in.text)
+		return k
+	}
+	for _, name := range konfig.RecognizedKustomizationFileNames() {
+		if other := path.Join(dir, name); other != file {
+			if _, err := l.read(other); err == nil {
+				k.fail(k.locate(), fmt.Errorf("the directory also has %s, and Kustomize accepts only one kustomization file", name))
+			}
+		}
 	}
 	k.inputs, k.find = []*input{in}, positionFinder(in.text, 1)
 	return k
@@ -260,6 +268,10 @@ func (k *kustomization) reference(abs string) string {
 func (l *kustomizeLoader) resolveBases(k *kustomization, list string, refs []string) (out []string) {
 	for i, ref := range refs {
 		field := []string{list, strconv.Itoa(i)}
+		if ref == "" {
+			k.fail(k.locate(field...), fmt.Errorf("an item of %s is empty, expected a file or directory", list))
+			continue
+		}
 		abs := l.target(k, ref, field...)
 		if abs == "" {
 			continue
@@ -268,6 +280,8 @@ func (l *kustomizeLoader) resolveBases(k *kustomization, list string, refs []str
 			k.bases, out = append(k.bases, base), append(out, k.reference(base.path))
 		} else if in, err := l.read(abs); err != nil {
 			k.fail(k.locate(field...), err)
+		} else if isUTF16(in.text) && len(in.objects()) > 1 {
+			k.fail(k.locate(field...), fmt.Errorf("%s is in UTF-16, so Kustomize drops all but its first document; save it as UTF-8", in.name))
 		} else {
 			k.inputs, k.manifests, out = append(k.inputs, in), append(k.manifests, in), append(out, k.reference(abs))
 		}

@@ -30,7 +30,7 @@ var (
 		"Run: kustomize build --enable-alpha-plugins DIR | reckon check -"}
 	causeKustomizationTemplate = cause{manifest.RiskExternal, "the kustomization is a template for another tool",
 		"Check the directory that the tool generates."}
-	causeBuildFailed     = cause{manifest.RiskBroken, "the kustomization cannot be built", "Fix it; kustomize build shows the same error."}
+	causeBuildFailed     = cause{manifest.RiskBroken, "the kustomization cannot be built", "Fix it, or the file that the message names."}
 	causeUnrelatedBuild  = cause{manifest.RiskNone, "a kustomization without workloads cannot be built", ""}
 	causeSecretPlugin    = cause{manifest.RiskNone, "a kustomization generates Secrets with a plugin", ""}
 	causeGeneratorFile   = cause{manifest.RiskNone, "a file of a generated ConfigMap or Secret is not in the repository", ""}

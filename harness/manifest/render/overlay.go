@@ -356,7 +356,7 @@ func (o *overlay) shorten(err error) error {
 	if found := accumulationPrefix.FindStringSubmatch(text); found != nil {
 		text, in = text[len(found[0]):], cmp.Or(o.loader.kustomizations[found[1]], in)
 	}
-	text = strings.TrimPrefix(text, "accumulating resources: ")
+	text = relevantAccumulationError(strings.TrimPrefix(text, "accumulating resources: "))
 	if !o.loader.absolute {
 		text = strings.ReplaceAll(text, o.loader.charts.repo.AbsPath(".")+"/", "")
 	}

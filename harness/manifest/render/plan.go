@@ -104,7 +104,7 @@ func (p *planner) load() {
 		if _, unrelated := errors.AsType[unrelatedChartError](l.err); unrelated && l.chart == nil {
 			p.report(causeUnrelatedInvalidChart.at(path.Join(dir, chartFile), "", oneLine(l.err)))
 		} else if l.err != nil {
-			p.report(causeInvalidChart.at(path.Join(dir, chartFile), "", "the chart cannot be loaded: "+oneLine(l.err)))
+			p.report(causeInvalidChart.at(path.Join(dir, chartFile), "", oneLine(l.err)))
 		} else if l.chart.Metadata.Type != "library" {
 			p.free = append(p.free, l)
 		}
@@ -253,6 +253,5 @@ func (p *planner) values(name string) (*values, error) {
 
 // isAboutValuesFile reports whether a problem only says that a values file is not a manifest.
 func (p *planner) isAboutValuesFile(problem manifest.Problem) bool {
-	file, _, _ := strings.Cut(problem.Location, ":")
-	return p.files[p.charts.repo.RealPath(file)] != nil
+	return p.files[p.charts.repo.RealPath(problem.File())] != nil
 }

@@ -3,6 +3,7 @@ package render
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -139,11 +140,34 @@ func (r WorkloadReference) Render() (*manifest.Set, error) {
 	defer result.Close()
 	all := workloadsOf(result.Objects)
 	deployed := slices.ContainsFunc(all, func(o manifest.Object) bool { return o.RenderingID != "" || o.Application != nil })
-	needsRendering := slices.ContainsFunc(result.Objects.Unrendered, func(u manifest.UnrenderedSource) bool { return u.Name != "" })
-	if plain && !deployed && (len(all) > 0 || !needsRendering) {
+	if deployed {
+		return result.Objects, nil
+	}
+	var needsRendering, hasBrokenSource, hasBrokenFile bool
+	for _, u := range result.Objects.Unrendered {
+		if isFailedBuildOf(u, r.Paths[0]) { // its files lack the patches
+			return nil, errors.New(u.String())
+		}
+		isBroken, isFile := u.Risk == manifest.RiskBroken, u.Name == ""
+		needsRendering = needsRendering || !isFile
+		hasBrokenSource, hasBrokenFile = hasBrokenSource || isBroken && !isFile, hasBrokenFile || isBroken && isFile
+	}
+	// manifest.Read reports broken files, but does not know that an Application or a chart is broken.
+	if plain && (!needsRendering || len(all) > 0 && (hasBrokenFile || !hasBrokenSource)) {
 		return nil, nil
 	}
 	return result.Objects, nil
+}
+
+// isFailedBuildOf reports whether a source is the kustomization in dir, and cannot be built.
+func isFailedBuildOf(u manifest.UnrenderedSource, dir string) bool {
+	root, ok := strings.CutPrefix(u.Name, "kustomization ")
+	if !ok || u.Cause != causeBuildFailed.text {
+		return false
+	}
+	a, errA := os.Stat(root)
+	b, errB := os.Stat(dir)
+	return errA == nil && errB == nil && os.SameFile(a, b)
 }
 
 // UnrenderedNotes returns a note if sources that may deploy a workload's autoscaler or

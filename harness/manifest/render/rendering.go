@@ -100,7 +100,10 @@ func (r *rendering) objects() ([]output, error) {
 			objects = append(objects, out[len(out)-1].objects...)
 		}
 	}
-	r.chart.rendered.Store(true)
+	// A template whose output is not valid may well have created a Rollout.
+	if !slices.ContainsFunc(out, func(one output) bool { return one.err != nil }) {
+		r.chart.rendered.Store(true)
+	}
 	if slices.ContainsFunc(objects, func(o manifest.Object) bool { return isArgo(o, "Rollout") }) {
 		r.chart.hasRollout.Store(true)
 	}

@@ -34,8 +34,7 @@ func (p *planner) reportTools() {
 	}
 	// These files are templates or values, and not manifests.
 	p.found.Problems = slices.DeleteFunc(p.found.Problems, func(problem manifest.Problem) bool {
-		file, _, _ := strings.Cut(problem.Location, ":")
-		return seen[file]
+		return seen[problem.File()]
 	})
 	p.reportJsonnet(p.found.ToolFiles[manifest.Jsonnet])
 	for _, file := range p.found.ToolFiles[manifest.CDK8s] {

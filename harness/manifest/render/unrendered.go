@@ -24,7 +24,7 @@ var (
 	causeExternalSource = cause{manifest.RiskExternal, "the source is not in this repository",
 		"Render it and pipe the output to: reckon check -"}
 	causeEndlessNesting = cause{manifest.RiskBroken, "Applications create each other endlessly", "Remove the cycle."}
-	causeInvalidChart   = cause{manifest.RiskBroken, "the chart cannot be loaded", "Fix the chart; helm lint shows the same error."}
+	causeInvalidChart   = cause{manifest.RiskBroken, "the chart cannot be loaded", "Fix it, or the file that the message names."}
 	causeRenderFailed   = cause{manifest.RiskBroken, "the chart fails to render",
 		"Fix the template, or pass the values that it needs with --values."}
 	causeRolloutFailed = cause{manifest.RiskBroken, "a chart with a Rollout fails to render", causeRenderFailed.remedy}

@@ -40,7 +40,7 @@ func readValues(from *file, text []byte, line int) (*values, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	content, err := loader.LoadValues(bytes.NewReader(text))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", from.name, err)
+		return nil, fileError(from.name, explainValuesError(err, text, line))
 	}
 	parsed := sync.OnceValue(func() *yamlpos.Source {
 		out, _ := yamlpos.Parse(text, line) // Helm has parsed it

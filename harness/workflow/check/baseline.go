@@ -32,7 +32,8 @@ func readBaseline(file string) (*findings.Report, error) {
 		findings.Report
 	}
 	if err := json.Unmarshal(text, &known); err != nil || known.Format != report.CheckJSONFormat {
-		return nil, errors.Join(fmt.Errorf("--baseline %s: expected a file written by reckon check -o json=%s", file, file), err)
+		return nil, errors.Join(fmt.Errorf("--baseline %s: expected a file written by reckon check -o json=%s", file, file),
+			strictyaml.ExplainTypeError(err))
 	}
 	return &known.Report, nil
 }
