@@ -66,6 +66,8 @@ type Progress struct {
 	Cell       string
 	Repetition int
 	Text       string
+	// WaitsForUser reports that the run does not continue until the user acts on Text.
+	WaitsForUser bool
 }
 
 // ErrInvalidRun marks a failure of the test environment, as opposed to the component under test.
@@ -217,7 +219,8 @@ func (r *run) runOnCluster(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, r.releaseCluster(ctx)) }()
 	err = r.record(ctx)
 	if r.engine.KeepCluster && r.aborted == nil {
-		r.progressf("the cluster stays up until Ctrl-C: export KUBECONFIG=%s", r.cluster.Kubeconfig())
+		r.engine.OnProgress(Progress{Cell: r.cell.Name, Repetition: r.repetition, WaitsForUser: true,
+			Text: "the cluster stays up until Ctrl-C: export KUBECONFIG=" + r.cluster.Kubeconfig()})
 		<-ctx.Done()
 	}
 	return err

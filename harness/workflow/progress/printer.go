@@ -123,7 +123,25 @@ func Truncate(text string, width int) string {
 }
 
 // PrintRunStep prints a step of a run.
-func (s *Printer) PrintRunStep(p engine.Progress) { s.Printf("%s: %s", p.Cell, p.Text) }
+func (s *Printer) PrintRunStep(p engine.Progress) { s.Printf("%s: %s", p.Cell, stepText(p.Text)) }
+
+// stepExplanations explains the step names that are not self-explanatory. Recordings store the names,
+// so scenarios cannot change them.
+var stepExplanations = map[string]string{
+	"settle":           "waiting for the last changes",
+	"quiet":            "checking that nothing else changes",
+	"calm":             "waiting for a steady state",
+	"apply again":      "reapplying the unchanged manifests",
+	"one replica more": "scaling up",
+}
+
+// stepText returns a step's name with its explanation, if it has one.
+func stepText(name string) string {
+	if explanation, ok := stepExplanations[name]; ok {
+		return name + " (" + explanation + ")"
+	}
+	return name
+}
 
 // Update prints the progress of a component's build. It prints nothing for a component that is already
 // in the cache.

@@ -58,21 +58,21 @@ func TestALogHasALineForEachRun(t *testing.T) {
 		{20 * time.Second, outcomeOf(judge.OutcomeInconclusive), nil},
 	} {
 		u := p.StartRun(tenSeconds)
-		p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
+		p.ReportStep(engine.Progress{Cell: "scaling", Text: "scale up"})
 		clock.Step(c.took)
 		p.EndRun(u, i+1, c.out, c.err)
 	}
-	want := `   0.0s  scaling: quiet
+	want := `   0.0s  scaling: scale up
   20.0s  3 of 8  SAFE  scaling, run 1, in 20s; about 50s left, ETA 12:01
-  20.0s  scaling: quiet
+  20.0s  scaling: scale up
   60.0s  4 of 8  SAFE, NOT AS PREDICTED  scaling, run 2, in 40s; 50s to 1m10s left, ETA 12:02
-  60.0s  scaling: quiet
+  60.0s  scaling: scale up
   61.0s  5 of 8  INVALID  scaling, run 3, in 1s; 38s to 53s left, ETA 12:01
-  61.0s  scaling: quiet
+  61.0s  scaling: scale up
   62.0s  6 of 8  NO RESULT  scaling, run 4, in 1s; 25s to 35s left, ETA 12:01
-  62.0s  scaling: quiet
+  62.0s  scaling: scale up
   63.0s  6 of 8  INTERRUPTED  scaling, run 5, in 1s
-  63.0s  scaling: quiet
+  63.0s  scaling: scale up
   83.0s  7 of 8  INCONCLUSIVE  scaling, run 6, in 20s
 `
 	if got := out.String(); got != want {
@@ -84,7 +84,7 @@ func TestTerminalKeepsOneStatusLine(t *testing.T) {
 	t.Parallel()
 	p, clock, out := newTestTracker(true, 6, 6, 1)
 	u := p.StartRun(tenSeconds)
-	p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
+	p.ReportStep(engine.Progress{Cell: "scaling", Text: "scale up"})
 	clock.Step(20 * time.Second)
 	p.EndRun(u, 1, outcomeOf(judge.Pass), nil)
 	u = p.StartRun(tenSeconds)
@@ -98,7 +98,7 @@ func TestTerminalKeepsOneStatusLine(t *testing.T) {
 	}
 	for _, line := range []string{
 		"0 of 6 runs done, 1 running; about 1m left, ETA 12:01",
-		"0 of 6 runs done, 1 running; about 1m left, ETA 12:01 · scaling: quiet",
+		"0 of 6 runs done, 1 running; about 1m left, ETA 12:01 · scaling: scale up",
 		"1 of 6 runs done, 0 running; about 1m40s left, ETA 12:02",
 	} {
 		if !strings.Contains(out.String(), "\r\x1b[K"+line) && !strings.HasPrefix(out.String(), line) {
@@ -107,14 +107,28 @@ func TestTerminalKeepsOneStatusLine(t *testing.T) {
 	}
 }
 
-func TestSmallCampaignShowsStepsOnTerminal(t *testing.T) {
+func TestTerminalShowsStepsOnlyForOneRun(t *testing.T) {
 	t.Parallel()
-	p, _, out := newTestTracker(true, report.MaxDetailedRuns, report.MaxDetailedRuns, 1)
-	p.StartRun(tenSeconds)
-	p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
-	screen := screenOf(out.String())
-	if len(screen) != 2 || screen[0] != "   0.0s  scaling: quiet" || !strings.HasPrefix(screen[1], "0 of 4 runs done, 1 running") {
-		t.Errorf("screen %q", screen)
+	for runs, want := range map[int]string{
+		1: "   0.0s  scaling: quiet (checking that nothing else changes)",
+		3: "   0.0s  1 of 3  SAFE  scaling, run 1",
+	} {
+		p, _, out := newTestTracker(true, runs, runs, 1)
+		u := p.StartRun(tenSeconds)
+		p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
+		p.EndRun(u, 1, outcomeOf(judge.Pass), nil)
+		if screen := screenOf(out.String()); len(screen) != 2 || !strings.HasPrefix(screen[0], want) {
+			t.Errorf("%d runs: screen %q, want %q", runs, screen, want)
+		}
+	}
+}
+
+func TestTerminalKeepsMessagesThatWaitForTheUser(t *testing.T) {
+	t.Parallel()
+	p, _, out := newTestTracker(true, 9, 9, 1)
+	p.ReportStep(engine.Progress{Cell: "scaling", Text: "export KUBECONFIG=x", WaitsForUser: true})
+	if got := screenOf(out.String())[0]; got != "   0.0s  scaling: export KUBECONFIG=x" {
+		t.Errorf("first line %q", got)
 	}
 }
 
@@ -134,7 +148,7 @@ func TestQuietPrintsNothing(t *testing.T) {
 	for _, terminal := range []bool{true, false} {
 		p, _, out := newTestTracker(terminal, 9, 9, 1)
 		p.quiet = true
-		p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
+		p.ReportStep(engine.Progress{Cell: "scaling", Text: "scale up"})
 		p.EndRun(p.StartRun(tenSeconds), 1, outcomeOf(judge.Fail), nil)
 		p.Update(toolchain.BuildEvent{Component: "etcd", Phase: toolchain.PhaseReady})
 		if out.Len() > 0 {
@@ -147,9 +161,8 @@ func TestQuietPrintsNothing(t *testing.T) {
 func screenOf(written string) []string {
 	lines := strings.Split(written, "\n")
 	for i, line := range lines {
-		lines[i] = line[strings.LastIndex(line, "\x1b[K")+len("\x1b[K"):]
-		if !strings.Contains(line, "\x1b[K") {
-			lines[i] = line
+		if at := strings.LastIndex(line, "\x1b[K"); at >= 0 {
+			lines[i] = line[at+len("\x1b[K"):]
 		}
 	}
 	return lines

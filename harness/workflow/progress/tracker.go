@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -55,6 +56,9 @@ func (p *Tracker) BeginCampaign(all int, left []campaign.PendingRun, parallel in
 func (p *Tracker) Summary() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.done == 0 {
+		return plural.Count(p.all, "run") + p.eta(", ")
+	}
 	return fmt.Sprintf("%d of %d runs are done%s", p.done, p.all, p.eta(", "))
 }
 
@@ -82,7 +86,7 @@ func (p *Tracker) EndRun(u *ActiveRun, repetition int, out *engine.RunResult, er
 	if word != interrupted {
 		eta = p.eta("; ")
 	}
-	if p.all > 1 && (!p.terminal || p.showsSteps() || !passed(out)) {
+	if p.all > 1 && (!p.terminal || p.verbose || p.all <= report.MaxDetailedRuns || !passed(out)) {
 		p.Printf("%d of %d  %s  %s, run %d, in %s%s", p.done, p.all, word, u.cell.Name, repetition, FormatDuration(took), eta)
 	}
 	p.updateStatusLine("")
@@ -109,18 +113,18 @@ func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResul
 }
 
 // showsSteps reports whether every step of every run is printed on a terminal. That is the case for
-// small campaigns and in verbose mode.
-func (p *Tracker) showsSteps() bool { return p.all <= report.MaxDetailedRuns || p.verbose }
+// a single run and in verbose mode. The steps of parallel runs would interleave.
+func (p *Tracker) showsSteps() bool { return p.all <= 1 || p.verbose }
 
 // ReportStep reports a step of a run.
 func (p *Tracker) ReportStep(e engine.Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.terminal || p.showsSteps() {
+	if !p.terminal || p.showsSteps() || e.WaitsForUser {
 		p.PrintRunStep(e)
 		return
 	}
-	p.updateStatusLine(fmt.Sprintf(" · %s: %s", e.Cell, e.Text))
+	p.updateStatusLine(fmt.Sprintf(" · %s: %s", e.Cell, stepText(e.Text)))
 }
 
 // updateStatusLine redraws the last line of a terminal.
