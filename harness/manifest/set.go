@@ -223,7 +223,7 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 	f.classify(objects, namespace)
 	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)
 	if f.indexWorkloads(objects, namespace); len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
-		return nil, NoWorkloadError{f.noRollout()}
+		return nil, NoWorkloadError{f.containsNo("Rollout, Deployment or StatefulSet")}
 	}
 	return f, nil
 }
@@ -231,9 +231,9 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 // NoWorkloadError reports that the manifests were read and contain no workload.
 type NoWorkloadError struct{ error }
 
-func (f *Set) noRollout() error {
-	return fmt.Errorf("the manifests contain no Rollout (in directories, Reckon reads files that end with %s)%s",
-		strings.Join(extensions, ", "), f.firstProblem())
+func (f *Set) containsNo(kinds string) error {
+	return fmt.Errorf("the manifests contain no %s (in directories, Reckon reads files that end with %s)%s",
+		kinds, strings.Join(extensions, ", "), f.firstProblem())
 }
 
 // groupWithDigest sorts the objects into a Set and computes its Digest. It fails if there is no
@@ -244,7 +244,7 @@ func (found *ParseResult) groupWithDigest(namespace string) (*Set, error) {
 		return nil, err
 	}
 	if len(f.Rollouts) == 0 {
-		return nil, f.noRollout()
+		return nil, f.containsNo("Rollout")
 	}
 	f.Digest = digest(slices.Concat(f.Dependencies, f.Rollouts))
 	return f, nil
