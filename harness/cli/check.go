@@ -47,7 +47,7 @@ are checked for restarts, applies and node drains. No cluster is needed.
 
 A PATH is a manifest, a Helm chart, a Kustomize overlay, or a directory. In a
 directory, Reckon renders what Argo CD, Flux, Kustomize and Helm would deploy.
-The last line of the report tells how much of that was checked.
+The last two lines of the report tell how much of that was checked.
 
 ` + exitCodes{
 			exit.CodePass:    "no errors, apart from accepted findings",

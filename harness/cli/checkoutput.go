@@ -101,5 +101,5 @@ func (o checkOutput) render(w io.Writer, r *findings.Report, code int, options r
 	case "github":
 		return report.WriteGitHubAnnotations(w, r)
 	}
-	return report.WriteCheckText(w, r, options)
+	return report.WriteCheckText(w, r, code, options)
 }

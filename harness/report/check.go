@@ -36,15 +36,15 @@ var checkDetails = []checkDetail{
 var fullDetail = checkDetail{math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, true}
 
 // WriteCheckText writes the result of a check for a terminal: errors, warnings, what limits the
-// result, and one line with the totals.
-func WriteCheckText(w io.Writer, r *findings.Report, o TextOptions) error {
+// result, what was checked, and the command's exit code with the totals.
+func WriteCheckText(w io.Writer, r *findings.Report, exitCode int, o TextOptions) error {
 	v, details := newCheckView(r), checkDetails
 	if o.Verbose {
 		details = []checkDetail{fullDetail}
 	}
 	var p *checkPage
 	for _, detail := range details {
-		if p = newCheckPage(v, o, detail); p.fits() {
+		if p = newCheckPage(v, exitCode, o, detail); p.fits() {
 			break
 		}
 	}
@@ -63,10 +63,10 @@ type checkPage struct {
 	// shortened reports that details are left out. droppedGroups counts whole blocks.
 	shortened     bool
 	droppedGroups int
-	lastLine      string
+	ending        string
 }
 
-func newCheckPage(v checkView, o TextOptions, detail checkDetail) *checkPage {
+func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) *checkPage {
 	p := &checkPage{checkView: v, checkDetail: detail, o: o}
 	p.addGroups(v.failing, "", true)
 	p.addGroups(v.warnings, "", o.Verbose)
@@ -76,12 +76,14 @@ func newCheckPage(v checkView, o TextOptions, detail checkDetail) *checkPage {
 		p.addGroups(v.infos, "", true)
 	}
 	p.addRemarks()
-	p.lastLine = p.block(func(t *textWriter) {
-		if v.NothingChecked() {
-			t.paragraph("", nothingCheckedText)
-		}
+	p.ending = p.block(func(t *textWriter) {
 		defer t.widenForLogs()()
-		t.paragraph("", v.summary())
+		if v.NothingChecked() && exitCode != 0 { // a change that removes the last workload passes
+			t.paragraph("", nothingCheckedText)
+		} else {
+			t.paragraph("", v.scope()+".")
+		}
+		t.paragraph("", CommandExit{Code: exitCode}.Line(v.totals()))
 	})
 	return p
 }
@@ -148,7 +150,12 @@ func (p *checkPage) writeAdvice(t *textWriter, first findings.Problem) {
 		}
 	}
 	if words := first.CommandWords(); len(words) > 0 && p.reproduce {
-		t.command(indent+"Reproduce: ", words)
+		lead := indent + reproduceLabel(first) + " "
+		if readsStdin(first) { // the longer label leaves too little room beside it
+			t.paragraph(indent, reproduceLabel(first))
+			lead = indent + indent
+		}
+		t.command(lead, words)
 	} else if len(words) > 0 {
 		p.shortened = true
 	}
@@ -244,7 +251,7 @@ func (p *checkPage) text() string {
 	if notes != "" {
 		notes += "\n"
 	}
-	return strings.Join(p.groups, "") + notes + p.hint() + p.lastLine
+	return strings.Join(p.groups, "") + notes + p.hint() + p.ending
 }
 
 func (p *checkPage) fits() bool { return p.o.Verbose || strings.Count(p.text(), "\n") <= MaxCheckLines }

@@ -15,7 +15,7 @@ import (
 
 var checkWriters = map[string]func(io.Writer, *findings.Report) error{
 	"text": func(w io.Writer, r *findings.Report) error {
-		return report.WriteCheckText(w, r, report.TextOptions{Width: 400})
+		return report.WriteCheckText(w, r, 1, report.TextOptions{Width: 400})
 	},
 	"json":     func(w io.Writer, r *findings.Report) error { return report.WriteCheckJSON(w, r, 1) },
 	"markdown": report.WriteCheckMarkdown, "junit": report.WriteCheckJUnit, "sarif": report.WriteCheckSARIF,
@@ -64,8 +64,8 @@ func TestCheckFormatsCarryTheSameFacts(t *testing.T) {
 		for _, want := range []string{
 			"Harm to pay.", "pay.yaml", "remove the window", "slower rollbacks", "-  rollbackWindow", "Harm to cart.", "v1.10.0",
 			"its pauses are too short", "1 replica", "the chart is elsewhere",
-			"Checked 3 of 4 Rollouts (1 only in part) against Argo Rollouts v1.9.2 (from argo.yaml): " +
-				"1 error, 1 warning, 1 info; 1 source not rendered.",
+			"Checked 3 of 4 Rollouts (1 only in part) against Argo Rollouts v1.9.2 (from argo.yaml)",
+			"1 error, 1 warning, 1 info; 1 source not rendered.",
 		} {
 			if !strings.Contains(got, want) {
 				t.Errorf("%s is missing %q:\n%s", format, want, got)
@@ -88,8 +88,8 @@ func TestCheckTextIsShortAndStartsWithErrors(t *testing.T) {
 				r.Coverage.Unrendered = append(r.Coverage.Unrendered, findings.UnrenderedSource{Cause: f.Rule, Risk: findings.RiskExternal})
 			}
 			var short, long strings.Builder
-			if report.WriteCheckText(&short, r, report.TextOptions{Width: width}) != nil ||
-				report.WriteCheckText(&long, r, report.TextOptions{Verbose: true}) != nil {
+			if report.WriteCheckText(&short, r, 1, report.TextOptions{Width: width}) != nil ||
+				report.WriteCheckText(&long, r, 1, report.TextOptions{Verbose: true}) != nil {
 				t.Fatal("cannot write")
 			}
 			got := short.String()
@@ -151,10 +151,65 @@ func TestUnverifiedFixIsMarked(t *testing.T) {
 	}
 }
 
+func TestCheckEndsWithScopeAndTotals(t *testing.T) {
+	t.Parallel()
+	deployments := []findings.KindCoverage{{Kind: "Rollout"}, {Kind: "Deployment", Total: 2, Checked: 2}}
+	const broken, external = findings.RiskBroken, findings.RiskExternal
+	for name, c := range map[string]struct {
+		kinds   []findings.KindCoverage
+		sources []findings.Risk
+		code    int
+		want    string
+	}{
+		"no Rollout": {deployments, nil, 0, "Checked 2 Deployments.\nExit code 0: 0 errors.\n"},
+		"a broken source": {deployments, []findings.Risk{broken}, 1,
+			"Exit code 1: 0 errors in workloads; 1 source not rendered, which fails the check.\n"},
+		"broken and external sources": {deployments, []findings.Risk{broken, broken, external}, 1,
+			"Exit code 1: 0 errors in workloads; 3 sources not rendered, of which 2 fail the check.\n"},
+		"nothing checked":           {nil, []findings.Risk{external}, 2, "was checked.\nExit code 2: 0 errors; 1 source not rendered.\n"},
+		"the last workload removed": {nil, nil, 0, "Checked no workloads.\nExit code 0: 0 errors.\n"},
+	} {
+		r := checkReport()
+		r.Coverage.Kinds = c.kinds
+		for i, risk := range c.sources {
+			s := findings.UnrenderedSource{Location: findings.Location{File: fmt.Sprint(i)}, Cause: "it fails", Risk: risk}
+			if r.Coverage.Unrendered = append(r.Coverage.Unrendered, s); risk == broken {
+				r.Add(s.Finding())
+			}
+		}
+		var b strings.Builder
+		if err := report.WriteCheckText(&b, r, c.code, report.TextOptions{}); err != nil || !strings.HasSuffix(b.String(), c.want) {
+			t.Errorf("%s: got (%v)\n%s\nwant it to end with\n%s", name, err, &b, c.want)
+		}
+	}
+}
+
+func TestShortDiffSeparatesDistantLines(t *testing.T) {
+	t.Parallel()
+	f := checkFinding(findings.SeverityError, "rollback", "pay")
+	f.Fixes[0].Diff = "--- a/pay.yaml\n+++ b/pay.yaml\n@@ -1,4 +1,3 @@\n a\n-b\n+B\n c\n-d\n@@ -9,1 +8,2 @@\n x\n+y\n" +
+		"--- a/z.yaml\n+++ b/z.yaml\n@@ -1,1 +1,1 @@\n-z\n\\ No newline at end of file\n+Z\n"
+	want := strings.Join([]string{"rollbacks.", "-b", "+B", "...", "-d", "...", " x", "+y", "in z.yaml:", "-z", "+Z"}, "\n    ")
+	if got := checkOutput(t, "text", checkReport(f)); !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestReproduceAsksForStandardInput(t *testing.T) {
+	t.Parallel()
+	f := checkFinding(findings.SeverityError, "rollback", "pay")
+	f.Manifest.File = "stdin"
+	for _, format := range []string{"text", "markdown", "junit", "github"} {
+		if got := checkOutput(t, format, checkReport(f)); !strings.Contains(got, "Reproduce (pipe in the same input):") {
+			t.Errorf("%s:\n%s", format, got)
+		}
+	}
+}
+
 func TestCheckColor(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
-	err := report.WriteCheckText(&b, checkReport(checkFinding(findings.SeverityError, "rollback", "pay")), report.TextOptions{Color: true})
+	err := report.WriteCheckText(&b, checkReport(checkFinding(findings.SeverityError, "rollback", "pay")), 1, report.TextOptions{Color: true})
 	if err != nil || !strings.HasPrefix(b.String(), "\x1b[1;31merror\x1b[0m  rollback  pay\n") {
 		t.Errorf("%q (%v)", &b, err)
 	}

@@ -17,7 +17,7 @@ const maxMarkdownItems = 25
 func WriteCheckMarkdown(w io.Writer, r *findings.Report) error {
 	v := newCheckView(r)
 	var b strings.Builder
-	fmt.Fprintf(&b, "# reckon check: %s\n\n%s\n", md(v.counts()), md(v.summary()))
+	fmt.Fprintf(&b, "# reckon check: %s\n\n%s\n", md(v.totals()), md(v.summary()))
 	if r.NothingChecked() {
 		fmt.Fprintf(&b, "\n**%s**\n", nothingCheckedText)
 	}
@@ -53,7 +53,7 @@ func markdownGroup(b *strings.Builder, g findings.Group, rulesURL string) {
 		markdownCode(b, "diff", changedLines(fix.Diff, "", maxMarkdownItems))
 	}
 	if command := first.Command(); command != "" {
-		b.WriteString("\nReproduce:\n")
+		fmt.Fprintf(b, "\n%s\n", reproduceLabel(first))
 		markdownCode(b, "sh", []string{command})
 	}
 	markdownList(b, "Also:", otherTexts(g, true))

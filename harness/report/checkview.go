@@ -65,38 +65,65 @@ func upgradeFindings(r *findings.Report) []findings.Finding {
 	return out
 }
 
-// summary returns the last line of a report: what was checked, and what was found.
-func (v checkView) summary() string {
-	kinds := v.Coverage.Kinds
-	if len(kinds) == 0 || kinds[0].Kind != "Rollout" {
-		kinds = append([]findings.KindCoverage{{Kind: "Rollout"}}, kinds...)
+// summary returns what was checked and what was found, for formats that have one line for both.
+func (v checkView) summary() string { return v.scope() + ": " + v.totals() + "." }
+
+// scope tells which workloads were checked, and for Rollouts against which version.
+func (v checkView) scope() string {
+	kinds := lists.Filter(v.Coverage.Kinds, func(k findings.KindCoverage) bool { return k.Total > 0 })
+	if len(kinds) == 0 {
+		return "Checked no workloads"
 	}
-	checked := lists.Map(kinds, func(k findings.KindCoverage) string {
-		text := fmt.Sprintf("%s of %s", groupThousands(int64(k.Checked)), count(k.Total, k.Kind))
+	text := "Checked " + joinWithAnd(lists.Map(kinds, func(k findings.KindCoverage) string {
+		text := count(k.Total, k.Kind)
+		if k.Checked < k.Total {
+			text = groupThousands(int64(k.Checked)) + " of " + text
+		}
 		if k.Partial > 0 {
 			text += fmt.Sprintf(" (%s only in part)", groupThousands(int64(k.Partial)))
 		}
 		return text
-	})
+	}))
+	if kinds[0].Kind != "Rollout" {
+		return text
+	}
 	origin := "the default of --version"
 	if v.VersionSource != "" {
 		origin = "from " + v.VersionSource
 	}
-	text := fmt.Sprintf("Checked %s against Argo Rollouts %s (%s): %s", joinWithAnd(checked), v.ArgoRolloutsVersion, origin, v.counts())
-	if n := len(v.Coverage.Hiding()); n > 0 {
-		text += "; " + count(n, "source") + " not rendered"
-	}
-	return text + "."
+	return fmt.Sprintf("%s against Argo Rollouts %s (%s)", text, v.ArgoRolloutsVersion, origin)
 }
 
-// counts returns the number of problems of each severity.
-func (v checkView) counts() string {
-	errors := lists.Count(v.failing, func(p findings.Problem) bool { return p.Severity != findings.SeverityWarning })
-	out, warning := []string{count(errors, "error")}, "warning"
-	if v.Diff != nil {
-		out[0], warning = count(errors, "new error")+" since "+v.Diff.From, "new warning"
+// totals counts the problems of workloads, and separately the sources that were not rendered.
+func (v checkView) totals() string {
+	failing := lists.Count(v.failing, func(p findings.Problem) bool { return p.Source != nil })
+	all := max(failing, len(v.Coverage.Hiding()))
+	if all == 0 {
+		return v.counts("")
 	}
-	if n := len(v.warnings) + len(v.failing) - errors; n > 0 {
+	sources, fails := "; "+count(all, "source")+" not rendered", "fail the check"
+	if failing == 1 || failing == all {
+		fails = "fails the check"
+	}
+	switch failing {
+	case 0:
+		return v.counts("") + sources
+	case all:
+		return v.counts(" in workloads") + sources + ", which " + fails
+	}
+	return fmt.Sprintf("%s%s, of which %s %s", v.counts(" in workloads"), sources, groupThousands(int64(failing)), fails)
+}
+
+// counts returns the number of problems of each severity. where qualifies the errors, which exclude
+// unrendered sources.
+func (v checkView) counts(where string) string {
+	failing := lists.Filter(v.failing, func(p findings.Problem) bool { return p.Source == nil })
+	errors := lists.Count(failing, func(p findings.Problem) bool { return p.Severity != findings.SeverityWarning })
+	out, warning := []string{count(errors, "error") + where}, "warning"
+	if v.Diff != nil {
+		out[0], warning = count(errors, "new error")+where+" since "+v.Diff.From, "new warning"
+	}
+	if n := len(v.warnings) + len(failing) - errors; n > 0 {
 		out = append(out, count(n, warning))
 	}
 	for _, c := range []struct {
@@ -382,10 +409,21 @@ func problemLines(p findings.Problem) []string {
 		out = append(append(out, fixText(p.Fixes, i)), changedLines(fix.Diff, p.FixLocation.File, maxDiffLines)...)
 	}
 	if command := p.Command(); command != "" {
-		out = append(out, "Reproduce: "+command)
+		out = append(out, reproduceLabel(p)+" "+command)
 	}
 	return out
 }
+
+// reproduceLabel introduces the command that reproduces a problem.
+func reproduceLabel(p findings.Problem) string {
+	if readsStdin(p) {
+		return "Reproduce (pipe in the same input):"
+	}
+	return "Reproduce:"
+}
+
+// readsStdin reports whether the command that reproduces a problem reads standard input.
+func readsStdin(p findings.Problem) bool { return p.Manifest.File == stdinFile }
 
 // severityOf returns a finding's severity as a label.
 func severityOf(f findings.Finding) string { return cmp.Or(string(f.Severity), labelError) }

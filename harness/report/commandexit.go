@@ -2,7 +2,7 @@ package report
 
 import "fmt"
 
-// CommandExit is the exit code of gate, compare, bisect or search. An interruption or a failed
+// CommandExit is the exit code of check, gate, compare, bisect or search. An interruption or a failed
 // cleanup sets the code regardless of the command's result.
 type CommandExit struct {
 	Code                       int

@@ -57,6 +57,16 @@ func checkedAt(t testing.TB, version string, o render.Options, paths ...string) 
 	return check.Run(source.Objects, check.Options{ArgoRolloutsVersion: version, LocateField: source.FieldOrigin, ReferenceTo: source.ReferenceTo})
 }
 
+// checkedWithFixes checks paths as the command does, which renders each fix to verify it.
+func checkedWithFixes(t *testing.T, o render.Options, paths ...string) *findings.Report {
+	t.Helper()
+	r, err := check.Repository(t.Context(), check.Request{Paths: paths, Render: o})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
 const window = "rollbackWindow: {revisions: 3}"
 
 // TestKnownHazardsAreFound checks the findings and fixes of known unsafe Rollouts in each release.
@@ -159,10 +169,9 @@ func TestSaneRolloutsAreSafe(t *testing.T) {
 // TestExampleChart checks the chart in manifests/fleet, which docs/check.md shows.
 func TestExampleChart(t *testing.T) {
 	t.Parallel()
-	r := checkedAt(t, "v1.8.2", render.Options{BaseDir: "../../../manifests/fleet", ValuesFiles: []string{"services/*/values.yaml"}},
-		"base")
+	r := checkedWithFixes(t, render.Options{BaseDir: "../../../manifests/fleet", ValuesFiles: []string{"services/*/values.yaml"}}, "base")
 	for format, write := range map[string]func(*strings.Builder) error{
-		"txt":    func(b *strings.Builder) error { return report.WriteCheckText(b, r, report.TextOptions{}) },
+		"txt":    func(b *strings.Builder) error { return report.WriteCheckText(b, r, 1, report.TextOptions{}) },
 		"md":     func(b *strings.Builder) error { return report.WriteCheckMarkdown(b, r) },
 		"xml":    func(b *strings.Builder) error { return report.WriteCheckJUnit(b, r) },
 		"sarif":  func(b *strings.Builder) error { return report.WriteCheckSARIF(b, r) },

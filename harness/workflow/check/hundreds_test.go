@@ -34,8 +34,8 @@ func TestThreeHundredServicesByCause(t *testing.T) {
 		}
 	}
 	var text strings.Builder
-	r := checkedAt(t, "v1.8.2", render.Options{BaseDir: dir, ValuesFiles: []string{"{release}.yaml"}}, "base")
-	if err := errors.Join(err, report.WriteCheckText(&text, r, report.TextOptions{})); err != nil {
+	r := checkedWithFixes(t, render.Options{BaseDir: dir, ValuesFiles: []string{"{release}.yaml"}}, "base")
+	if err := errors.Join(err, report.WriteCheckText(&text, r, 1, report.TextOptions{})); err != nil {
 		t.Fatal(err)
 	}
 	golden.Check(t, "hundreds.txt", []byte(text.String()))

@@ -3,40 +3,58 @@
   <testsuite name="reckon check" tests="6" failures="5" errors="0" skipped="0" time="0.000">
     <properties>
       <property name="version argo-rollouts" value="v1.8.2"></property>
-      <property name="summary" value="Checked 6 of 6 Rollouts (1 only in part) against Argo Rollouts v1.8.2 (the default of --version): 5 errors."></property>
-      <property name="note" value="checked in part: default/mail (base with services/mail/values.yaml): minPodsPerReplicaSet: 2 exceeds the 1 replicas, so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later"></property>
+      <property name="summary" value="Checked 6 Rollouts (1 only in part) against Argo Rollouts v1.8.2 (the default of --version): 5 errors."></property>
+      <property name="note" value="checked in part: default/mail (base with services/mail/values.yaml): minPodsPerReplicaSet: a minimum of 2 pods exceeds the replicas (1), so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later"></property>
     </properties>
     <testcase name="default/cart" classname="services/cart/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 20 pods (20x the normal load)." type="rollback"><![CDATA[error rollback at base/values.yaml:11
 A rollback sends 100 % of traffic to 1 of 20 pods (20x the normal load).
-Fix 1 (not verified): end the steps at 5 %. Cost: updates go from 5 % straight to 100 %.
-Fix 2 (not verified): remove rollbackWindow. Cost: a rollback walks all steps (10 s); promote --full skips them.
+Fix 1: end the steps at 5 %. Cost: updates go from 5 % straight to 100 %; other releases or overlays also use base/values.yaml.
+-  - setWeight: 100
+Fix 2: remove rollbackWindow. Cost: a rollback walks all steps (10 s); promote --full skips them; other releases or overlays also use base/values.yaml.
+-rollbackWindow:
+-  revisions: 3
 Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/cart' --set replicas=20]]></failure>
     </testcase>
     <testcase name="default/front" classname="services/front/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 360 pods (360x the normal load)." type="rollback"><![CDATA[error rollback at base/values.yaml:4
 A rollback sends 100 % of traffic to 1 of 360 pods (360x the normal load).
-Fix (not verified): remove rollbackWindow. Cost: a rollback walks all steps (10 s); promote --full skips them.
+Fix: remove rollbackWindow. Cost: a rollback walks all steps (10 s); promote --full skips them; other releases or overlays also use base/values.yaml.
+-rollbackWindow:
+-  revisions: 3
 Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/front' --set replicas=360]]></failure>
     </testcase>
     <testcase name="default/mail" classname="services/mail/values.yaml">
       <failure message="When an update has created all its pods, the new version is never promoted. Argo Rollouts v1.10.0 fixes this." type="size"><![CDATA[error size at base/values.yaml:7
 When an update has created all its pods, the new version is never promoted. Argo Rollouts v1.10.0 fixes this.
-Fix (not verified): lower minPodsPerReplicaSet to 1. Cost: a canary may run with only 1 pod.
+Fix: lower minPodsPerReplicaSet to 1. Cost: a canary may run with only 1 pod; other releases or overlays also use base/values.yaml.
+-  minPodsPerReplicaSet: 2
++  minPodsPerReplicaSet: 1
 Reproduce: reckon run canary-sizes --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/mail' --set replicas=1]]></failure>
     </testcase>
     <testcase name="default/pay" classname="services/pay/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 12 pods (12x the normal load)." type="rollback"><![CDATA[error rollback at services/pay/values.yaml:3
 A rollback sends 100 % of traffic to 1 of 12 pods (12x the normal load).
-Fix 1 (not verified): end the steps at 10 %. Cost: updates go from 10 % straight to 100 %.
-Fix 2 (not verified): remove rollbackWindow. Cost: a rollback walks all steps; promote --full skips them.
+Fix 1: end the steps at 10 %. Cost: updates go from 10 % straight to 100 %.
+-canary: {steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]}
++canary: {steps: [{setWeight: 10}]}
+Fix 2: remove rollbackWindow. Cost: a rollback walks all steps; promote --full skips them; other releases or overlays also use base/values.yaml.
+in base/values.yaml:
+-rollbackWindow:
+-  revisions: 3
 Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/pay' --set replicas=12]]></failure>
     </testcase>
     <testcase name="default/search" classname="services/search/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 6 pods (6x the normal load)." type="rollback"><![CDATA[error rollback at services/search/values.yaml:6
 A rollback sends 100 % of traffic to 1 of 6 pods (6x the normal load).
-Fix 1 (not verified): delete setWeight 100. Cost: the new version gets no traffic before it is promoted.
-Fix 2 (not verified): remove rollbackWindow. Cost: a rollback walks all steps; promote --full skips them.
+Fix 1: delete setWeight 100. Cost: the new version gets no traffic before it is promoted.
+-  steps:
+-  - setWeight: 100
++  steps: []
+Fix 2: remove rollbackWindow. Cost: a rollback walks all steps; promote --full skips them; other releases or overlays also use base/values.yaml.
+in base/values.yaml:
+-rollbackWindow:
+-  revisions: 3
 Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/search' --set replicas=6]]></failure>
     </testcase>
     <testcase name="default/stock" classname="services/stock/values.yaml"></testcase>
