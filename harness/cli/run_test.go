@@ -151,7 +151,7 @@ func TestKilledControllerIsInvalid(t *testing.T) {
 	}
 	cmd.expectExit(4)
 	v := wantVerdict(t, p.runDirs()[0], judge.Invalid)
-	for _, want := range []string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`} {
+	for _, want := range []string{"argo-rollouts", "signal: killed", "last lines of its log logs/argo-rollouts.log", `"level":"info"`} {
 		if !strings.Contains(strings.Join(v.Reasons, "\n"), want) {
 			t.Errorf("no %q in the reasons: %v", want, v.Reasons)
 		}
