@@ -105,8 +105,8 @@ func withExampleDrill(lines []string) []string {
 	return out
 }
 
-// allDocs returns the text of the README and all docs, with example drill paths replaced by an
-// existing file.
+// allDocs returns the text of the README and all docs, with example drills and --repo directories
+// replaced by paths that exist.
 func allDocs(t *testing.T) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
@@ -117,6 +117,7 @@ func allDocs(t *testing.T) string {
 	for _, file := range files {
 		out += readRepoFile(t, filepath.Join("docs", filepath.Base(file)))
 	}
+	out = regexp.MustCompile(`(--repo \S+=)\.\./\w+`).ReplaceAllString(out, "${1}.")
 	return regexp.MustCompile(`\b(ci/drill|my-drill)\.yaml`).ReplaceAllString(out, root+"/docs/ci/drill.yaml")
 }
 
