@@ -68,7 +68,7 @@ func TestDocumentsAreRead(t *testing.T) {
 	f, err := read(t, map[string]string{
 		"b/cart.yaml": "# Source: cart\n---\n\n# a comment\n" + rollout +
 			"---\napiVersion: v1\nkind: Service\nmetadata: {name: cart}\n--- # the end\n# nothing\n",
-		"a.json":         `{"apiVersion":"v1","kind":"List","items":[{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"one","uid":"x"},"status":{"phase":"Healthy"}}]}`,
+		"a.json":         `{"apiVersion":"v1","kind":"List","items":[{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"one","uid":"x"},"spec":{},"status":{"phase":"Healthy"}}]}`,
 		"notes.txt":      "kind: Rollout",
 		".git/hook.yaml": rollout,
 	})

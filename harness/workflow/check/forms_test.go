@@ -83,7 +83,8 @@ func TestUncheckableInputIsAFinding(t *testing.T) {
 	for text, want := range map[string]string{
 		manifest("text", 3, "", `steps: [{setWeight: "${WEIGHT}"}]`):          "it is not valid: spec.strategy.canary.steps.setWeight is a string, expected int32",
 		manifest("pong", 3, "", "pingPong: {pingService: a, pongService: b}"): "spec.strategy.canary.pingPong: supported only by the scenario rollout, with Istio",
-		"a: [\n": "yaml: ", "apiVersion: argoproj.io/v1alpha1\nkind: rollout\nmetadata: {name: x}\n": "did you mean Rollout?",
+		"kind: Rollout\na: [\n": "yaml: ",
+		"apiVersion: argoproj.io/v1alpha1\nkind: rollout\nmetadata: {name: x}\n":                            `did you mean "Rollout"?`,
 		"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: patch}\nspec: {replicas: 300}\n": "render it first",
 	} {
 		r := checked(t, "v1.8.2", good+text)
