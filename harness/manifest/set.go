@@ -38,6 +38,9 @@ type Object struct {
 	// PartialReason names what is missing from the overlay or release that deploys the object, such as
 	// a remote base. Objects that it refers to may be in the missing part. It is usually empty.
 	PartialReason string
+	// StandInReleaseName is set if the object was rendered with its chart's name as the release name,
+	// and Helm would reject that name. Fields that contain it have other values when deployed.
+	StandInReleaseName string
 	// DroppedByPatch is set if a Kustomize patch replaced the object's list of containers, and so lost
 	// parts of the base without asking for it.
 	DroppedByPatch *ContainerLoss

@@ -3,10 +3,11 @@ package findings
 // manifestRules documents the rules about specs, references, pods and the built-in controllers.
 var manifestRules = []Rule{
 	{
-		ID: "invalid-spec", Title: "Argo Rollouts rejects the spec",
+		ID: "invalid-spec", Title: "The API server or Argo Rollouts rejects the spec",
 		Explanation: "The API server or the controller's own validation rejects the Rollout. The controller marks it " +
 			"Degraded with the reason InvalidSpec, and neither creates nor updates pods. Fields with a placeholder such as " +
-			"${TAG} are assumed to be valid. A missing image is a warning, because a pipeline may set it.",
+			"${TAG} are assumed to be valid. A missing image is a warning, because a pipeline may set it. " +
+			"The rule also reports a field of the wrong type in a Deployment or StatefulSet.",
 		Remedy: "Correct the field that the finding names. Reckon evaluates the other rules once the spec is valid.",
 	},
 	{

@@ -28,6 +28,8 @@ const (
 // Inputs are what generators read.
 type Inputs struct {
 	Clusters []Cluster
+	// Namespace is that of the ApplicationSet, or empty if that is unknown.
+	Namespace string
 	// OpenRepository returns the checkout of a Git repository, or nil if there is none.
 	OpenRepository func(url string) *Repository
 }
@@ -41,8 +43,8 @@ type Result struct {
 // An Application is a generated Argo CD Application.
 type Application struct {
 	JSON []byte
-	// AssumesCluster reports that it was generated for the local cluster, which no Secret describes.
-	// The real cluster may have labels that the template needs.
+	// AssumesCluster reports that it was generated for the local cluster, which no Secret describes,
+	// or for a Secret in another namespace. The real clusters may have other names and labels.
 	AssumesCluster bool
 }
 
@@ -77,8 +79,9 @@ func init() { sandbox.Serve(sandboxName, expand) }
 
 // job is the request to the sandbox.
 type job struct {
-	Spec     []byte // JSON
-	Clusters []Cluster
+	Spec      []byte // JSON
+	Clusters  []Cluster
+	Namespace string
 	// Git has the results of the queries so far, by gitQuery.key.
 	Git map[string]gitResult
 }
@@ -107,7 +110,7 @@ func (e *Expander) Expand(spec map[string]any, in Inputs) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	j := job{Spec: text, Clusters: in.Clusters, Git: map[string]gitResult{}}
+	j := job{Spec: text, Clusters: in.Clusters, Namespace: in.Namespace, Git: map[string]gitResult{}}
 	budget := maxGitFilesSize
 	for { // each level of nested generators takes at most one round
 		r, _, err := e.pool.Call(j, cpuLimit)
@@ -153,6 +156,9 @@ func expand(j job) (response, error) {
 		return response{}, err
 	}
 	for i, fields := range x.Generators {
+		if len(fields) == 0 {
+			continue // Argo CD skips it; operators that copy an ApplicationSet fill it in
+		}
 		sets, err := x.generate(fields, nil, 0)
 		if len(x.Queries) > 0 {
 			continue

@@ -13,6 +13,8 @@ import (
 type Cluster struct {
 	Name, Server, Project string
 	Labels, Annotations   map[string]string
+	// Namespace is that of its Secret, or empty if that is unknown.
+	Namespace string
 }
 
 const (
@@ -38,7 +40,7 @@ func ClusterOf(o *unstructured.Unstructured) (c Cluster, ok bool) {
 		}
 		return string(text)
 	}
-	c = Cluster{field("name"), field("server"), field("project"), o.GetLabels(), o.GetAnnotations()}
+	c = Cluster{field("name"), field("server"), field("project"), o.GetLabels(), o.GetAnnotations(), o.GetNamespace()}
 	_, encrypted := o.Object["sops"]
 	return c, c.Server != "" && !encrypted
 }
@@ -63,7 +65,9 @@ func (x *expansion) generateClusters(g *clusterGenerator, outer parameters) ([]p
 			labels[name] = value
 		}
 		if g.Selector.matches(labels) {
-			out = append(out, parameterSet{values: x.clusterParameters(c)})
+			// Argo CD reads only the Secrets in its own namespace, so this one may be for another instance.
+			elsewhere := c.Namespace != "" && x.Namespace != "" && c.Namespace != x.Namespace
+			out = append(out, parameterSet{x.clusterParameters(c), elsewhere})
 		}
 	}
 	if g.Selector.isEmpty() && !slices.ContainsFunc(x.Clusters, func(c Cluster) bool { return c.Server == localServer }) {

@@ -27,7 +27,7 @@ type parameterSet struct {
 // explain attributes a template's error to the unknown cluster, if the set assumes one.
 func (s parameterSet) explain(err error) error {
 	if s.assumesCluster {
-		return &Failure{Reason: NeedsClusters, Detail: "for the cluster in-cluster: " + err.Error()}
+		return &Failure{Reason: NeedsClusters, Detail: "for an assumed cluster: " + err.Error()}
 	}
 	return err
 }

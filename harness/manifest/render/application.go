@@ -113,7 +113,7 @@ type application struct {
 	manifest.Object
 	// reload returns the object as it is after files were replaced.
 	reload func(replacedFiles) (manifest.Object, error)
-	// assumesCluster is set if it was generated for a cluster about which nothing is known.
+	// assumesCluster is set if it was generated for a cluster that Argo CD may not have in this form.
 	assumesCluster bool
 
 	label string
@@ -209,7 +209,7 @@ func (p *planner) reportSource(d *appSource, err error) {
 		e = &sourceError{causeOtherRevision,
 			fmt.Sprintf("it deploys revision %s; in this checkout, %s", d.TargetRevision, e.detail), e.field}
 	} else if e.cause == causeInvalidSource && d.app.assumesCluster {
-		e = &sourceError{causeUnknownClusters, "for the cluster in-cluster: " + e.detail, e.field}
+		e = &sourceError{causeUnknownClusters, "for an assumed cluster: " + e.detail, e.field}
 	} else if e.cause == causeInvalidSource && p.lacksParentValues(d) {
 		e = &sourceError{causeParentDefaults, e.detail, e.field}
 	}

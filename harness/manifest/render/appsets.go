@@ -44,9 +44,8 @@ func (p *planner) expandSet(set manifest.Object) {
 		p.addUnrendered(set, causeInvalidSet, fmt.Sprintf("there are more than the limit of %d Applications", maxGeneratedApplications))
 		return
 	}
-	inputs := appset.Inputs{Clusters: slices.Clone(p.argo.clusters), OpenRepository: func(address string) *appset.Repository {
-		return p.checkout(set, address)
-	}}
+	inputs := appset.Inputs{Clusters: slices.Clone(p.argo.clusters), Namespace: set.GetNamespace(),
+		OpenRepository: func(address string) *appset.Repository { return p.checkout(set, address) }}
 	apps, failures, err := p.generateApplications(set, inputs)
 	if err != nil {
 		p.addUnrendered(set, causeInvalidSet, oneLine(err), "spec")

@@ -35,6 +35,11 @@ spec:
         ` + source + "\n"
 }
 
+func clusterSecret(namespace string) string {
+	return "apiVersion: v1\nkind: Secret\nmetadata:\n  name: x\n  namespace: " + namespace +
+		"\n  labels: {argocd.argoproj.io/secret-type: cluster, env: prod}\nstringData: {name: eu, server: 'https://eu.example.com'}\n"
+}
+
 func withSources(sources ...string) string {
 	return "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: web, namespace: argocd}\n" +
 		"spec:\n  destination: {namespace: shop}\n  sources:\n  - {repoURL: https://git.example.com/acme/deploy.git, " +
@@ -92,6 +97,13 @@ func TestArgoCDRules(t *testing.T) {
 			"z.yaml": "apiVersion: v1\nkind: Secret\nmetadata:\n  name: x\n  labels: {argocd.argoproj.io/secret-type: cluster, env: prod}\n" +
 				"data: {name: ZXU=}\nstringData: {server: 'https://eu.example.com'}\n",
 		}, want: []string{"eu 3" + web + "-eu"}},
+		"a missing directory for the cluster of another Argo CD": {files: files{
+			"set.yaml": applicationSet("clusters: {selector: {matchLabels: {env: prod}}}", "path: '{{name}}'"), "z.yaml": clusterSecret("lab"),
+		}, causes: []cause{causeUnknownClusters}},
+		"a missing directory for a known cluster": {files: files{
+			"set.yaml": applicationSet("clusters: {selector: {matchLabels: {env: prod}}}", "path: '{{name}}'"), "z.yaml": clusterSecret("argocd"),
+		}, causes: []cause{causeInvalidSource}},
+		"an empty generator": {files: files{"set.yaml": applicationSet("{}", "path: m")}, causes: []cause{causeEmptySet}},
 		"unknown clusters": {template: size, files: files{
 			"set.yaml": applicationSet("clusters: {selector: {matchLabels: {env: prod}}}", "path: web\n        helm: {values: 'size: 9'}"),
 		}, causes: []cause{causeUnknownClusters}},

@@ -103,6 +103,7 @@ func (p *planner) planEnvironments(l *loadedChart) {
 	}
 	if !slices.ContainsFunc(own, func(e environmentFile) bool { return productionName.MatchString(e.name) }) {
 		r := p.newRelease(l, shared)
+		r.hasOnlyDefaults = true
 		if slices.ContainsFunc(own, func(e environmentFile) bool { return environmentName.MatchString(e.name) }) {
 			r.failureCause = &causeIncompleteDefaults
 		}

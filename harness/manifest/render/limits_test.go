@@ -42,7 +42,7 @@ func TestChartLimits(t *testing.T) {
 		"endless output":            {template: `{{ $s := repeat 10000000 "x" }}{{ range until 900 }}{{ $s }}{{ end }}`, want: memory},
 		"large output":              {template: `{{ repeat 40000000 "x" }}`, want: "output is larger than the limit of 32 MiB"},
 		"cyclic dict":               {template: `{{ $d := dict }}{{ $_ := set $d "a" $d }}{{ $d }}`, want: "limit of 64 MiB of stack"},
-		"long error":                {template: `{{ fail (repeat 1000000 "x") }}`, want: "x (truncated)"},
+		"long error":                {template: `{{ fail (repeat 1000000 "x") }}`, files: map[string]string{"values-prod.yaml": "{}"}, want: "x (truncated)"},
 		"include that calls itself": {template: `{{ define "a" }}{{ include "a" . }}{{ end }}{{ include "a" . }}`, want: "x.yaml"},
 		"nested brackets":           {template: "kind: Deployment\nspec: " + strings.Repeat("[", 100_000), want: "x.yaml"},
 		"nested YAML aliases": {files: map[string]string{"values.yaml": "a: &a [x, x, x, x, x, x, x, x, x]\n" + aliases("abcdefghij")},

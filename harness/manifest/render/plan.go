@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -191,15 +190,7 @@ func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 // newRelease returns a release of a chart that nothing in the repository deploys.
 func (p *planner) newRelease(l *loadedChart, with []*values) *rendering {
 	return &rendering{chart: l, charts: p.charts, file: path.Join(l.dir, chartFile), line: 1, name: l.dir, deployedAs: l.label(),
-		values: with, release: cmp.Or(p.ReleaseName, defaultReleaseName(l)), namespace: p.Namespace}
-}
-
-// notInReleaseName matches the characters that Helm rejects in the name of a release.
-var notInReleaseName = regexp.MustCompile(`[^a-z0-9.-]`)
-
-// defaultReleaseName returns the chart's name in a form that gives valid object names.
-func defaultReleaseName(l *loadedChart) string {
-	return notInReleaseName.ReplaceAllString(strings.ToLower(l.chart.Name()), "-")
+		values: with, release: cmp.Or(p.ReleaseName, l.chart.Name()), namespace: p.Namespace}
 }
 
 // label returns the chart's directory, or "chart" for the base directory.

@@ -103,11 +103,11 @@ func TestWhatIsRendered(t *testing.T) {
 			files: mergeFiles(base, map[string]string{"base/values.schema.json": `{"$ref": "https://schemas.example.invalid/x.json"}`}),
 			want:  []string{"default/base base/Chart.yaml:1"},
 		},
-		"a broken template": {
+		"a template that needs a value": {
 			files: mergeFiles(base,
 				map[string]string{"base/templates/x.yaml": "a: 1\nb: {{ fail \"name is missing\" }}\n", "x.yaml": plain("till")}),
-			want:     []string{"default/till x.yaml:1"},
-			problems: []string{"base/templates/x.yaml:2: chart base: name is missing"},
+			want:   []string{"default/till x.yaml:1"},
+			unseen: []string{"base/templates/x.yaml:2: chart base: name is missing"},
 		},
 		"a template that gives no YAML": {
 			files:    mergeFiles(base, map[string]string{"base/templates/x.yaml": "kind: Deployment: c\n"}),

@@ -34,6 +34,8 @@ type rendering struct {
 	cluster            clusterAPIs
 	// failureCause, if not nil, replaces the cause of a template's error. It is set if the values are a guess.
 	failureCause *cause
+	// hasOnlyDefaults is set if nothing deploys the chart, and the release has no environment's values.
+	hasOnlyDefaults bool
 	// missingValues names a source of values that the release is rendered without, or is empty.
 	missingValues string
 }
@@ -54,6 +56,17 @@ type output struct {
 type templateError struct{ place, text string }
 
 func (e *templateError) Error() string { return e.place + ": " + e.text }
+
+// A missingValueError is the error of a template that other values may avoid.
+type missingValueError struct{ *templateError }
+
+func (e missingValueError) Unwrap() error { return e.templateError }
+
+// missingValue matches Helm's errors for the functions required and fail, and for the use of an
+// unset value. Helm has no error types for these.
+var missingValue = regexp.MustCompile(
+	`^execution error at |nil pointer evaluating interface|of (untyped )?nil|on (zero|nil) Value|` +
+		`invalid value; expected|wrong type for value; expected \S+; got interface`)
 
 // prepare returns the chart after Helm has processed its dependencies, and the merged values that
 // its templates see. It runs without resource limits, so call it only after the same release has
@@ -117,7 +130,7 @@ func (r *rendering) output(name, text string) output {
 	out := output{template: name, text: text}
 	for _, o := range found.Objects {
 		o = o.WithoutSource()
-		o.File, o.Line = r.file, r.line
+		o.File, o.Line, o.StandInReleaseName = r.file, r.line, r.standInReleaseName()
 		out.objects = append(out.objects, o)
 	}
 	if i := slices.IndexFunc(found.Problems, manifest.Problem.MayHideWorkload); i >= 0 {
@@ -126,6 +139,18 @@ func (r *rendering) output(name, text string) output {
 			fmt.Sprintf("line %s of the template's output: %s", strings.TrimPrefix(first.Location, name+":"), first.Text)}
 	}
 	return out
+}
+
+// notInReleaseName matches the characters that Helm rejects in the name of a release.
+var notInReleaseName = regexp.MustCompile(`[^a-z0-9.-]`)
+
+// standInReleaseName returns the release's name if it defaults to a chart name that no real release
+// can have, or else "". The name is not corrected, because baselines and fingerprints contain it.
+func (r *rendering) standInReleaseName() string {
+	if r.application == nil && r.release == r.chart.chart.Name() && notInReleaseName.MatchString(r.release) {
+		return r.release
+	}
+	return ""
 }
 
 // errorLocation matches the template and line in an error of Helm's engine.
@@ -140,7 +165,11 @@ func (r *rendering) locateError(err error) error {
 		if innermost := strings.LastIndex(text, `" at <`); innermost >= 0 { // skips the chain of includes
 			text = text[innermost+len(`" `):]
 		}
-		return &templateError{place, strings.TrimSpace(text)}
+		located := &templateError{place, strings.TrimSpace(text)}
+		if missingValue.MatchString(oneLine(err)) {
+			return missingValueError{located}
+		}
+		return located
 	}
 	return fmt.Errorf("%s", text)
 }

@@ -31,6 +31,12 @@ var (
 	causeInvalidValues = cause{manifest.RiskBroken, "the values file is not valid", "Fix the file."}
 	causePartialValues = cause{manifest.RiskExternal, "the chart does not render with this values file alone",
 		"Pass all the files of a release with --values."}
+	causeNeedsValues = cause{manifest.RiskExternal, "the chart needs values that are not in the repository",
+		"Pass the values that you install it with as --values."}
+	causeRolloutNeedsValues = cause{manifest.RiskExternal, "a chart with a Rollout needs values that are not in the repository",
+		causeNeedsValues.remedy}
+	causeDeprecatedChart = cause{manifest.RiskExternal, "a deprecated chart that nothing deploys fails to render",
+		"If you still deploy it, pass its values with --values to see the error."}
 	causeIncompleteDefaults = cause{manifest.RiskNone, "the chart does not render without the values of an environment", ""}
 	causeDisabledRollout    = cause{manifest.RiskNone, "the chart's Rollout is switched off",
 		"To check it, pass values that switch it on with --values."}
@@ -70,6 +76,16 @@ type missingDependency struct {
 // unrendered returns what is missing from the output of a release. err is the error of the whole
 // release.
 func (r *rendering) unrendered(made []output, err error) []manifest.UnrenderedSource {
+	out := r.missingParts(made, err)
+	for i, u := range out {
+		if u.Risk == manifest.RiskBroken && r.hasOnlyDefaults && r.chart.chart.Metadata.Deprecated {
+			out[i].Risk, out[i].Cause, out[i].Remedy = causeDeprecatedChart.risk, causeDeprecatedChart.text, causeDeprecatedChart.remedy
+		}
+	}
+	return out
+}
+
+func (r *rendering) missingParts(made []output, err error) []manifest.UnrenderedSource {
 	var out []manifest.UnrenderedSource
 	failed, inTemplate := errors.AsType[*templateError](err)
 	// Helm has processed the dependencies in the sandbox if it got as far as the templates.
@@ -111,6 +127,10 @@ func (r *rendering) failure(err error) manifest.UnrenderedSource {
 			why = causeUnrelatedChart
 		case r.failureCause != nil:
 			why = *r.failureCause
+		case r.hasOnlyDefaults && errors.As(err, new(missingValueError)):
+			if why = causeNeedsValues; hasRolloutTemplate(r.chart.chart) {
+				why = causeRolloutNeedsValues
+			}
 		case hasRolloutTemplate(r.chart.chart):
 			why = causeRolloutFailed
 		}

@@ -85,7 +85,7 @@ func TestChartsThatNothingDeploys(t *testing.T) {
 			gaps:  []string{"base/templates/x.yaml:1: " + causeIncompleteDefaults.text},
 		},
 		"a chart name that is not a valid release name": {
-			files: map[string]string{"base/Chart.yaml": chartNamed("Web_2")}, want: []string{"default/web-2 2 (base)"},
+			files: map[string]string{"base/Chart.yaml": chartNamed("Web_2")}, want: []string{"default/Web_2 2 (base)"},
 		},
 		"an invalid chart without workloads": {
 			files: map[string]string{"starter/Chart.yaml": "name: {{ name }}\n"},
@@ -97,7 +97,23 @@ func TestChartsThatNothingDeploys(t *testing.T) {
 		},
 		"only a chart that needs a value": {
 			files: map[string]string{"base/templates/x.yaml": `{{ required "set team" .Values.team }}`},
+			gaps:  []string{"base/templates/x.yaml:1: " + causeRolloutNeedsValues.text},
+		},
+		"defaults that leave a block unset": {
+			files: map[string]string{"base/templates/x.yaml": `{{ .Values.global.team.name }}`},
+			gaps:  []string{"base/templates/x.yaml:1: " + causeRolloutNeedsValues.text},
+		},
+		"a syntax error, which no value avoids": {
+			files: map[string]string{"base/templates/x.yaml": `{{ nosuch 1 }}`},
 			gaps:  []string{"base/templates/x.yaml:1: " + causeRolloutFailed.text},
+		},
+		"production lacks a value": {
+			files: map[string]string{"base/templates/x.yaml": `{{ required "set team" .Values.team }}`, "base/values-prod.yaml": "{}"},
+			gaps:  []string{"base/templates/x.yaml:1: " + causeRolloutFailed.text},
+		},
+		"a deprecated chart": {
+			files: map[string]string{"base/Chart.yaml": base["base/Chart.yaml"] + "deprecated: true\n", "base/templates/x.yaml": `{{ nosuch 1 }}`},
+			gaps:  []string{"base/templates/x.yaml:1: " + causeDeprecatedChart.text},
 		},
 		"a dependency that only production enables": {
 			files: map[string]string{"base/Chart.yaml": withCache, "base/values-prod.yaml": "cache: {enabled: true}",

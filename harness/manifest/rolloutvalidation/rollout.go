@@ -4,15 +4,18 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
 // Result lists the problems of one Rollout in all releases.
@@ -30,7 +33,13 @@ func Validate(f *manifest.Set, o manifest.Object) Result {
 	if err != nil {
 		return Result{Rejections: typeProblems(o, err)}
 	}
-	return Result{Rejections: r.rejections(), Panics: r.panics()}
+	return Result{Rejections: slices.DeleteFunc(r.rejections(), hasStandInName), Panics: r.panics()}
+}
+
+// hasStandInName reports whether a problem's field contains a release name that is never deployed.
+func hasStandInName(p Problem) bool {
+	text, _ := p.Value().(string)
+	return p.Object.StandInReleaseName != "" && strings.Contains(text, p.Object.StandInReleaseName)
 }
 
 // rollout is a Rollout as the controller sees it, with its workloadRef resolved.
@@ -93,7 +102,19 @@ func (r *rollout) problem(field, format string, args ...any) Problem {
 	return p
 }
 
-// typeProblems returns the field for whose type the API server rejects a Rollout. It returns none
+// WorkloadTypeProblems returns the field for whose type the API server rejects a Deployment or a
+// StatefulSet, if there is one.
+func WorkloadTypeProblems(o manifest.Object) []Problem {
+	switch o.GetKind() {
+	case "Deployment":
+		return typeProblems(o, manifest.ConvertUnstructured(o.Object, &appsv1.Deployment{}))
+	case "StatefulSet":
+		return typeProblems(o, manifest.ConvertUnstructured(o.Object, &appsv1.StatefulSet{}))
+	}
+	return nil
+}
+
+// typeProblems returns the field for whose type the API server rejects a workload. It returns none
 // if the value may be a placeholder, or if the document may be a patch.
 func typeProblems(o manifest.Object, err error) []Problem {
 	wrong, ok := errors.AsType[*manifest.TypeError](err)
@@ -106,12 +127,26 @@ func typeProblems(o manifest.Object, err error) []Problem {
 	if slices.ContainsFunc(problems, func(p Problem) bool { return p.Value() != nil && mayBeSubstituted(p.Value()) }) {
 		return nil
 	}
+	problems = append(problems, entriesOf(problems)...) // the error does not name the key in a map of strings
 	p := Problem{Object: o, Field: wrong.Field}
 	if i := slices.IndexFunc(problems, func(p Problem) bool { return jsonType(p.Value()) == strings.Fields(wrong.Got)[0] }); i >= 0 {
 		p = problems[i]
 	}
 	p.Message = fmt.Sprintf("the value is a %s, expected %s", wrong.Got, wrong.Want)
 	return []Problem{p}
+}
+
+// entriesOf returns a problem for each entry of the fields that are maps.
+func entriesOf(problems []Problem) (out []Problem) {
+	for _, p := range problems {
+		entries, _ := p.Value().(map[string]any)
+		for _, key := range slices.Sorted(maps.Keys(entries)) {
+			if entries[key] != nil {
+				out = append(out, Problem{Object: p.Object, Field: yamlpos.JoinPath(append(yamlpos.SplitPath(p.Field), key))})
+			}
+		}
+	}
+	return out
 }
 
 // mayBeSubstituted reports whether a value is a placeholder. YAML reads an unquoted {{ x }} as a map.

@@ -118,13 +118,31 @@ func (w *reportBuilder) rejectionFinding(ro manifest.Object, problems []rolloutv
 		return out
 	}
 	if hasChartDefaults(ro) && !slices.ContainsFunc(problems, isInStrategy) {
-		out.Severity = findings.SeverityWarning
-		out.Summary = fmt.Sprintf("With the chart's default values and release name, Argo Rollouts rejects this spec: %s%s.",
-			problems[0], andMore(len(problems)))
-		w.markPartial(ro, "the chart's default values do not give a valid Rollout; pass yours with --values")
-		return out
+		return invalidDefaultsFinding(ro, problems, out.FixLocation)
 	}
 	out.proposed = rejectionFixes(ro, problems)
+	return out
+}
+
+// invalidDefaultsFinding returns the warning that a Rollout is not checked, because its chart leaves
+// required settings to the user.
+func invalidDefaultsFinding(ro manifest.Object, problems []rolloutvalidation.Problem, at findings.Location) ruleFinding {
+	fields := lists.Unique(lists.Map(problems, func(p rolloutvalidation.Problem) string { return p.Field }))
+	out := uncheckedWorkload(ro, "the chart's default values do not give a valid Rollout ("+suggest.List(fields, 3)+
+		"); pass yours with --values")
+	out.Severity, out.FixLocation = findings.SeverityWarning, at
+	return out
+}
+
+// unreadableWorkloadFinding returns the finding for a workload that cannot be read: the field for
+// whose type the API server rejects it, if there is one.
+func (w *reportBuilder) unreadableWorkloadFinding(o manifest.Object, err error) ruleFinding {
+	problems := rolloutvalidation.WorkloadTypeProblems(o)
+	if len(problems) == 0 {
+		return uncheckedWorkload(o, err.Error())
+	}
+	out, problems := w.problemFinding(invalidSpecRuleID, o, problems)
+	out.Summary = fmt.Sprintf("The API server rejects this %s: %s.", o.GetKind(), problems[0])
 	return out
 }
 

@@ -114,18 +114,24 @@ func TestRejectedSpecs(t *testing.T) {
 // A chart may leave pod settings to its users, but not a strategy that cannot work.
 func TestRejectedChartDefaults(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]findings.Severity{
-		cartRollout("", "containers: [{image: cart}]", "canary: {}"):                 findings.SeverityWarning,
-		cartRollout("", cartPod, "canary: {steps: [{setCanaryScale: {weight: 5}}]}"): findings.SeverityError,
+	named := strings.Replace(cartRollout("", cartPod, "canary: {}"), "name: cart", `name: "{{ .Release.Name }}"`, 1)
+	for name, c := range map[string]struct {
+		text, want string
+		checked    int
+	}{
+		"a setting left to the user": {cartRollout("", "containers: [{image: cart}]", "canary: {}"), "warning unchecked:7", 0},
+		"an invalid strategy":        {cartRollout("", cartPod, "canary: {steps: [{setCanaryScale: {weight: 5}}]}"), "error invalid-spec:8", 1},
+		"the default release name":   {named, "", 1},
 	} {
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, fstest.MapFS{
-			"Chart.yaml": {Data: []byte("apiVersion: v2\nname: cart\nversion: 1.0.0\n")}, "templates/all.yaml": {Data: []byte(text)},
+			"Chart.yaml": {Data: []byte("apiVersion: v2\nname: My_Cart\nversion: 1.0.0\n")}, "templates/all.yaml": {Data: []byte(c.text)},
 		}); err != nil {
 			t.Fatal(err)
 		}
-		if got := severitiesAndLines(checkedAt(t, "v1.9.2", render.Options{BaseDir: dir}, ".")); !strings.HasPrefix(got, string(want)+" invalid-spec") {
-			t.Errorf("%s: got %q, want an invalid-spec %s", text, got, want)
+		r := checkedAt(t, "v1.9.2", render.Options{BaseDir: dir}, ".")
+		if got, n := severitiesAndLines(r, "invalid-spec", "unchecked"), r.Coverage.Total().Checked; got != c.want || n != c.checked {
+			t.Errorf("%s: got %q and %d checked, want %q and %d", name, got, n, c.want, c.checked)
 		}
 	}
 }

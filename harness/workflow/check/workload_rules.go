@@ -18,7 +18,9 @@ type workloadRule struct {
 	summarize func(podOwner) string
 	// deliberateParam returns the parameter by which the owner asks for the violation, or "". It may be nil.
 	deliberateParam func(podOwner) string
-	remedies        []remedy
+	// doubt returns why the violation may not occur, or "". It may be nil. A doubt makes it a warning.
+	doubt    func(podOwner) string
+	remedies []remedy
 }
 
 var workloadRules = []workloadRule{
@@ -44,7 +46,7 @@ var workloadRules = []workloadRule{
 	},
 	{
 		rule:    rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at maxReplicas", Scenario: "autoscaled-apply"},
-		applies: podOwner.applyParams, summarize: podOwner.applySummary,
+		applies: podOwner.applyParams, summarize: podOwner.applySummary, doubt: podOwner.removedAutoscalerAPI,
 		remedies: []remedy{
 			{"replicas", "delete it, when traffic is low: the first apply without it scales to 1 replica", []string{"field=absent"},
 				podOwner.keepReplicasFixes},
@@ -87,6 +89,15 @@ func (o podOwner) applyParams() (sets []string, is bool) {
 		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.intParam(param)*takes/upper)))
 	}
 	return sets, o.ValuesByParam["maxReplicas"] != nil && o.ValuesByParam["field"] == nil
+}
+
+// removedAutoscalerAPI returns a sentence if the workload's autoscaler cannot be deployed as it is
+// written (https://kubernetes.io/docs/reference/using-api/deprecation-guide/).
+func (o podOwner) removedAutoscalerAPI() string {
+	if version := o.SourceOf("maxReplicas").GetAPIVersion(); strings.HasPrefix(version, "autoscaling/v2beta") {
+		return "The autoscaler may not be deployed, because Kubernetes 1.26 and later reject " + version + "."
+	}
+	return ""
 }
 
 func (o podOwner) hasNoSurge() bool { return strings.TrimSuffix(o.FormatValue("maxSurge"), "%") == "0" }

@@ -72,7 +72,7 @@ func (w *reportBuilder) workloadFindings(f *manifest.Set) []ruleFinding {
 
 func (w *reportBuilder) workload(o podOwner) []ruleFinding {
 	if o.err != nil {
-		return []ruleFinding{uncheckedWorkload(o.Object, o.err.Error())}
+		return []ruleFinding{w.unreadableWorkloadFinding(o.Object, o.err)}
 	}
 	if o.intParam("replicas") == 0 {
 		return nil
@@ -120,6 +120,9 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, 
 			out.AcceptAnnotation = m.SourceOf(r.param).GetAnnotations()[findings.AcceptAnnotation]
 			w.locateFix(&out.Finding, m.SourceOf(r.param))
 		}
+	}
+	if h.doubt != nil && h.doubt(m) != "" {
+		out.Severity, out.Summary = findings.SeverityWarning, out.Summary+" "+h.doubt(m)
 	}
 	return out, true
 }

@@ -93,7 +93,11 @@ func TestDeploymentsAndStatefulSets(t *testing.T) {
 			"apply:5 delete it"},
 		"an export has the autoscaler's": {strings.Replace(three, "name: web", "name: web, uid: a", 1) + autoscaler, ""},
 		"no pods":                        {workloadManifest("Deployment", "replicas: 0", "", "") + pdbManifest("a", "web", "minAvailable: 1"), ""},
-		"what no server takes":           {workloadManifest("Deployment", "replicas: three", "", ""), "unchecked:1 "},
+		"what no server takes":           {workloadManifest("Deployment", "replicas: three", "", ""), "invalid-spec:5 "},
+		"a placeholder as a number":      {workloadManifest("Deployment", "replicas: $COUNT", "", ""), "unchecked:1 "},
+		"a number as a label": {strings.Replace(three, "{name: web}", "\n  name: web\n  labels:\n    a: b\n    example.com/id: 7", 1),
+			"invalid-spec:7 "},
+		"an autoscaler of a removed API": {three + strings.Replace(autoscaler, "/v2", "/v2beta2", 1), ""},
 	} {
 		if got := briefly(checked(t, "v1.8.2", c.text).Findings); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

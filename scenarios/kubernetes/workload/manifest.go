@@ -370,6 +370,7 @@ func (m *Manifest) readAutoscaler() error {
 		}
 		m.set("minReplicas", s.MinField+" of "+by, lower)
 		m.set("maxReplicas", s.MaxField+" of "+by, s.MaxReplicas)
+		m.from["maxReplicas"] = o
 		if manifest.MapAt(m.object.Object, "spec")["replicas"] != nil && !m.object.ExportedFromCluster {
 			if manifest.SyncKeepsReplicas(m.object) {
 				m.set("field", "spec.replicas", "absent")
