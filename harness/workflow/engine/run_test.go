@@ -311,7 +311,7 @@ func TestComponentCrashMakesRunInvalid(t *testing.T) {
 		tier                tier.Tier
 	}{
 		{"the controller during the ramp", "argo-rollouts", rollouts.PhaseTitlePodsBecomeReady,
-			[]string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}, tier.Wide},
+			[]string{"argo-rollouts", "signal: killed", "last lines of its log logs/argo-rollouts.log", `"level":"info"`}, tier.Wide},
 		{"etcd during the first deployment", "etcd", rollouts.PhaseTitleDeployV1, []string{"cluster", "etcd", "signal: killed"}, tier.Long},
 		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.PhaseTitleUpgradeToV2,
 			[]string{"cluster", "kube-controller-manager", "signal: killed"}, tier.Wide},
