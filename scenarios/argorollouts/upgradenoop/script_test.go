@@ -54,3 +54,24 @@ func TestALongScaleDownDelayIsNotWaitedFor(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOldReplicaSetWithoutADeadlineIsWaitedFor(t *testing.T) {
+	t.Parallel()
+	const old = `"labels":{"rollouts-pod-template-hash":"old"}`
+	for name, c := range map[string]struct {
+		set, phase string
+		want       bool
+	}{
+		"not handled yet":    {`{"metadata":{` + old + `},"spec":{"replicas":4}}`, "Healthy", true},
+		"update in progress": {`{"metadata":{` + old + `},"spec":{"replicas":4}}`, "Paused", false},
+		"scaled down":        {`{"metadata":{` + old + `},"spec":{"replicas":0}}`, "Healthy", false},
+		"stable":             {`{"metadata":{"labels":{"rollouts-pod-template-hash":"new"}},"spec":{"replicas":4}}`, "Healthy", false},
+		"has a deadline": {`{"metadata":{` + old + `,"annotations":{"scale-down-deadline":"2030-01-01T12:09:00Z"}},"spec":{"replicas":4}}`,
+			"Healthy", false},
+	} {
+		rollout := view(t, `{"status":{"phase":"`+c.phase+`","stableRS":"new","currentPodHash":"new"}}`)
+		if got := awaitsScaleDown(view(t, c.set), rollout); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
+		}
+	}
+}

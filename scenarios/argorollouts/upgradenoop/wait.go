@@ -4,9 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/recording/recorder"
@@ -107,7 +109,9 @@ func (s *upgradeScript) waitUntilIdle(ctx context.Context) error {
 				now = max(now, o.ResourceVersion)
 			}
 		}
-		if now != newest || !s.isIdle(end) {
+		// A ReplicaSet that the controller never scales down must not make the run invalid.
+		patient := s.st.Clock.Since(begin) < s.limit()/2
+		if now != newest || !s.isIdle(end) || patient && s.hasPendingScaleDown() {
 			newest, since = now, s.st.Clock.Now()
 		}
 		if s.st.Clock.Since(since) >= s.IdlePeriod.AsTimeDuration() {
@@ -135,6 +139,28 @@ func (s *upgradeScript) isIdle(end time.Time) bool {
 		}
 	}
 	return true
+}
+
+// hasPendingScaleDown reports whether the controller has yet to handle the old ReplicaSet of a promoted
+// Rollout. A busy controller can take longer for that than the idle period, and its successor would
+// then be blamed for the deleted pods.
+func (s *upgradeScript) hasPendingScaleDown() bool {
+	rollouts := s.states.all(s.st.Recorder)
+	return slices.ContainsFunc(s.st.Recorder.Objects(setResource, ""), func(o recorder.ObjectState) bool {
+		set := s.states.read(setResource, o)
+		return slices.ContainsFunc(set.Metadata.OwnerReferences, func(owner series.Owner) bool {
+			rollout := rollouts[o.Namespace+"/"+owner.Name]
+			return owner.Kind == "Rollout" && awaitsScaleDown(&set, &rollout)
+		})
+	})
+}
+
+// awaitsScaleDown reports whether set is an old ReplicaSet of a Healthy Rollout that still has pods and no
+// scale-down deadline.
+func awaitsScaleDown(set, rollout *series.ObjectView) bool {
+	hash := set.Metadata.Labels[v1alpha1.DefaultRolloutUniqueLabelKey]
+	return rollout.Status.Phase == string(v1alpha1.RolloutPhaseHealthy) && hash != rollout.Status.StableRS &&
+		hash != rollout.Status.CurrentPodHash && ptr.Deref(set.Spec.Replicas, 0) > 0 && set.Metadata.Annotations[deadlineAnnotation] == ""
 }
 
 // scalesDownBefore reports whether a ReplicaSet with pods has a scale-down deadline before the
