@@ -18,7 +18,7 @@ import (
 )
 
 // repositoriesPerLayout keeps the test below 20 s.
-const repositoriesPerLayout = 12
+const repositoriesPerLayout = 9
 
 // TestCheckCommandsAndFixesWork checks generated repositories. The command of each finding must predict
 // the finding's harm. Each diff must apply, remove the finding and make the same command safe.
@@ -60,8 +60,8 @@ func verifyFindings(t *testing.T, files map[string]string) int {
 		if f.Rule == findings.RuleIDUnchecked || f.Severity == findings.SeverityError && (len(f.ReproduceArgs) == 0 || len(f.Fixes) == 0) {
 			t.Errorf("%s has no command or no fix: %s", f.Rule, f.Summary)
 		}
-		if harms := predictedHarms(t, f); len(f.ReproduceArgs) > 0 && len(harms) < len(f.Violations) {
-			t.Errorf("%s predicts only %v of %v", f.Command(), harms, f.Violations)
+		if harms, exceeded := predictedHarms(t, f); len(f.ReproduceArgs) > 0 && (len(harms) < len(f.Violations) || len(exceeded) == 0) {
+			t.Errorf("%s predicts only %v of %v, and exceeds %v", f.Command(), harms, f.Violations, exceeded)
 		}
 		for _, fix := range f.Fixes {
 			if fix.Diff != "" {
@@ -87,8 +87,8 @@ func verifyFindings(t *testing.T, files map[string]string) int {
 			}
 		}
 		for _, f := range fixed {
-			if harms := predictedHarms(t, f); len(harms) > 0 {
-				t.Errorf("%s still predicts %v after this fix:\n%s", f.Command(), harms, diff)
+			if harms, exceeded := predictedHarms(t, f); len(harms)+len(exceeded) > 0 {
+				t.Errorf("%s still predicts %v and exceeds %v after this fix:\n%s", f.Command(), harms, exceeded, diff)
 			}
 		}
 		restore()
@@ -107,11 +107,11 @@ func checkWorkingDir(t *testing.T) []findings.Finding {
 }
 
 // predictedHarms runs a finding's command with "predict" in place of "run", and returns the
-// violations of the finding that it predicts.
-func predictedHarms(t *testing.T, f findings.Finding) []findings.Violation {
+// violations of the finding that it predicts, and all guards that it exceeds.
+func predictedHarms(t *testing.T, f findings.Finding) (violations []findings.Violation, exceeded []string) {
 	t.Helper()
 	if len(f.ReproduceArgs) == 0 {
-		return nil
+		return nil, nil
 	}
 	var cells []struct {
 		Claims []struct{ ID, Predicted string }
@@ -123,15 +123,17 @@ func predictedHarms(t *testing.T, f findings.Finding) []findings.Violation {
 	code, stdout, stderr := inProcess(t, slices.Concat([]string{"predict"}, f.ReproduceArgs[1:], []string{"-o", "json"})...)
 	if code != exit.CodePass || json.Unmarshal([]byte(stdout), &cells) != nil || len(cells) != 1 {
 		t.Errorf("%s: exit code %d: %s%s", f.Command(), code, stdout, stderr)
-		return nil
+		return nil, nil
 	}
 	harms := map[string]bool{}
 	for _, g := range cells[0].Guards {
-		harms[g.ID] = g.Expected > g.Limit
+		if harms[g.ID] = g.Expected > g.Limit; harms[g.ID] {
+			exceeded = append(exceeded, fmt.Sprint(g.ID, "=", g.Expected))
+		}
 	}
 	for _, c := range cells[0].Claims {
 		values := strings.Split(c.Predicted, " → ")
 		harms[c.ID+" is "+values[len(values)-1]] = true
 	}
-	return lists.Filter(f.Violations, func(v findings.Violation) bool { return harms[v.Guard+v.OutcomeClaim] })
+	return lists.Filter(f.Violations, func(v findings.Violation) bool { return harms[v.Guard+v.OutcomeClaim] }), exceeded
 }

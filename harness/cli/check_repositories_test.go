@@ -30,7 +30,7 @@ func drawWorkload(t *rapid.T) drawnWorkload {
 	spec := fields{"selector": fields{"matchLabels": labels}, "template": fields{"metadata": fields{"labels": labels},
 		"spec": fields{"containers": []fields{{"name": "app", "image": "web:1"}}}}}
 	w := drawnWorkload{settings: fields{"replicas": rapid.SampledFrom([]int{4, 2, 1, 7}).Draw(t, "replicas")}}
-	switch rapid.SampledFrom([]string{"routed canary", "Deployment", "routed canary", "basic canary"}).Draw(t, "workload") {
+	switch rapid.SampledFrom([]string{"routed canary", "Deployment", "autoscaled canary", "basic canary", "blue-green"}).Draw(t, "workload") {
 	case "Deployment":
 		w.object = kubeObject("apps/v1", "Deployment", "web", spec)
 		w.addDeploymentRisk(t, labels)
@@ -38,6 +38,14 @@ func drawWorkload(t *rapid.T) drawnWorkload {
 		w.object = kubeObject("argoproj.io/v1alpha1", "Rollout", "web", spec)
 		w.settings["strategy"] = fields{"canary": fields{"steps": drawSteps(t), "maxSurge": 0,
 			"maxUnavailable": rapid.SampledFrom([]any{"100%", 1}).Draw(t, "maxUnavailable")}}
+	case "blue-green":
+		w.object = kubeObject("argoproj.io/v1alpha1", "Rollout", "web", spec)
+		w.addBlueGreen(t, labels)
+	case "autoscaled canary":
+		w.object = kubeObject("argoproj.io/v1alpha1", "Rollout", "web", spec)
+		w.addRoutedCanary(t, labels)
+		w.companions = append(w.companions, autoscalerOf(w.object))
+		delete(w.settings, "replicas")
 	default:
 		w.object = kubeObject("argoproj.io/v1alpha1", "Rollout", "web", spec)
 		w.addRoutedCanary(t, labels)
@@ -46,8 +54,9 @@ func drawWorkload(t *rapid.T) drawnWorkload {
 }
 
 func drawSteps(t *rapid.T) (steps []fields) {
+	pause := rapid.SampledFrom([]fields{{"duration": "10s"}, {}, {"duration": "2s"}}).Draw(t, "pause")
 	for _, weight := range rapid.SampledFrom([][]int{{10, 100}, {20, 50, 80}, {50}}).Draw(t, "weights") {
-		steps = append(steps, fields{"setWeight": weight}, fields{"pause": fields{"duration": "10s"}})
+		steps = append(steps, fields{"setWeight": weight}, fields{"pause": pause})
 	}
 	return steps
 }
@@ -55,13 +64,31 @@ func drawSteps(t *rapid.T) (steps []fields) {
 func (w *drawnWorkload) addDeploymentRisk(t *rapid.T, labels fields) {
 	switch rapid.SampledFrom([]string{"autoscaler", "budget", "maxUnavailable"}).Draw(t, "risk") {
 	case "autoscaler":
-		w.companions = []fields{kubeObject("autoscaling/v2", "HorizontalPodAutoscaler", "web", fields{"minReplicas": 2, "maxReplicas": 12,
-			"scaleTargetRef": fields{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}})}
+		w.companions = []fields{autoscalerOf(w.object)}
 	case "budget":
 		w.companions = []fields{kubeObject("policy/v1", "PodDisruptionBudget", "web",
 			fields{"minAvailable": w.settings["replicas"], "selector": fields{"matchLabels": labels}})}
 	default:
 		w.settings["strategy"] = fields{"rollingUpdate": fields{"maxUnavailable": "100%"}}
+	}
+}
+
+func autoscalerOf(workload fields) fields {
+	return kubeObject("autoscaling/v2", "HorizontalPodAutoscaler", "web", fields{"minReplicas": 2, "maxReplicas": 12,
+		"scaleTargetRef": fields{"apiVersion": workload["apiVersion"], "kind": workload["kind"], "name": "web"}})
+}
+
+func (w *drawnWorkload) addBlueGreen(t *rapid.T, labels fields) {
+	strategy := fields{"activeService": "active", "autoPromotionEnabled": rapid.Bool().Draw(t, "autoPromotionEnabled")}
+	w.settings["strategy"] = fields{"blueGreen": strategy}
+	w.companions = []fields{kubeObject("v1", "Service", "active", fields{"selector": labels, "ports": []fields{{"port": 80}}})}
+	switch rapid.SampledFrom([]string{"rollbackWindow", "previewReplicaCount", "maxUnavailable"}).Draw(t, "risk") {
+	case "rollbackWindow":
+		w.settings["rollbackWindow"] = fields{"revisions": 3}
+	case "previewReplicaCount":
+		strategy["previewReplicaCount"] = 1
+	default:
+		strategy["maxUnavailable"] = "100%"
 	}
 }
 
@@ -128,7 +155,10 @@ func drawStyle(t *rapid.T) func(documents ...fields) string {
 
 // chart returns a chart that reads the workload's settings from values.
 func (w drawnWorkload) chart(defaults string) map[string]string {
-	template := blockYAML(w.object) + "  replicas: {{ .Values.replicas }}\n"
+	template := blockYAML(w.object)
+	if w.settings["replicas"] != nil {
+		template += "  replicas: {{ .Values.replicas }}\n"
+	}
 	for _, name := range []string{"rollbackWindow", "strategy"} {
 		template += fmt.Sprintf("  {{- with .Values.%s }}\n  %[1]s:\n    {{- toYaml . | nindent 4 }}\n  {{- end }}\n", name)
 	}
@@ -164,6 +194,9 @@ var repositoryLayouts = map[string]func(*rapid.T, drawnWorkload) map[string]stri
 			base = w.object
 			files["prod/kustomization.yaml"] += "patches:\n- patch: |-\n" + indented(blockYAML(patch), 4)
 		case "replicas":
+			if w.settings["replicas"] == nil {
+				break
+			}
 			base["spec"].(fields)["replicas"] = 3
 			files["prod/kustomization.yaml"] += fmt.Sprintf("patches:\n- target: {kind: %s}\n  patch: |-\n"+
 				"    - op: replace\n      path: /spec/replicas\n      value: %d\n", w.object["kind"], w.settings["replicas"])

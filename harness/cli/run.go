@@ -138,6 +138,7 @@ func (a *app) startRun(cmd *cobra.Command, drill string, f *runFlags) error {
 // addOverrideFlags registers the flags that override a drill's parameters, versions and provider.
 func addOverrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	cmd.Flags().StringArrayVar(&o.ParamAssignments, "set", nil, "set a scenario parameter, as NAME=VALUE with a YAML value (repeatable)")
+	cmd.Flags().StringArrayVar(&o.GuardLimits, "guard", nil, "set a safety limit, as GUARD=LIMIT, such as overload=2 (repeatable)")
 	cmd.Flags().StringVar(&o.RolloutPath, "rollout", "",
 		"your Rollout to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input; with --context, NAMESPACE/NAME")
 	cmd.Flags().StringVar(&o.DeploymentPath, "deployment", "",

@@ -4,6 +4,7 @@
 package manifest
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -172,6 +173,20 @@ func readPath(path, namespace string) (*ParseResult, error) {
 // NewSet returns a set of generated objects.
 func NewSet(objects []*unstructured.Unstructured, namespace string) (*Set, error) {
 	return (&ParseResult{Objects: generated(objects)}).groupWithDigest(namespace)
+}
+
+// Only returns a set with one of the Rollouts and the objects that it refers to.
+func (f *Set) Only(ro Object) (*Set, error) {
+	objects := []Object{ro}
+	for _, ref := range RolloutReferences(ro) {
+		namesakes := f.byName[ref.String()]
+		if len(namesakes) == 0 || slices.ContainsFunc(objects, func(o Object) bool { return o.String() == ref.String() }) {
+			continue
+		}
+		at := slices.IndexFunc(namesakes, func(o Object) bool { return o.RenderingID == ro.RenderingID })
+		objects = append(objects, namesakes[max(at, 0)])
+	}
+	return (&ParseResult{Objects: objects}).groupWithDigest(cmp.Or(ro.GetNamespace(), "default"))
 }
 
 // generated gives objects that come from no file a placeholder location.

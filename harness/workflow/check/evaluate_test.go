@@ -185,6 +185,8 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 					o.Versions = append(o.Versions, args[j+1])
 				case "--set":
 					o.ParamAssignments = append(o.ParamAssignments, args[j+1])
+				case "--guard":
+					o.GuardLimits = append(o.GuardLimits, args[j+1])
 				case "--rollout":
 					o.RolloutPath = args[j+1]
 				}

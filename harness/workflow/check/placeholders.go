@@ -66,8 +66,8 @@ func (of *normalizedSpec) movesReplacer() *strings.Replacer {
 	pairs := []string{fullUpdatePlaceholder, "update" + strings.Repeat(", promote", promotions)}
 	for i := len(steps) - 1; i >= 0; i-- {
 		if w := steps[i].SetWeight; w != nil && *w > 0 && *w < 100 {
-			pairs = append(pairs, midUpdatePlaceholder,
-				fmt.Sprintf("update%s, until %d", strings.Repeat(", promote", manualPauses(steps[:i])), *w))
+			// The script names no weight, so that it still applies after a fix has changed the steps.
+			pairs = append(pairs, midUpdatePlaceholder, "update"+strings.Repeat(", promote", manualPauses(steps[:i]))+", until last weight")
 			break
 		}
 	}

@@ -1,11 +1,22 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
+	"math"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
 )
 
 // reproduceArgs returns the reckon arguments that run a rule on the real controller. They refer to the
@@ -20,8 +31,66 @@ func (w *reportBuilder) reproduceArgs(s *rule, m rolloutEntry, replicas int) []s
 	}
 	out := []string{"run", s.Scenario, "--version", scenario.ArgoRollouts + "=" + w.version,
 		"--rollout", w.ReferenceTo(m.Object).String(), "--set", fmt.Sprintf("replicas=%d", replicas)}
-	return withSets(out, sets)
+	return append(withSets(out, sets), s.relaxedLimits(m.normalizedSpec, replicas)...)
 }
+
+// relaxedLimits returns --guard flags for the limits that a rule does not check and that its script exceeds
+// by design. Without them, the run would be unsafe even after a fix.
+func (s *rule) relaxedLimits(of *normalizedSpec, replicas int) []string {
+	missing, desired := s.expectedShortfall(of, replicas)
+	if missing == 0 {
+		return nil
+	}
+	out := guardFlag(runner.GuardMissingPodsAlias, float64(missing))
+	if load := float64(desired) / float64(max(1, desired-missing)); !s.checks(runner.GuardOverload) && load > runner.OverloadLimit {
+		out = append(out, guardFlag(runner.GuardOverload, math.Ceil(load))...)
+	}
+	return out
+}
+
+func guardFlag(guard string, limit float64) []string {
+	return []string{"--guard", fmt.Sprintf("%s=%g", guard, limit)}
+}
+
+// expectedShortfall returns how many of the desired pods may be missing by design while a rule's script
+// runs: those that maxUnavailable allows, and those that a scale-up adds.
+func (s *rule) expectedShortfall(of *normalizedSpec, replicas int) (missing, desired int) {
+	if s.Scenario != rollout.Scenario.Name {
+		return 0, replicas
+	}
+	largest := replicas
+	for _, placeholder := range []string{scaledUpPlaceholder, resizedPlaceholder} {
+		if slices.ContainsFunc(s.ParamOverrides, func(set string) bool { return strings.Contains(set, placeholder) }) {
+			size, _ := strconv.Atoi(expandSizes(placeholder, replicas)) // the placeholders expand to numbers
+			largest = max(largest, size)
+		}
+	}
+	unavailable := 0
+	if c := of.spec.Strategy.Canary; c != nil && c.TrafficRouting == nil {
+		limit := cmp.Or(c.MaxUnavailable, new(intstr.FromString("25%")))
+		unavailable, _ = intstr.GetScaledValueFromIntOrPercent(limit, largest, false) // the spec is valid
+		if forbidsSurge(*c) {
+			unavailable = max(unavailable, 1)
+		}
+	}
+	return min(largest, largest-replicas+unavailable), largest
+}
+
+// reproduceRejectionArgs returns the reckon arguments that deploy a Rollout unchanged on the real
+// controller, which then reports why it rejects the spec.
+func (w *reportBuilder) reproduceRejectionArgs(ro manifest.Object) []string {
+	if w.ReferenceTo == nil {
+		return nil
+	}
+	fleet := w.ReferenceTo(ro).String()
+	if !plainYAMLText.MatchString(fleet) {
+		fleet = strconv.Quote(fleet)
+	}
+	return withSets([]string{"run", upgradenoop.Scenario.Name}, []string{"fleet=" + fleet, "from=" + w.version, "to=" + w.version})
+}
+
+// plainYAMLText matches references that --set reads as a string without quotes.
+var plainYAMLText = regexp.MustCompile(`^[\w./][\w./#@=?&-]*$`)
 
 // reproduceWorkloadArgs is reproduceArgs for a workloadRule. The last scaled overrides of the rule fit
 // the workload's size to the scenario. They would hide a fix, so only those that change the result stay.
@@ -37,11 +106,15 @@ func (w *reportBuilder) reproduceWorkloadArgs(h workloadRule, s scenario.Scenari
 			sets = fewer
 		}
 	}
+	var flags []string
+	if h.reproduceFlags != nil {
+		sets, flags = sets[len(h.ParamOverrides)-scaled:], h.reproduceFlags(m)
+	}
 	ref := w.ReferenceTo(m.Object)
 	if m.GetKind() != "Deployment" {
 		ref.Name = m.GetKind() + ":" + ref.Name
 	}
-	return withSets([]string{"run", drills.ScenarioPrefix + h.Scenario, "--deployment", ref.String()}, sets)
+	return append(withSets([]string{"run", drills.ScenarioPrefix + h.Scenario, "--deployment", ref.String()}, sets), flags...)
 }
 
 func withSets(args, sets []string) []string {

@@ -120,7 +120,7 @@ func (w *reportBuilder) rejectionFinding(ro manifest.Object, problems []rolloutv
 	if hasChartDefaults(ro) && !slices.ContainsFunc(problems, isInStrategy) {
 		return invalidDefaultsFinding(ro, problems, out.FixLocation)
 	}
-	out.proposed = rejectionFixes(ro, problems)
+	out.proposed, out.ReproduceArgs = rejectionFixes(ro, problems), w.reproduceRejectionArgs(ro)
 	return out
 }
 

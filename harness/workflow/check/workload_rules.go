@@ -21,6 +21,8 @@ type workloadRule struct {
 	// doubt returns why the violation may not occur, or "". It may be nil. A doubt makes it a warning.
 	doubt    func(podOwner) string
 	remedies []remedy
+	// reproduceFlags returns the flags that replace ParamOverrides in a finding's command. It may be nil.
+	reproduceFlags func(podOwner) []string
 }
 
 var workloadRules = []workloadRule{
@@ -37,7 +39,7 @@ var workloadRules = []workloadRule{
 			ID: "drain", TriggerEvent: "a node with its pods is drained", Scenario: "eviction", ParamOverrides: []string{"evictions=1"},
 			FinalValues: []finalValue{{ClaimID: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
 		},
-		applies: podOwner.drainParams, summarize: podOwner.drainSummary,
+		applies: podOwner.drainParams, summarize: podOwner.drainSummary, reproduceFlags: podOwner.drainFlags,
 		remedies: []remedy{
 			{"replicas", "make it 2", []string{"replicas=2"}, podOwner.secondReplicaFixes},
 			{"limit", "replace it with maxUnavailable: 1", []string{"budget=maxUnavailable", "limit=1"}, podOwner.allowEvictionFixes},
@@ -77,6 +79,16 @@ func (o podOwner) drainParams() ([]string, bool) {
 		sets = append(sets, fmt.Sprint("limit=", max(0, lower-beyond)))
 	}
 	return sets, o.ValuesByParam["limit"] != nil
+}
+
+// drainFlags returns the flags that reproduce the drain rule. One eviction decides the rule, but only a
+// whole drain exceeds a safety limit. Any drain that finishes interrupts a workload with a single pod.
+func (o podOwner) drainFlags() []string {
+	out := []string{"--set", "how=drain"}
+	if o.pdbPods == 1 {
+		out = append(out, guardFlag(workload.OutageGuard, 1)...)
+	}
+	return out
 }
 
 // applyParams returns the scenario parameters for the kubectl apply rule, and whether the workload

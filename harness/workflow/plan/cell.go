@@ -89,7 +89,7 @@ func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictya
 	axes []axis, pick []int) (Cell, error) {
 	cell := Cell{
 		Drill: d.Metadata.Name, Scenario: sc.Name, Provider: w.providerOf(d), Nodes: d.Spec.Cluster.SimulatedNodes,
-		Versions: w.baseVersions(d, s), GuardLimits: sc.GuardLimits, Gate: d.Spec.Gate.WithFailOn(w.FailOn),
+		Versions: w.baseVersions(d, s), GuardLimits: w.limitsFor(s, sc.GuardLimits), Gate: d.Spec.Gate.WithFailOn(w.FailOn),
 		Repetitions: cmp.Or(w.Repetitions, d.Spec.Repetitions),
 	}
 	if provider, _ := cluster.Describe(cell.Provider); provider.UsesField(cluster.FieldWorkers) {

@@ -3,6 +3,8 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +27,8 @@ type Overrides struct {
 	// FlagNameByParam maps a parameter in ParamAssignments to the flag that set it, for use in error messages.
 	// Parameters without an entry came from --set.
 	FlagNameByParam map[string]string `json:"-"`
+	// GuardLimits overrides safety limits in every scenario that has them. Each entry is "guard=limit".
+	GuardLimits []string `json:"guards,omitempty"`
 	// RolloutPath is the path of the Rollout manifest to test.
 	RolloutPath string `json:"rollout,omitempty"`
 	// DeploymentPath and StatefulSetPath are the paths of the manifests to test for those kinds.
@@ -53,13 +57,14 @@ type parsedOverrides struct {
 	// set holds the value of each overridden parameter, and versions that of each component.
 	set      map[string]*strictyaml.Document
 	versions map[string]versionOverride
+	limits   map[string]float64
 }
 
 // versionOverride is a version and the flag that set it.
 type versionOverride struct{ version, flag string }
 
 func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
-	w := parsedOverrides{o, map[string]*strictyaml.Document{}, map[string]versionOverride{}}
+	w := parsedOverrides{o, map[string]*strictyaml.Document{}, map[string]versionOverride{}, map[string]float64{}}
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {
 		return w, fmt.Errorf("--provider: %w", err)
@@ -76,14 +81,18 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	if o.Repetitions < 0 || o.Repetitions > 1000 {
 		return w, fmt.Errorf("--repeat: invalid number of repetitions %d, expected 1 to 1000", o.Repetitions)
 	}
-	var params, components []string
+	var params, components, guards []string
 	for _, sc := range d.Spec.Scenarios {
 		s, err := scenarios.Get(sc.Name)
 		if err != nil {
 			return w, err
 		}
 		params = appendUnique(params, scenario.ParamNames(s.Defaults()))
+		guards = appendUnique(guards, slices.Sorted(maps.Keys(s.Guards)))
 		components = appendUnique(components, scenario.VersionedComponents(s, w.capabilities(d)))
+	}
+	if err := w.parseLimits(guards); err != nil {
+		return w, err
 	}
 	for _, kv := range o.ParamAssignments {
 		key, value, ok := strings.Cut(kv, "=")
@@ -135,6 +144,40 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		return w, nil
 	}
 	return w, w.addVersion(scenario.Kubernetes, o.KubernetesVersion, "--kubernetes "+o.KubernetesVersion)
+}
+
+// parseLimits reads the values of --guard, which may name the given guards.
+func (w parsedOverrides) parseLimits(guards []string) error {
+	for _, kv := range w.GuardLimits {
+		guard, value, ok := strings.Cut(kv, "=")
+		if len(guards) == 0 {
+			return fmt.Errorf("--guard %s: no scenario of this drill has guards", kv)
+		}
+		if err := checkPair("--guard "+kv, ok, guard, "guard", "GUARD=LIMIT", guards); err != nil {
+			return err
+		}
+		limit, err := strconv.ParseFloat(value, 64)
+		if err != nil || limit < 0 || math.IsNaN(limit) || math.IsInf(limit, 0) {
+			return fmt.Errorf("--guard %s: invalid limit %q, expected a number of 0 or more", kv, value)
+		}
+		w.limits[guard] = limit
+	}
+	return nil
+}
+
+// limitsFor returns a drill's guard limits for a scenario, with those of --guard applied.
+func (w parsedOverrides) limitsFor(s scenario.Scenario, written map[string]float64) map[string]float64 {
+	out := maps.Clone(written)
+	for guard, limit := range w.limits {
+		if _, has := s.Guards[guard]; !has {
+			continue
+		}
+		if out == nil {
+			out = map[string]float64{}
+		}
+		out[guard] = limit
+	}
+	return out
 }
 
 // checkUnsupportedFields rejects cluster fields that the drill's provider does not use. If

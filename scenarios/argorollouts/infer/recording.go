@@ -140,7 +140,7 @@ func (s *InferredScript) WriteRecording(source RecordingSource, namespace, name 
 // marker for each object state that was received out of order.
 func (s *InferredScript) steps() []recording.Record {
 	var out []recording.Record
-	for i, phase := range s.Params.Script.Phases() {
+	for i, phase := range s.Params.Script.Phases(s.Params.Steps) {
 		start, end := s.Moves[i].ObservedAt-1, s.CoveredUntil
 		if i+1 < len(s.Moves) {
 			end = s.Moves[i+1].ObservedAt - 1

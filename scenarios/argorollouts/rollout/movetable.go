@@ -31,6 +31,7 @@ const (
 	MoveAnalysisFails     = "analysis fails"
 	MoveRestartController = "restart controller"
 	untilName             = "until"
+	lastWeightWords       = "last weight"
 	updateAndScaleName    = "update and scale"
 )
 
@@ -53,6 +54,8 @@ type MoveArguments struct {
 	// UntilWeight modifies the previous move: the next move starts as soon as the canary has this
 	// percentage of the traffic.
 	UntilWeight *int `json:"until,omitempty"`
+	// UntilLastWeight is set for "until last weight". Script.Phases then takes the weight from the steps.
+	UntilLastWeight bool `json:"-"`
 	// PerformedBy names who performs the move on a user's cluster: one of externalActors, or "" for Reckon.
 	PerformedBy string `json:"by,omitempty"`
 	// WithoutWaiting applies the move right after the controller's first reaction to the previous one,
@@ -246,11 +249,22 @@ var moveTable = []*moveDefinition{
 		},
 	},
 	{
-		name: untilName, example: "until 25", arguments: ` [0-9]+%?`, live: WritesNothing,
-		help:   "starts the next move at that canary weight",
-		isSet:  func(d MoveArguments) bool { return d.UntilWeight != nil },
-		parse:  func(d *MoveArguments, args []string) error { return parseNumber(&d.UntilWeight, args) },
-		format: func(d MoveArguments) string { return fmt.Sprintf("until %d", *d.UntilWeight) },
+		name: untilName, example: "until 25", arguments: ` ([0-9]+%?|` + lastWeightWords + `)`, live: WritesNothing,
+		help:  "starts the next move at that canary weight; `until last weight` uses the last `setWeight` below 100",
+		isSet: func(d MoveArguments) bool { return d.UntilWeight != nil },
+		parse: func(d *MoveArguments, args []string) error {
+			if d.UntilLastWeight = strings.Join(args, " ") == lastWeightWords; d.UntilLastWeight {
+				d.UntilWeight = new(0)
+				return nil
+			}
+			return parseNumber(&d.UntilWeight, args)
+		},
+		format: func(d MoveArguments) string {
+			if d.UntilLastWeight {
+				return untilName + " " + lastWeightWords
+			}
+			return fmt.Sprintf("until %d", *d.UntilWeight)
+		},
 		check: func(m ScriptMove) error {
 			return cmp.Or(errorIf(*m.UntilWeight < 0 ||
 				*m.UntilWeight > 100, "the canary weight %d after \"until\" is out of range, expected 0 to 100", *m.UntilWeight),

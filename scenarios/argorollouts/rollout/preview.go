@@ -64,7 +64,7 @@ func (p *Params) PhaseTimings(version string) []PhaseTiming {
 	rules, _ := rollouts.RulesFor(version)
 	c := p.WithScript(nil).simulate(rules, podTiming{})
 	var out []PhaseTiming
-	for _, phase := range p.Script.Phases() {
+	for _, phase := range p.Script.Phases(p.Steps) {
 		start, status := c.Machine().World().NowSeconds, c.Machine().Status()
 		if c.ApplyMove(phase.Move); !phase.SkipWait {
 			c.AdvanceUntilInputNeeded(phase.UntilWeight)

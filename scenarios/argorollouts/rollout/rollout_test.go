@@ -141,6 +141,8 @@ func TestMovesAreReadAndWritten(t *testing.T) {
 			`"scale 20 at once"`},
 		`{"scale":20,"atOnce":true}`: {rollout.ScriptMove{MoveArguments: rollout.MoveArguments{ScaleTo: new(20), WithoutWaiting: true}},
 			`"scale 20 at once"`},
+		`"until last weight"`: {rollout.ScriptMove{MoveArguments: rollout.MoveArguments{UntilWeight: new(0), UntilLastWeight: true}},
+			`"until last weight"`},
 		`"until 25%"`:                 {rollout.ScriptMove{MoveArguments: rollout.MoveArguments{UntilWeight: new(25)}}, `"until 25"`},
 		`{"steps":[{"setWeight":5}]}`: {paramsWith(t, `{script: [{steps: [5]}]}`).Script[0], ""},
 		`{"steps":[{"pause":{}},"analysis"]}`: {paramsWith(t,

@@ -103,7 +103,7 @@ func (c *Simulation) Clone() *Simulation {
 func (c *Simulation) runScript(script Script) {
 	c.scriptEndsAnalyses = script.endsAnalyses() &&
 		slices.ContainsFunc(c.manifestSpec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis })
-	for _, l := range script.Phases() {
+	for _, l := range script.Phases(c.initialSteps) {
 		c.simulator.PhaseTitle, c.currentPhase = l.Title, l
 		what, left := c.expiringTimer()
 		c.rejectIf(what != "" && l.lastIndex > 0,
@@ -172,13 +172,16 @@ type ScriptPhase struct {
 	lastIndex int
 }
 
-// Phases splits the script into phases. An "until" entry joins the move before it.
-func (s Script) Phases() []ScriptPhase {
+// Phases splits the script into phases. An "until" entry joins the move before it. The steps
+// supply the weight of "until last weight".
+func (s Script) Phases(steps rolloutspec.Steps) []ScriptPhase {
 	var out []ScriptPhase
 	for i := 0; i < len(s); i++ {
 		l := ScriptPhase{Move: s[i], Title: fmt.Sprintf("%d: %s", i+1, s[i])}
 		if i+1 < len(s) && s[i+1].UntilWeight != nil {
-			l.UntilWeight = s[i+1].UntilWeight
+			if l.UntilWeight = s[i+1].UntilWeight; s[i+1].UntilLastWeight {
+				l.UntilWeight = new(lastPartialWeight(steps))
+			}
 			l.Title += " " + s[i+1].String()
 			i++
 		}
@@ -186,6 +189,16 @@ func (s Script) Phases() []ScriptPhase {
 		out = append(out, l)
 	}
 	return out
+}
+
+// lastPartialWeight returns the last weight that splits the traffic, or 0 if no step does.
+func lastPartialWeight(steps rolloutspec.Steps) int {
+	for _, step := range slices.Backward(steps) {
+		if w := step.SetWeight; w != nil && *w > 0 && *w < 100 {
+			return int(*w)
+		}
+	}
+	return 0
 }
 
 // ApplyMove applies one script move and simulates the controller's immediate reaction. Call

@@ -81,7 +81,11 @@ func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
 		case got == expectedPhase(m.InventoryEntry):
 			t.held++
 		case m.Rejected && got != "":
-			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is %s: %s", m.Key(), m.Location, got, m.UntestableReason))
+			reason := m.UntestableReason
+			if message, _ := r.of(seriesMessage, m.Key()).At(in.From); strings.HasPrefix(message.Value.Text, "InvalidSpec") {
+				reason = "the controller reports " + message.Value.Text
+			}
+			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is %s: %s", m.Key(), m.Location, got, reason))
 		case m.isUntestable():
 			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s): %s", m.Key(), m.Location, m.UntestableReason))
 		case got == "":

@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
 )
 
@@ -18,7 +19,7 @@ type Params struct {
 	FromVersion      string            `json:"from" doc:"initial Argo Rollouts version: a release, or DIRECTORY@RELEASE"`
 	ToVersion        string            `json:"to" doc:"Argo Rollouts version that replaces it"`
 	RevertAfterwards bool              `json:"back" doc:"switch back to the initial version afterwards"`
-	ManifestPath     string            `json:"fleet" doc:"your manifests: a directory, a file, or - for standard input; empty uses sample Rollouts"`
+	ManifestPath     string            `json:"fleet" doc:"your manifests: a directory, a file, - for standard input, or one Rollout as in --rollout PATH#NAMESPACE/NAME; empty uses sample Rollouts"`
 	KeepPaused       bool              `json:"paused" doc:"leave your Rollouts at an indefinite pause, instead of promoting them before the upgrade"`
 	IdlePeriod       scenario.Duration `json:"calm" doc:"how long the Rollouts must be idle before the controller is replaced"`
 	WatchDuration    scenario.Duration `json:"watch" min:"1s" doc:"how long to observe the Rollouts after each version change"`
@@ -67,7 +68,27 @@ func (p *Params) read() (*manifest.Set, error) {
 	if p.ManifestPath == "" {
 		return generateManifests()
 	}
-	return manifest.Read(p.ManifestPath, defaultNamespace)
+	ref, err := render.ParseWorkloadReference(p.ManifestPath, "")
+	if err != nil {
+		return nil, err
+	}
+	if ref.Name == "" {
+		return manifest.Read(p.ManifestPath, defaultNamespace)
+	}
+	all, err := ref.Render()
+	if err != nil {
+		return nil, err
+	}
+	if all == nil { // plain manifests, whose namespaces are inferred as check infers them
+		if all, err = manifest.Read(ref.Paths[0], ""); err != nil {
+			return nil, err
+		}
+	}
+	ro, err := ref.SelectRendered(all, "Rollout")
+	if err != nil {
+		return nil, err
+	}
+	return all.Only(ro)
 }
 
 // loadFiles reads the manifests and stores their Inventory in p.

@@ -20,6 +20,7 @@ const (
 	seriesIndex      = "step index"
 	seriesGeneration = "generation"
 	seriesPhase      = "phase"
+	seriesMessage    = "status message"
 	seriesWrites     = "rollout writes"
 	seriesSet        = "replicaset"
 	seriesSetSpec    = "replicaset generation"
@@ -80,6 +81,7 @@ func definitions() []series.Definition {
 		text(seriesIndex, rolloutResource, index),
 		each(seriesGeneration, rolloutResource, func(v view) (series.Value, bool) { return generation(v), true }),
 		text(seriesPhase, rolloutResource, func(v view) string { return v.Status.Phase }),
+		text(seriesMessage, rolloutResource, func(v view) string { return v.Status.Message }),
 		{Name: seriesWrites, PerObject: &series.EachObject{Resource: rolloutResource, PointPerWrite: true,
 			Value: func(view) (series.Value, bool) { return series.Number(1), true }}},
 		owner(seriesSet, setResource, "Rollout"),

@@ -301,7 +301,7 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 // steps returns the plan's steps with their predicted results.
 func (d *Drill) steps(p *rollout.Params) []PlanStep {
 	var out []PlanStep
-	phases, timings := p.Script.Phases(), p.PhaseTimings(d.ArgoRolloutsVersion)
+	phases, timings := p.Script.Phases(p.Steps), p.PhaseTimings(d.ArgoRolloutsVersion)
 	for i, left := range p.InterruptedStates(d.ArgoRolloutsVersion, d.GuardLimits) {
 		s := PlanStep{Move: left.LastMove.String(), UntilCanaryWeight: phases[i].UntilWeight,
 			PerformedBy: cmp.Or(left.LastMove.PerformedBy, trust.FieldManager), StateIfInterrupted: steadyState(p, left)}

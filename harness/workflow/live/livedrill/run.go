@@ -139,7 +139,7 @@ func (d *Drill) prepare(ctx context.Context, rec *livewatch.NamespaceRecorder, i
 func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
 	d.Logf("running plan %s: about %s, plus pod start-up", p.Hash(), p.PredictedDuration())
 	w := &supervisor{drill: d, target: t}
-	for i, phase := range d.Script.Phases() {
+	for i, phase := range d.Script.Phases(nil) { // the plan holds the weights to wait for
 		if err := d.startStep(ctx, w, phase.Move, p.Steps[i].Title(i), p.Steps[i].PredictedDuration()); err != nil {
 			return err
 		}
@@ -147,7 +147,7 @@ func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
 			continue
 		}
 		err := t.follow(ctx, func(now *infer.RolloutState, r *infer.MoveDetector, steady time.Duration) (bool, error) {
-			return t.settled(now, steady, phase.UntilWeight), w.check(now, r)
+			return t.settled(now, steady, p.Steps[i].UntilCanaryWeight), w.check(now, r)
 		})
 		if err != nil {
 			return err
