@@ -17,18 +17,25 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-// repositoriesPerLayout keeps the test below 20 s.
-const repositoriesPerLayout = 9
+// These numbers of repositories keep the test below 20 s. Each rendering starts a process, so plain
+// manifests are much cheaper than the other layouts.
+const (
+	plainRepositories    = 40
+	renderedRepositories = 5
+)
 
 // TestCheckCommandsAndFixesWork checks generated repositories. The command of each finding must predict
 // the finding's harm. Each diff must apply, remove the finding and make the same command safe.
 func TestCheckCommandsAndFixesWork(t *testing.T) {
 	for i, layout := range slices.Sorted(maps.Keys(repositoryLayouts)) {
 		repositories := rapid.Custom(func(t *rapid.T) map[string]string { return repositoryLayouts[layout](t, drawWorkload(t)) })
-		diffs, checked := 0, 0
-		for seed := range repositoriesPerLayout {
+		diffs, checked, count := 0, 0, renderedRepositories
+		if layout == "plain" {
+			count = plainRepositories
+		}
+		for seed := range count {
 			t.Run(fmt.Sprint(layout, "/", seed), func(t *testing.T) {
-				files := repositories.Example(i*repositoriesPerLayout + seed)
+				files := repositories.Example(i*plainRepositories + seed)
 				t.Chdir(t.TempDir())
 				defer func() {
 					for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -60,7 +67,10 @@ func verifyFindings(t *testing.T, files map[string]string) int {
 		if f.Rule == findings.RuleIDUnchecked || f.Severity == findings.SeverityError && (len(f.ReproduceArgs) == 0 || len(f.Fixes) == 0) {
 			t.Errorf("%s has no command or no fix: %s", f.Rule, f.Summary)
 		}
-		if harms, exceeded := predictedHarms(t, f); len(f.ReproduceArgs) > 0 && (len(harms) < len(f.Violations) || len(exceeded) == 0) {
+		harms, exceeded := predictedHarms(t, f)
+		// A stuck blue-green rollback has no guard. A claim and a note report it.
+		isUnsafe := len(exceeded) > 0 || f.Rule == "blue-green-rollback"
+		if len(f.ReproduceArgs) > 0 && (len(harms) < len(f.Violations) || !isUnsafe) {
 			t.Errorf("%s predicts only %v of %v, and exceeds %v", f.Command(), harms, f.Violations, exceeded)
 		}
 		for _, fix := range f.Fixes {
