@@ -45,7 +45,7 @@ func (t table) checkAggregates() (notes []string, err error) {
 		isSum = isSum && len(pods) > 2
 		switch certain := len(values) >= minEvidence; {
 		case isRowNumber && certain:
-			return nil, fmt.Errorf("%q counts the rows, so it is not a pod: remove it", pod)
+			return nil, fmt.Errorf("%q holds row numbers, not the values of a pod: remove that column", pod)
 		case isSum && certain:
 			return nil, fmt.Errorf("%q is the sum of the other series, so it is not a pod: remove it, or name it Total", pod)
 		case isSum:

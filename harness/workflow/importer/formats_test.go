@@ -81,7 +81,7 @@ func TestGaugeExports(t *testing.T) {
 		"Mean":                {text: gaugeCSV("Mean", zero), note: `"Mean" is not a pod`},
 		"a query":             {text: gaugeCSV("sum(pilot_xds)", sumAt), note: `"sum(pilot_xds)" is not a pod`},
 		"an unnamed sum":      {text: gaugeCSV("Gesamt", sumAt), err: `"Gesamt" is the sum of the other series`},
-		"unnamed row numbers": {text: gaugeCSV("Nr", minute), err: `"Nr" counts the rows`},
+		"unnamed row numbers": {text: gaugeCSV("Nr", minute), err: `"Nr" holds row numbers`},
 		"a name twice":        {text: gaugeCSV("istiod-1", zero), err: `a:2: pod "istiod-1" has two values`},
 		"proxy versions":      {text: gaugeCSV(`"{pod=""istiod-1"",version=""1.28""}"`, zero)},
 		"a thousands point":   {text: strings.Replace(plain, ",1000", ",1.000", 1), err: `a:2: "1.000" of istiod-0 is ambiguous`},
