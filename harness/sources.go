@@ -9,7 +9,7 @@ import "embed"
 //
 //go:embed recording/recording.go
 //go:embed infra/traffic/fleet.go infra/traffic/sink.go infra/traffic/reader.go infra/traffic/wire.go
-//go:embed infra/traffic/settings.go infra/traffic/sleep.go
+//go:embed infra/traffic/settings.go infra/traffic/delay/delay.go
 //go:embed infra/traffic/echo/config.go infra/traffic/echo/server.go infra/traffic/echo/service.go
 //go:embed infra/traffic/load/bins.go infra/traffic/load/classify.go infra/traffic/load/config.go infra/traffic/load/grpc.go infra/traffic/load/http.go
 //go:embed infra/traffic/load/load.go infra/traffic/load/schedule.go infra/traffic/load/watch.go

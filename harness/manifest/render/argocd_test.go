@@ -268,7 +268,7 @@ func TestControllerPins(t *testing.T) {
 		{"c/Chart.yaml", "apiVersion: v2\nname: c\nversion: 1.0.0\ndependencies:\n- {name: argo-rollouts, version: 2.40.6}\n",
 			"v1.8.4 c/Chart.yaml:5"},
 		{"k/kustomization.yaml", install, "v1.7.2 k/kustomization.yaml:2"},
-		{"k/kustomization.yaml", install + "images: [{name: quay.io/argoproj/argo-rollouts, newTag: v1.9.1}]\n", "v1.9.1 k/kustomization.yaml:3"},
+		{"k/kustomization.yaml", install + "images: [{name: registry.example/argoproj/argo-rollouts, newTag: v1.9.1}]\n", "v1.9.1 k/kustomization.yaml:3"},
 		{"k/kustomization.yaml", "helmCharts:\n- {name: argo-rollouts, version: 2.35.3, repo: 'https://charts.example.com'}\n",
 			"v1.6.6 k/kustomization.yaml:2"},
 	} {

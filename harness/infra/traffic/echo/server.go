@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
-	"reckon.dev/reckon/harness/infra/traffic"
+	"reckon.dev/reckon/harness/infra/traffic/delay"
 	"reckon.dev/reckon/harness/recording"
 )
 
@@ -106,7 +106,7 @@ func (s *Server) work(ctx context.Context) error {
 		}
 	}
 	if s.cfg.RequestDuration > 0 {
-		if err := traffic.Sleep(ctx, s.cfg.RequestDuration); err != nil {
+		if err := delay.Sleep(ctx, s.cfg.RequestDuration); err != nil {
 			return err
 		}
 	}

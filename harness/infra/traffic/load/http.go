@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/infra/traffic"
+	"reckon.dev/reckon/harness/infra/traffic/delay"
 	"reckon.dev/reckon/harness/infra/traffic/echo"
 	"reckon.dev/reckon/harness/recording"
 )
@@ -51,7 +51,7 @@ func (t *httpTransport) ready(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if traffic.Sleep(ctx, readyRetry) != nil {
+		if delay.Sleep(ctx, readyRetry) != nil {
 			return fmt.Errorf("%s does not respond: %w", t.url, err)
 		}
 	}

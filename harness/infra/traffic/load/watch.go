@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"reckon.dev/reckon/harness/infra/traffic"
+	"reckon.dev/reckon/harness/infra/traffic/delay"
 )
 
 const routeType = "type.googleapis.com/envoy.config.route.v3.RouteConfiguration"
@@ -67,7 +68,7 @@ func (w *routeWatcher) run(ctx context.Context) {
 			}
 		}
 		// Jitter keeps clients from reconnecting all at once.
-		_ = traffic.Sleep(ctx, pause/2+rand.N(pause/2))
+		_ = delay.Sleep(ctx, pause/2+rand.N(pause/2))
 		pause = min(2*pause, maxBackoff)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/traffic"
+	"reckon.dev/reckon/harness/infra/traffic/delay"
 )
 
 // fleet runs all simulated proxies.
@@ -152,7 +153,7 @@ func (f *fleet) startProxies(ctx context.Context, n int, over time.Duration, sta
 	f.next += n
 	f.proxies.Go(func() {
 		for i := range n {
-			_ = traffic.Sleep(ctx, time.Until(start.Add(over*time.Duration(i)/time.Duration(n))))
+			_ = delay.Sleep(ctx, time.Until(start.Add(over*time.Duration(i)/time.Duration(n))))
 			if ctx.Err() != nil {
 				return
 			}

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/structpb"
 
-	"reckon.dev/reckon/harness/infra/traffic"
+	"reckon.dev/reckon/harness/infra/traffic/delay"
 	"reckon.dev/reckon/harness/recording"
 )
 
@@ -77,7 +77,7 @@ func (p *proxy) run(ctx context.Context) {
 	p.record(recording.ProxyStarted, "", nil)
 	for ctx.Err() == nil {
 		p.attempt(ctx)
-		_ = traffic.Sleep(ctx, p.backoff.next(p.random))
+		_ = delay.Sleep(ctx, p.backoff.next(p.random))
 	}
 	p.record(recording.ProxyStopped, "", nil)
 }

@@ -1,4 +1,6 @@
-package traffic
+// Package delay provides a sleep that can be cancelled. It is apart from package traffic, which must not
+// use a clock, and from package poll, whose dependencies the traffic program does not have.
+package delay
 
 import (
 	"context"
