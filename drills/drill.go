@@ -51,8 +51,8 @@ type Metadata struct {
 
 // Spec is the specification of a drill.
 type Spec struct {
-	Cluster     Cluster `json:"cluster,omitempty"`
-	Repetitions int     `json:"repeat,omitempty"`
+	Cluster     ClusterSpec `json:"cluster,omitempty"`
+	Repetitions int         `json:"repeat,omitempty"`
 	// Parallel is the number of concurrent runs.
 	Parallel int `json:"parallel,omitempty"`
 	// Releases lists the versions to test for each component. They apply to every scenario that
@@ -62,8 +62,8 @@ type Spec struct {
 	Gate      judge.Gate       `json:"gate,omitempty"`
 }
 
-// Cluster describes the cluster that a drill runs on.
-type Cluster struct {
+// ClusterSpec describes the cluster that a drill runs on.
+type ClusterSpec struct {
 	Provider          string `json:"provider,omitempty"`
 	KubernetesVersion string `json:"kubernetes,omitempty"`
 	// ControllerManagerVersion overrides the version of kube-controller-manager, as during an upgrade. It

@@ -148,8 +148,8 @@ func (a *app) openNamespace(ctx context.Context, f contextFlags, namespace strin
 	case err == nil:
 		a.newStatus().Printf("found Argo Rollouts %s in Deployment %s/%s", controller.Version, controller.Namespace, controller.Name)
 		return site, controller.Version, nil
-	case errors.Is(err, livewatch.ErrNoVersion) && site.LocalRolloutsVersion() != "":
-		return site, site.LocalRolloutsVersion(), nil
+	case errors.Is(err, livewatch.ErrNoVersion) && site.RolloutsVersionFromClusterUp() != "":
+		return site, site.RolloutsVersionFromClusterUp(), nil
 	}
 	return site, "", exit.UsageError(fmt.Errorf("%w. To name the version, pass --version %s=VERSION", err, scenario.ArgoRollouts))
 }

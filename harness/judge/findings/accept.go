@@ -53,7 +53,7 @@ func (s *acceptanceParser) file(name string, text func(string) string) map[strin
 	return s.bySource[name]
 }
 
-// parse returns the reasons in text by rule. It parses each source only once.
+// parse maps each rule that text accepts to the user's reason. It parses each source only once.
 func (s *acceptanceParser) parse(source, text string) map[string]string {
 	if out, read := s.bySource[source]; read {
 		return out

@@ -248,7 +248,7 @@ func TestSizesStayWithinEnvelope(t *testing.T) {
 			if !slices.Contains(envelope.Sizes, a.CurrentReplicas) {
 				t.Fatalf("%d is not in %v", a.CurrentReplicas, envelope.Sizes)
 			}
-			if reached, ok := before.CanScaleTo(a.CurrentReplicas, running, 0); a.CurrentReplicas != before.CurrentReplicas &&
+			if reached, ok := before.StateAfterScalingTo(a.CurrentReplicas, running, 0); a.CurrentReplicas != before.CurrentReplicas &&
 				(!ok || reached.CurrentReplicas != a.CurrentReplicas) {
 				t.Fatalf("%d became %d with %d pods, which the model does not find", before.CurrentReplicas, a.CurrentReplicas, running)
 			}

@@ -36,10 +36,10 @@ func (a Autoscaler) syncs(running, pending int) []Autoscaler {
 	return out
 }
 
-// CanScaleTo reports whether one HPA sync can scale to size, given these running and pending pods. It
-// also returns the resulting state. If there are several, it returns the one with the highest
+// StateAfterScalingTo returns the state after one HPA sync scales to size, given these running and
+// pending pods, or false if no sync can. If there are several, it returns the one with the highest
 // recommendation in its stabilization window.
-func (a Autoscaler) CanScaleTo(size, running, pending int) (reached Autoscaler, ok bool) {
+func (a Autoscaler) StateAfterScalingTo(size, running, pending int) (reached Autoscaler, ok bool) {
 	for _, next := range a.syncs(running, pending) {
 		if next.CurrentReplicas == size && (!ok || next.highest > reached.highest) {
 			reached, ok = next, true

@@ -18,13 +18,13 @@ func WithHeartbeat(part string, s Sampler) Sampler {
 			return nil, err
 		}
 		count++
-		return append(out, Heartbeat(part, count)), nil
+		return append(out, NewHeartbeatSample(part, count)), nil
 	}
 	return s
 }
 
-// Heartbeat returns the sample for the nth heartbeat of a component.
-func Heartbeat(part string, n int) recording.Sample {
+// NewHeartbeatSample returns the sample for the nth heartbeat of a component.
+func NewHeartbeatSample(part string, n int) recording.Sample {
 	return recording.Sample{Series: recording.HeartbeatSeries, Labels: map[string]string{recording.HeartbeatComponentLabel: part},
 		Value: float64(n)}
 }

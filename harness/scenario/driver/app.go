@@ -22,8 +22,8 @@ const (
 	OnTermLinger = "linger"
 )
 
-// AppConfig configures the test application that runs in real (not simulated) workload pods.
-type AppConfig struct {
+// TestAppConfig configures the test application that runs in real (not simulated) workload pods.
+type TestAppConfig struct {
 	// ReadyAfter is how long the application runs before it is ready. To stagger readiness, pods
 	// are assigned to one of ReadyStaggerSlots slots by IP address. A pod in the first slot waits
 	// one extra ReadyStaggerInterval, a pod in the second slot two, and so on.
@@ -56,7 +56,7 @@ const drainTime = 5 * time.Second
 // ConfigureRealPods adapts a pod template written for simulated pods to a cluster with kubelets. It
 // adds the test application and its probe, and removes the readiness gate that scripts control. On
 // other clusters it does nothing.
-func (s *Driver) ConfigureRealPods(t *corev1.PodTemplateSpec, app AppConfig) {
+func (s *Driver) ConfigureRealPods(t *corev1.PodTemplateSpec, app TestAppConfig) {
 	if !s.Capabilities.Has(cluster.CapabilityKubelet) {
 		return
 	}
@@ -83,7 +83,7 @@ func (s *Driver) ConfigureRealPods(t *corev1.PodTemplateSpec, app AppConfig) {
 }
 
 // env returns the environment variables that configure the application.
-func (a AppConfig) env() []corev1.EnvVar {
+func (a TestAppConfig) env() []corev1.EnvVar {
 	onTerm := cmp.Or(a.SIGTERMBehavior, OnTermDrain)
 	out := []corev1.EnvVar{
 		EnvFromField("POD_NAME", "metadata.name"), EnvFromField("POD_IP", "status.podIP"),

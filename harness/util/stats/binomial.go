@@ -72,7 +72,7 @@ func logBeta(a, b float64) float64 {
 	return la + lb - lab
 }
 
-// betaFraction evaluates the continued fraction 26.5.8 with Lentz's method.
+// betaFraction evaluates the continued fraction of Abramowitz and Stegun, 26.5.8, with Lentz's method.
 func betaFraction(a, b, x float64) float64 {
 	const tiny, exact = 1e-300, 1e-15
 	c, d := 1.0, 1-(a+b)*x/(a+1)

@@ -80,7 +80,7 @@ func (q *livenessProbe) probe(ctx context.Context) ([]recording.Sample, error) {
 	}
 	q.observed = now.Status.ObservedGeneration
 	q.acknowledged++
-	return []recording.Sample{recorder.Heartbeat(cluster.ControllerManager, q.acknowledged)}, nil
+	return []recording.Sample{recorder.NewHeartbeatSample(cluster.ControllerManager, q.acknowledged)}, nil
 }
 
 func livenessObject() *corev1.ReplicationController {

@@ -33,7 +33,7 @@ type InferredScript struct {
 	CoveredUntil time.Duration
 	StopReason   string
 	// Finished is set if watching longer would add nothing: the Rollout is idle with no update in
-	// progress, or detection has stopped.
+	// progress, or it changed in a way that no move describes.
 	Finished bool
 
 	// late marks the periods in which object states were received out of resourceVersion order.

@@ -31,7 +31,7 @@ func (p *Params) planWithIntervention(on runner.Environment, opts rollouts.Rollb
 			on.Version, plan.SetUpError)
 	}
 	// Make real pods that start together become ready one by one, like the simulated pods.
-	plan.App = driver.AppConfig{ReadyStaggerInterval: plan.PodReadyInterval, ReadyStaggerSlots: max(p.Replicas, 1),
+	plan.App = driver.TestAppConfig{ReadyStaggerInterval: plan.PodReadyInterval, ReadyStaggerSlots: max(p.Replicas, 1),
 		Concurrency:    p.Concurrency,
 		WorkPerRequest: p.WorkPerRequest.AsTimeDuration(), TemplateHashLabel: v1alpha1.DefaultRolloutUniqueLabelKey}
 	plan.AddClaims = func(out *judge.Prediction) {

@@ -45,9 +45,9 @@ func (p *Params) PredictScript(version string, limits map[string]float64) (judge
 		Guards: limits})
 }
 
-// InitialGuardValues returns the safety metrics (guards), such as the load per pod, before the
+// GuardsBeforeFirstMove returns the safety metrics (guards), such as the load per pod, before the
 // script's first move.
-func (p *Params) InitialGuardValues(rules rollouts.ReleaseRules, limits map[string]float64) []judge.Guard {
+func (p *Params) GuardsBeforeFirstMove(rules rollouts.ReleaseRules, limits map[string]float64) []judge.Guard {
 	return p.planOf(p.WithScript(nil).simulate(rules, podTiming{})).PredictGuards(limits)
 }
 
@@ -108,7 +108,7 @@ func (p *Params) InterruptedStates(version string, limits map[string]float64) []
 		out = append(out, InterruptedState{
 			LastMove: move, StableVersion: status.StableVersion, DesiredVersion: status.CurrentVersion,
 			CanaryWeight: reachedWeight(c.Machine()),
-			Aborted:      status.Abort, Guards: after.InitialGuardValues(rules, limits),
+			Aborted:      status.Abort, Guards: after.GuardsBeforeFirstMove(rules, limits),
 		})
 	}
 	return out

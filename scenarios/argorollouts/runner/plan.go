@@ -46,7 +46,7 @@ type RolloutPlan struct {
 	ValidationErr error
 
 	// App configures the application on clusters with real pods.
-	App driver.AppConfig
+	App driver.TestAppConfig
 	// UserRollout, if set, replaces the built-in Rollout.
 	UserRollout *rolloutspec.UserRollout
 	// TemplateHashByVersion maps each version to its pod template hash. It is set for a Rollout that already

@@ -25,7 +25,7 @@ func (w *rescaleChecker) next(state []series.Value) error {
 		return nil
 	}
 	for pods := range w.podCounts {
-		if reached, ok := w.autoscaler.CanScaleTo(size, pods[0], pods[1]); ok {
+		if reached, ok := w.autoscaler.StateAfterScalingTo(size, pods[0], pods[1]); ok {
 			w.autoscaler, w.podCounts = reached, map[[2]int]bool{found: true}
 			return nil
 		}

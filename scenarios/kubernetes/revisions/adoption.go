@@ -49,7 +49,8 @@ func (k claimBuilder) finalPodClaims(n int) []judge.Claim {
 	)
 }
 
-// foreignPodClaims claims that a pod with only the template's labels is ignored.
+// foreignPodClaims claims that no ReplicaSet adopts a pod that has the template's labels but no
+// pod-template-hash.
 func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 	window := workload.StepWindow(StepCreateForeignPod)
 	isUnowned := workload.SeriesEquals(ownedPodsSeries(RoleWithoutTemplateHash), 0)

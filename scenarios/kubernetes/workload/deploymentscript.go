@@ -19,7 +19,7 @@ type DeploymentScript struct {
 	Script
 	Deployment DeploymentParams
 	// App configures the test application on clusters with real pods.
-	App driver.AppConfig
+	App driver.TestAppConfig
 }
 
 // NewScript returns an empty script for the Deployment.

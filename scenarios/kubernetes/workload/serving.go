@@ -47,8 +47,8 @@ func (p ServingParams) Check(d DeploymentParams) error {
 }
 
 // AppConfig returns the test application's configuration for real pods with the given startup time.
-func (p ServingParams) AppConfig(d DeploymentParams, startup time.Duration) driver.AppConfig {
-	app := driver.AppConfig{
+func (p ServingParams) AppConfig(d DeploymentParams, startup time.Duration) driver.TestAppConfig {
+	app := driver.TestAppConfig{
 		ReadyAfter: startup, Concurrency: p.Concurrency, WorkPerRequest: p.WorkPerRequest.AsTimeDuration(),
 		SIGTERMBehavior: p.SIGTERMBehavior, PreStopSleep: p.PreStopSleep.AsTimeDuration(),
 		TemplateHashLabel: appsv1.DefaultDeploymentUniqueLabelKey,

@@ -28,7 +28,7 @@ func (s *Sample) add(value float64, ok bool) {
 }
 
 // Quantile returns the interpolated p-quantile. It returns false if the sample is empty or the
-// quantile falls among the missing runs.
+// quantile lies in the share of simulations that produced no value.
 func (s Sample) Quantile(p float64) (float64, bool) {
 	runs := len(s.Values) + s.RunsWithoutValue
 	if runs == 0 || p < 0 || p > 1 || math.Ceil(p*float64(runs-1)) > float64(len(s.Values)-1) {

@@ -15,7 +15,7 @@ type Tier int
 const (
 	Quick Tier = iota // tests without a cluster, and one real run of each kind
 	Long              // each fault once, istiod and live clusters; run before merging
-	Wide              // all variations, all recordings, and builds of other controllers
+	Wide              // every test case and recording, and tests that compile patched controllers
 )
 
 var names = []string{Quick: "quick", Long: "long", Wide: "wide"}

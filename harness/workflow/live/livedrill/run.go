@@ -247,7 +247,7 @@ func (w *supervisor) check(now *infer.RolloutState, r *infer.MoveDetector) error
 	if !w.drill.Gate.AbortOnBrokenGuard {
 		return nil
 	}
-	for _, g := range now.Params.InitialGuardValues(now.Rules, w.drill.GuardLimits) {
+	for _, g := range now.Params.GuardsBeforeFirstMove(now.Rules, w.drill.GuardLimits) {
 		if *g.PredictedWorst > g.Limit {
 			return stopped("guard %s exceeded its limit: %g, limit %g", g.ID, *g.PredictedWorst, g.Limit)
 		}

@@ -43,9 +43,9 @@ func StoreProviderAndRolloutsVersion(ctx context.Context, c cluster.Cluster, rol
 	return nil
 }
 
-// LocalRolloutsVersion returns the version of Argo Rollouts that `reckon cluster up` started on the
+// RolloutsVersionFromClusterUp returns the version of Argo Rollouts that `reckon cluster up` started on the
 // cluster, or "" on any other cluster.
-func (s Site) LocalRolloutsVersion() string {
+func (s Site) RolloutsVersionFromClusterUp() string {
 	return exactVersion(s.Access.KubeSystemAnnotations[versionAnnotation])
 }
 
