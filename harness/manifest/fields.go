@@ -37,7 +37,7 @@ func (o Object) FieldWarnings() []FieldWarning {
 	if apiType == nil || o.ExportedFromCluster {
 		return nil
 	}
-	out := unknownFields(o.Object, apiType, nil)
+	out := UnknownFields(o.Object, apiType, nil)
 	if s, ok := AsAutoscaler(o); ok && s.Target.Name == "" && out == nil {
 		const field = "spec.scaleTargetRef.name"
 		out = append(out, FieldWarning{field, field + " is not set, so this autoscaler is ignored"})
@@ -94,9 +94,9 @@ type scaledObject struct {
 	Status json.RawMessage `json:"status"`
 }
 
-// unknownFields compares a value with its API type. Unlike a strict decoder, it knows the fields
-// that were possible at each place and can suggest one.
-func unknownFields(value any, t reflect.Type, path []string) []FieldWarning {
+// UnknownFields compares the value at a path with its API type. Unlike a strict decoder, it knows the
+// fields that were possible at each place and can suggest one.
+func UnknownFields(value any, t reflect.Type, path []string) []FieldWarning {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -104,7 +104,7 @@ func unknownFields(value any, t reflect.Type, path []string) []FieldWarning {
 	switch value := value.(type) {
 	case []any:
 		for i := 0; i < len(value) && t.Kind() == reflect.Slice; i++ {
-			out = append(out, unknownFields(value[i], t.Elem(), append(path, strconv.Itoa(i)))...)
+			out = append(out, UnknownFields(value[i], t.Elem(), append(path, strconv.Itoa(i)))...)
 		}
 	case map[string]any:
 		fields := jsonFields(t)
@@ -113,7 +113,7 @@ func unknownFields(value any, t reflect.Type, path []string) []FieldWarning {
 		}
 		for name, below := range value {
 			if fieldType := fields[name]; fieldType != nil {
-				out = append(out, unknownFields(below, fieldType, append(path, name))...)
+				out = append(out, UnknownFields(below, fieldType, append(path, name))...)
 			} else if !strings.HasPrefix(name, "$") { // a directive of a strategic merge patch
 				field := yamlpos.JoinPath(append(path, name))
 				out = append(out, FieldWarning{field, "unknown field " + field + " is ignored" +

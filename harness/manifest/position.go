@@ -45,6 +45,11 @@ func (o Object) GeneratedFrom(content *unstructured.Unstructured, template ...st
 // FieldPosition returns the position of a field, or of its nearest ancestor if the field is not set.
 func (o Object) FieldPosition(path ...string) yamlpos.Position { return o.FieldPositionFunc()(path...) }
 
+// FieldLocation is like FieldPosition, but returns the file and line, such as "shop/cart.yaml:12".
+func (o Object) FieldLocation(path ...string) string {
+	return o.File + ":" + strconv.Itoa(o.FieldPosition(path...).Line)
+}
+
 // FieldPositionFunc returns a function like FieldPosition that parses the text only once.
 func (o Object) FieldPositionFunc() func(path ...string) yamlpos.Position {
 	if o.textRef == nil {

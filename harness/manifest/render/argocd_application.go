@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -27,6 +28,8 @@ var (
 		"Check out that revision and check it there."}
 	causeAssumedRevision = cause{manifest.RiskNone, "rendered from this checkout, but the Application deploys another Git revision",
 		"Check out that revision to check what is deployed now."}
+	causeNoSource     = cause{manifest.RiskNone, "the Application names no source", "Add the source, unless the object is a patch."}
+	causeUnknownField = cause{manifest.RiskNone, "the Application's source has an unknown field", "Correct or remove the field."}
 )
 
 // argoState is what the planner knows about Argo CD's objects.
@@ -156,24 +159,6 @@ func (p *planner) observe(o manifest.Object) {
 	}
 }
 
-// A sourceError is the reason why a source of an Application is not rendered.
-type sourceError struct {
-	cause
-	detail string
-	// field is the path in the source that the error is about.
-	field []string
-}
-
-func (e *sourceError) Error() string { return e.detail }
-
-// atField attributes an error to a field of a source. Unless it has a cause, the source is invalid.
-func atField(err error, field ...string) error {
-	if known, ok := errors.AsType[*sourceError](err); ok {
-		return &sourceError{known.cause, known.detail, field}
-	}
-	return &sourceError{causeInvalidSource, oneLine(err), field}
-}
-
 // planApplication queues what an Application deploys, and reports the sources that cannot be rendered.
 func (p *planner) planApplication(app *application) {
 	if !p.argo.isNew(app.Object) {
@@ -184,8 +169,18 @@ func (p *planner) planApplication(app *application) {
 		p.addUnrendered(app.Object, causeInvalidSource, oneLine(err), "spec")
 		return
 	}
+	if len(sources) == 0 {
+		p.reportMissingSource(app, "it has neither spec.source nor spec.sources", "spec")
+		return
+	}
 	app.label = p.argo.label(app.Object)
 	for _, d := range sources {
+		p.noteUnknownFields(d, d.layers[0])
+		if _, ok := d.layers[0].content["repoURL"]; !ok {
+			app.missing = cmp.Or(app.missing, "a source of "+d.String())
+			p.reportMissingSource(app, yamlpos.JoinPath(d.at)+" has no repoURL", d.at...)
+			continue
+		}
 		p.findPinInSource(d)
 		if d.Ref != "" && d.Path == "" && d.Chart == "" {
 			continue // this source only provides values files
@@ -195,6 +190,25 @@ func (p *planner) planApplication(app *application) {
 		} else if p.argo.sources[d.identity(p).name] = d; d.deploysOtherRevision() {
 			p.report(causeAssumedRevision.at(d.location("targetRevision"), d.String(), "targetRevision is "+d.TargetRevision))
 		}
+	}
+}
+
+// reportMissingSource reports an Application that does not say what it deploys. It is only a note if
+// the object may be incomplete on purpose: a patch, or the output of guessed values.
+func (p *planner) reportMissingSource(app *application, detail string, field ...string) {
+	spec, why := manifest.MapAt(app.Object.Object, "spec"), causeNoSource
+	if spec["project"] != nil && spec["destination"] != nil && !app.assumesCluster && !p.argo.withDefaults[app.RenderingID] {
+		why = causeInvalidSource
+	}
+	p.addUnrendered(app.Object, why, detail, field...)
+}
+
+// noteUnknownFields reports the keys in a layer of a source that Argo CD does not know. The source is
+// still rendered, because Argo CD deploys it without them.
+func (p *planner) noteUnknownFields(d *appSource, layer sourceLayer) {
+	for _, w := range manifest.UnknownFields(layer.content, reflect.TypeFor[source](), nil) {
+		at := sourcePosition{layer.file, layer.find(yamlpos.SplitPath(w.Field)...)}
+		p.report(causeUnknownField.at(at.String(), d.String(), w.Text))
 	}
 }
 
@@ -224,6 +238,9 @@ func (p *planner) planSource(d *appSource) error {
 	}
 	if err := d.applyOverrides(p.charts.repo, nil); err != nil {
 		return err
+	}
+	for _, override := range d.layers[1:] {
+		p.noteUnknownFields(d, override)
 	}
 	if d.Plugin != nil {
 		return &sourceError{causePlugin, "it uses a config management plugin, which Reckon does not run", []string{"plugin"}}
@@ -296,13 +313,13 @@ func (d *appSource) identity(p *planner) identity {
 func (p *planner) planAppChart(d *appSource) error {
 	l := p.charts.load(d.dir)
 	if !p.lacksParentValues(d) { // otherwise only a valid source claims the chart
-		p.taken[p.charts.repo.RealPath(d.dir)] = true
+		p.claimChart(d.dir)
 	}
 	if l.err != nil {
 		return atField(fmt.Errorf("the chart cannot be loaded: %w", l.err), "path")
 	}
 	for _, dependency := range l.used {
-		p.taken[p.charts.repo.RealPath(dependency)] = true
+		p.claimChart(dependency)
 	}
 	id := d.identity(p)
 	r := &rendering{
@@ -318,7 +335,7 @@ func (p *planner) planAppChart(d *appSource) error {
 	if err := p.addAppValues(d, r); err != nil {
 		return err
 	}
-	p.taken[p.charts.repo.RealPath(d.dir)] = true
+	p.claimChart(d.dir)
 	p.noteHelm3Difference(d, l)
 	p.add(r)
 	return nil
@@ -348,16 +365,4 @@ func (p *planner) finishApplications() {
 		}
 		return o.RenderingID == "" && p.argo.claimed[p.charts.repo.AbsPath(o.File)]
 	})
-}
-
-// withoutCredentials removes the user and password from a URL.
-func withoutCredentials(address string) string {
-	scheme, rest, ok := strings.Cut(address, "://")
-	if !ok {
-		return address
-	}
-	if at := strings.LastIndex(strings.SplitN(rest, "/", 2)[0], "@"); at >= 0 {
-		rest = rest[at+1:]
-	}
-	return scheme + "://" + rest
 }

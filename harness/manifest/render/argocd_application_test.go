@@ -199,3 +199,56 @@ func TestApplicationsNameFilesFromTheTop(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestMistakesInApplicationsAreReported(t *testing.T) {
+	t.Parallel()
+	const header = "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: web}\n"
+	const complete = header + "spec:\n  project: default\n  destination: {namespace: shop}\n"
+	for name, c := range map[string]struct {
+		app, override string
+		why           cause
+		// location is empty if nothing must be reported.
+		location, detail string
+		// rollout is one of the results of deployedSizes.
+		rollout string
+	}{
+		"no source":     {app: complete, why: causeInvalidSource, location: "app.yaml:4", detail: "neither spec.source nor spec.sources"},
+		"empty sources": {app: complete + "  sources: []\n", why: causeInvalidSource, location: "app.yaml:4", detail: "neither"},
+		"no repoURL":    {app: complete + "  source: {path: web}\n", why: causeInvalidSource, location: "app.yaml:7", detail: "spec.source has no repoURL"},
+		"a patch":       {app: header + "spec: {project: shop}\n", why: causeNoSource, location: "app.yaml:4", detail: "neither"},
+		"invalid include": {app: app("web", "path: m\ndirectory: {include: '[a'}"),
+			why: causeInvalidSource, location: "app.yaml:9", detail: `directory.include "[a" is not a valid glob`},
+		"invalid exclude": {app: app("web", "path: m\ndirectory: {exclude: '{a,b'}"),
+			why: causeInvalidSource, location: "app.yaml:9", detail: "directory.exclude", rollout: "shop 3 Application argocd/web"},
+		"key of the source": {app: app("web", "path: web\ntargetRevison: v1"),
+			why: causeUnknownField, location: "app.yaml:9", detail: `did you mean "targetRevision"`},
+		"key of helm": {app: app("web", "path: web\nhelm:\n  valuesFiles: [a.yaml]"), why: causeUnknownField, location: "app.yaml:10",
+			detail: `unknown field helm.valuesFiles is ignored, did you mean "valueFiles"?`, rollout: "shop 2 Application argocd/web"},
+		"key in the wrong case": {app: app("web", "path: web\nhelm: {valuesobject: {size: 9}}"),
+			why: causeUnknownField, location: "app.yaml:9", detail: `"valuesObject"`, rollout: "shop 2 Application argocd/web"},
+		"key of kustomize": {app: app("web", "path: m\nkustomize: {replicas: [{name: web, cont: 1}]}"),
+			why: causeUnknownField, location: "app.yaml:9", detail: "kustomize.replicas[0].cont"},
+		"key in an override file": {app: app("web", "path: web"), override: "helm: {parameter: []}\n",
+			why: causeUnknownField, location: "web/.argocd-source.yaml:1", detail: `"parameters"`},
+		"valid keys that Reckon does not use": {app: app("web", "path: web\nname: web\ntargetRevision: HEAD\n"+
+			"helm: {version: v3, skipCrds: true, valuesObject: {any: 1}}\ndirectory: {jsonnet: {libs: []}}\n"+
+			"kustomize: {version: v5, patches: [{target: {group: a, kind: B, name: c, labelSelector: d}, patch: e}]}")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			files := mergeFiles(sizedChart("{{ .Values.size }}"), map[string]string{"app.yaml": c.app, "m/web.yaml": sizedRollout("3")})
+			if c.override != "" {
+				files["web/.argocd-source.yaml"] = c.override
+			}
+			s := readClone(t, files, Options{}, ".")
+			switch got := s.Objects.Unrendered; {
+			case c.location == "" && len(got) == 0:
+			case len(got) != 1 || got[0].Cause != c.why.text || got[0].Location != c.location || !strings.Contains(got[0].Detail, c.detail):
+				t.Errorf("got %q, want %q at %q with %q", gaps(s), c.why.text, c.location, c.detail)
+			}
+			if got := deployedSizes(s); c.rollout != "" && !slices.Contains(got, c.rollout) {
+				t.Errorf("Rollouts %q, want %q among them", got, c.rollout)
+			}
+		})
+	}
+}

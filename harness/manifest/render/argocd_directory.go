@@ -19,6 +19,21 @@ type directoryOptions struct {
 	Recurse bool   `json:"recurse"`
 	Include string `json:"include"`
 	Exclude string `json:"exclude"`
+	Jsonnet any    `json:"jsonnet"` // valid, but Reckon has no use for it
+}
+
+// directoryDialect is the syntax of include and exclude.
+const directoryDialect = wildcard.CrossSlashes | wildcard.Braces
+
+// validate returns an error if include or exclude is malformed.
+func (o directoryOptions) validate() error {
+	for _, option := range []struct{ name, pattern string }{{"include", o.Include}, {"exclude", o.Exclude}} {
+		if !wildcard.IsValid(option.pattern, directoryDialect) {
+			return atField(fmt.Errorf("directory.%s %q is not a valid glob; check its brackets and braces", option.name, option.pattern),
+				"directory", option.name)
+		}
+	}
+	return nil
 }
 
 var causeAppJsonnet = cause{manifest.RiskExternal, "the Application deploys Jsonnet files",
@@ -48,8 +63,8 @@ func (p *planner) planDirectory(d *appSource) error {
 	if err != nil {
 		return atField(err, "path")
 	}
-	const dialect = wildcard.CrossSlashes | wildcard.Braces
-	included, excluded := wildcard.Compile(cmp.Or(d.Directory.Include, "*"), dialect), wildcard.Compile(d.Directory.Exclude, dialect)
+	included := wildcard.Compile(cmp.Or(d.Directory.Include, "*"), directoryDialect)
+	excluded := wildcard.Compile(d.Directory.Exclude, directoryDialect)
 	u := &directory{id: d.identity(p), repo: p.charts.repo}
 	var jsonnet error
 	for _, name := range names {
@@ -78,8 +93,8 @@ func (p *planner) planDirectory(d *appSource) error {
 		p.argo.claimed[p.charts.repo.AbsPath(file)] = true
 	}
 	p.planned = append(p.planned, u)
-	if jsonnet != nil {
-		p.reportSource(d, jsonnet)
+	if err := cmp.Or(d.Directory.validate(), jsonnet); err != nil {
+		p.reportSource(d, err)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package render
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,6 +29,13 @@ type kustomizeOptions struct {
 		Name  string             `json:"name"`
 		Count intstr.IntOrString `json:"count"`
 	} `json:"replicas"`
+
+	// These fields are valid, but Reckon has no use for them.
+	Version                any `json:"version"`
+	KubeVersion            any `json:"kubeVersion"`
+	APIVersions            any `json:"apiVersions"`
+	ForceCommonLabels      any `json:"forceCommonLabels"`
+	ForceCommonAnnotations any `json:"forceCommonAnnotations"`
 }
 
 // planAppKustomization queues the Kustomize build of a source.
@@ -39,10 +45,7 @@ func (p *planner) planAppKustomization(d *appSource) error {
 		return err
 	}
 	if d.Kustomize.IgnoreMissingComponents {
-		edits.Components = slices.DeleteFunc(edits.Components, func(dir string) bool {
-			_, err := p.charts.repo.Stat(path.Join(d.dir, dir))
-			return err != nil
-		})
+		edits.Components = p.existingComponents(d.dir, edits.Components)
 	}
 	p.planKustomization(kustomizeRequest{identity: d.identity(p), dir: d.dir, edits: edits,
 		declaredBy: &d.app.Object, editsAt: slices.Concat(d.at, []string{"kustomize"})})

@@ -34,7 +34,7 @@ const maxOrderedParents = 200
 // with those that no other one mentions, and repeats for the rest. A chart that turns out to be
 // deployed by another one is thus never rendered with its defaults.
 func (p *planner) planParentCharts() error {
-	left := lists.Filter(p.free, func(l *loadedChart) bool { return !p.taken[p.charts.repo.RealPath(l.dir)] && mayCreateApplications(l) })
+	left := lists.Filter(p.free, func(l *loadedChart) bool { return !p.isClaimed(l.dir) && mayCreateApplications(l) })
 	first := left
 	if len(left) <= maxOrderedParents {
 		first = unmentioned(left, func(l *loadedChart) string { return p.pathInRepository(l.dir) })
@@ -88,14 +88,14 @@ func (p *planner) lacksParentValues(d *appSource) bool {
 
 // claimWithChildren marks a chart as deployed, and the charts whose paths its Applications may name.
 func (p *planner) claimWithChildren(dir string) {
-	p.taken[p.charts.repo.RealPath(dir)] = true
+	p.claimChart(dir)
 	i := slices.IndexFunc(p.free, func(l *loadedChart) bool { return p.charts.repo.RealPath(l.dir) == p.charts.repo.RealPath(dir) })
 	if i < 0 || !mayCreateApplications(p.free[i]) {
 		return
 	}
 	for _, l := range p.free {
 		if p.free[i].mentions(p.pathInRepository(l.dir)) && l.dir != "." {
-			p.taken[p.charts.repo.RealPath(l.dir)] = true
+			p.claimChart(l.dir)
 		}
 	}
 }

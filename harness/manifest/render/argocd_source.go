@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/manifest"
@@ -26,7 +26,7 @@ import (
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/application-specification/).
 type source struct {
 	RepoURL        string           `json:"repoURL"`
-	TargetRevision string           `json:"-"` // see decode
+	TargetRevision string           `json:"-"` // RawRevision as text
 	Path           string           `json:"path"`
 	Chart          string           `json:"chart"`
 	Ref            string           `json:"ref"`
@@ -34,6 +34,12 @@ type source struct {
 	Kustomize      kustomizeOptions `json:"kustomize"`
 	Directory      directoryOptions `json:"directory"`
 	Plugin         map[string]any   `json:"plugin"`
+	// RawRevision may be a number, because YAML reads a version such as 1.2 as one.
+	RawRevision any `json:"targetRevision"`
+
+	// These fields are valid, but Reckon has no use for them.
+	DisplayName any `json:"name"`
+	TagPrefix   any `json:"tagPrefix"`
 }
 
 type helmOptions struct {
@@ -54,6 +60,13 @@ type helmOptions struct {
 		Name string `json:"name"`
 		Path string `json:"path"`
 	} `json:"fileParameters"`
+
+	// These fields are valid, but Reckon has no use for them.
+	Version              any `json:"version"`
+	PassCredentials      any `json:"passCredentials"`
+	SkipCRDs             any `json:"skipCrds"`
+	SkipTests            any `json:"skipTests"`
+	SkipSchemaValidation any `json:"skipSchemaValidation"`
 }
 
 // appSource is one source of an Application.
@@ -80,28 +93,19 @@ type sourceLayer struct {
 	file    string
 	content map[string]any
 	// find returns the position of a path in content.
-	find func(path ...string) yamlpos.Position
-}
-
-// finder returns a function that finds positions below a field.
-func (l sourceLayer) finder(field ...string) func(path ...string) yamlpos.Position {
-	return func(path ...string) yamlpos.Position {
-		found := l.find(slices.Concat(field, path)...)
-		found.MatchedDepth = max(0, found.MatchedDepth-len(field))
-		return found
-	}
+	find finder
 }
 
 // decodeSources returns the sources of o, which is a version of the Application app.
 func decodeSources(app *application, o manifest.Object) ([]*appSource, error) {
 	spec := manifest.MapAt(o.Object, "spec")
 	var out []*appSource
-	whole := sourceLayer{find: lazyFinder(o.FieldPositionFunc)}
+	find := lazyFinder(o.FieldPositionFunc)
 	add := func(content any, at ...string) {
-		fields, _ := content.(map[string]any) // decode rejects a missing repoURL
+		fields, _ := content.(map[string]any) // decode rejects other types
 		out = append(out, &appSource{Object: o, app: app, index: len(out), at: at,
 			destinationNamespace: manifest.StringAt(spec, "destination", "namespace"),
-			layers:               []sourceLayer{{o.File, fields, whole.finder(at...)}}})
+			layers:               []sourceLayer{{o.File, fields, find.below(at...)}}})
 	}
 	several, _ := spec["sources"].([]any)
 	for i, content := range several {
@@ -119,20 +123,6 @@ func decodeSources(app *application, o manifest.Object) ([]*appSource, error) {
 		}
 	}
 	return out, nil
-}
-
-// lazyFinder defers the parsing of a text until a position in it is needed.
-func lazyFinder(parse func() func(...string) yamlpos.Position) func(...string) yamlpos.Position {
-	find := sync.OnceValue(parse)
-	return func(path ...string) yamlpos.Position { return find()(path...) }
-}
-
-// textFinder returns a function that finds positions in a valid YAML text.
-func textFinder(text []byte) func(...string) yamlpos.Position {
-	return lazyFinder(func() func(...string) yamlpos.Position {
-		parsed, _ := yamlpos.Parse(text, 1) // the caller has parsed it
-		return parsed.Find
-	})
 }
 
 // decode sets the fields of the source from its layers. Overrides cannot move the source.
@@ -154,10 +144,11 @@ func (d *appSource) decode() error {
 		return err
 	}
 	d.source = source{}
-	if revision := own["targetRevision"]; revision != nil { // YAML reads a version such as 1.2 as a number
+	if revision := own["targetRevision"]; revision != nil { // an override file does not change it
 		d.TargetRevision = fmt.Sprint(revision)
 	}
-	return strictyaml.ExplainTypeError(json.Unmarshal(text, &d.source))
+	// Like the API server, this decoder ignores a key with the wrong case.
+	return strictyaml.ExplainTypeError(utiljson.Unmarshal(text, &d.source))
 }
 
 // maxOverrideSize limits an .argocd-source.yaml file, which is parsed outside the sandbox.
@@ -179,7 +170,7 @@ func (d *appSource) applyOverrides(repo *repofs.FS, replaced replacedFiles) erro
 		} else if changed, ok := replaced[name]; ok {
 			text = changed
 		}
-		layer := sourceLayer{file: name, find: textFinder(text)}
+		layer := sourceLayer{file: name, find: textFinder(text, 1)}
 		if err == nil {
 			err = yaml.Unmarshal(text, &layer.content)
 		}

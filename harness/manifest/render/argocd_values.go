@@ -16,7 +16,6 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/wildcard"
-	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
 // addAppValues adds an Application's values to a rendering, in increasing precedence
@@ -87,23 +86,19 @@ func (d *appSource) inlineValues() ([]*values, error) {
 		// Argo CD passes the object as a file, from which Helm reads all numbers as float64.
 		layer := d.layerOf("helm", "valuesObject")
 		text, _ := json.Marshal(d.Helm.ValuesObject) // it was decoded from JSON
-		v := &values{from: &file{name: layer.file}, find: layer.finder("helm", "valuesObject")}
+		v := &values{from: &file{name: layer.file}, find: layer.find.below("helm", "valuesObject")}
 		if err := json.Unmarshal(text, &v.content); err != nil {
 			return nil, atField(err, "helm", "valuesObject")
 		}
 		if at := layer.find("helm", "valuesObject"); at.MatchedDepth < 2 { // a chart or a templatePatch wrote it
-			v.find = onLine(at.Line, textFinder(text))
+			v.find = textFinder(text, 1).onLine(at.Line)
 		}
 		out = append(out, v)
 	case d.Helm.Values != "":
 		layer := d.layerOf("helm", "values")
-		at := layer.find("helm", "values")
-		v, err := readValues(&file{name: layer.file}, []byte(d.Helm.Values), at.Line+1)
+		v, err := readEmbeddedValues(layer.file, layer.find("helm", "values"), d.Helm.Values)
 		if err != nil {
 			return nil, atField(err, "helm", "values")
-		}
-		if !at.IsBlockScalar {
-			v.find = onLine(at.Line, v.find)
 		}
 		out = append(out, v)
 	}
@@ -124,15 +119,6 @@ func (d *appSource) inlineValues() ([]*values, error) {
 		*list = append(*list, v)
 	}
 	return append(out, forced...), nil
-}
-
-// onLine returns a function like find that locates every path on one line.
-func onLine(line int, find func(...string) yamlpos.Position) func(...string) yamlpos.Position {
-	return func(path ...string) yamlpos.Position {
-		found := find(path...)
-		found.Line = line
-		return found
-	}
 }
 
 // comma matches a comma that is not escaped.
@@ -167,22 +153,6 @@ func (p *planner) fileParameter(d *appSource, i int) (*values, error) {
 	return v, err
 }
 
-// parameterFinder returns a function that maps every path that a parameter sets, wholly or in part,
-// to the parameter's line.
-func parameterFinder(name string, line int) func(path ...string) yamlpos.Position {
-	set := yamlpos.SplitPath(strings.ReplaceAll(name, `\.`, "\x00"))
-	for i := range set {
-		set[i] = strings.ReplaceAll(set[i], "\x00", ".")
-	}
-	return func(path ...string) yamlpos.Position {
-		n := min(len(set), len(path))
-		if !slices.Equal(set[:n], path[:n]) {
-			return yamlpos.Position{}
-		}
-		return yamlpos.Position{Line: line, MatchedDepth: len(path), IsLeaf: true}
-	}
-}
-
 // valueFiles returns the files of a valueFiles entry. It expands wildcards in Argo CD's order and
 // skips files that have their own entry.
 func (p *planner) valueFiles(d *appSource, entry string) ([]string, error) {
@@ -197,7 +167,7 @@ func (p *planner) valueFiles(d *appSource, entry string) ([]string, error) {
 		}
 		return []string{name}, nil
 	}
-	found, err := compile("**").search(p.charts.repo, path.Dir(name[:firstWildcard]+"x"))
+	found, err := compilePattern("**").search(p.charts.repo, path.Dir(name[:firstWildcard]+"x"))
 	if repofs.IsOutsideAllowedDirs(err) {
 		return nil, fmt.Errorf("values file %s: %w", entry, err)
 	}
@@ -235,8 +205,7 @@ func (p *planner) valueFile(d *appSource, entry string) (string, error) {
 		}
 	}
 	if strings.Contains(name, "://") {
-		return "", &sourceError{cause: causeExternalSource,
-			detail: fmt.Sprintf("values file %s is a URL, and Reckon does not download files", withoutCredentials(name))}
+		return "", &sourceError{cause: causeExternalSource, detail: valuesURLError(name).Error()}
 	}
 	if strings.HasPrefix(name, "/") {
 		name = path.Join(in.root, name)

@@ -16,7 +16,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
 // A ControllerPin is a place where the repository fixes the version of Argo Rollouts.
@@ -87,25 +86,24 @@ func (p *planner) pinChart(version string, values map[string]any, location strin
 
 // findPinInObject looks at the controller's Deployment and at Flux HelmReleases.
 func (p *planner) findPinInObject(o manifest.Object) {
-	at := func(field ...string) string { return fmt.Sprintf("%s:%d", o.File, o.FieldPosition(field...).Line) }
 	switch o.GetKind() {
 	case "Deployment":
 		containers, _ := manifest.MapAt(o.Object, "spec", "template", "spec")["containers"].([]any)
 		for i, c := range containers {
 			fields, _ := c.(map[string]any)
 			if found := controllerImage.FindStringSubmatch(manifest.StringAt(fields, "image")); found != nil {
-				p.pinRelease(found[1], at("spec", "template", "spec", "containers", fmt.Sprint(i), "image"))
+				p.pinRelease(found[1], o.FieldLocation("spec", "template", "spec", "containers", fmt.Sprint(i), "image"))
 			}
 		}
 	case "HelmRelease":
 		if chart := manifest.MapAt(o.Object, "spec", "chart", "spec"); chart["chart"] == controllerName {
 			p.pinChart(manifest.StringAt(chart, "version"), manifest.MapAt(o.Object, "spec", "values"),
-				at("spec", "chart", "spec", "version"))
+				o.FieldLocation("spec", "chart", "spec", "version"))
 		}
 	case "OCIRepository":
 		ref := manifest.MapAt(o.Object, "spec", "ref")
 		if strings.HasSuffix(manifest.StringAt(o.Object, "spec", "url"), "argo-helm/"+controllerName) {
-			p.pinChart(cmp.Or(manifest.StringAt(ref, "semver"), manifest.StringAt(ref, "tag")), nil, at("spec", "ref"))
+			p.pinChart(cmp.Or(manifest.StringAt(ref, "semver"), manifest.StringAt(ref, "tag")), nil, o.FieldLocation("spec", "ref"))
 		}
 	}
 }
@@ -162,9 +160,9 @@ func (p *planner) findPinInKustomization(file string) {
 	if err != nil || !strings.Contains(string(text), controllerName) || yaml.Unmarshal(text, &k) != nil {
 		return
 	}
-	parsed, _ := yamlpos.Parse(text, 1) // it has been parsed
+	find := textFinder(text, 1)
 	at := func(list string, i int, field ...string) string {
-		return fmt.Sprintf("%s:%d", file, parsed.Find(append([]string{list, fmt.Sprint(i)}, field...)...).Line)
+		return fmt.Sprintf("%s:%d", file, find(append([]string{list, fmt.Sprint(i)}, field...)...).Line)
 	}
 	for i, image := range k.Images {
 		if path.Base(image.Name) == controllerName && p.pinRelease(image.NewTag, at("images", i, "newTag")) {

@@ -70,9 +70,6 @@ func (k *kustomization) readsAny(files replacedFiles) bool {
 	return files[k.file] != nil || slices.ContainsFunc(k.inputs, func(in *input) bool { return files[in.name] != nil })
 }
 
-// pointerEscaper escapes an element of a JSON pointer (RFC 6901).
-var pointerEscaper = strings.NewReplacer("~", "~0", "/", "~1")
-
 // jsonPatchOperation returns an edit as an operation of a JSON patch (RFC 6902).
 func jsonPatchOperation(e Edit) map[string]any {
 	c := e.change()

@@ -2,7 +2,6 @@ package render
 
 import (
 	"slices"
-	"strconv"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/yamledit"
@@ -84,7 +83,7 @@ func (s *Result) changesAt(at Origin, e Edit) []fileChange {
 			}
 		case e.Op == EditDelete:
 		case slices.Contains(item, "parameters"): // Argo CD accepts only text
-			add(isOrigin, text(e.Value), item, []string{name})
+			add(isOrigin, scalarText(e.Value), item, []string{name})
 		default:
 			add(sameValue, e.Value, item, []string{name})
 		}
@@ -128,12 +127,4 @@ func valueHolder(f yamledit.Field) (item []string, name string, ok bool) {
 		}
 	}
 	return nil, "", false
-}
-
-func endsWithIndex(path []string) bool {
-	if len(path) == 0 {
-		return false
-	}
-	_, err := strconv.Atoi(path[len(path)-1])
-	return err == nil
 }

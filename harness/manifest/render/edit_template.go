@@ -69,10 +69,8 @@ func (r *rendering) lastValuesFile() *file {
 			return v.from
 		}
 	}
-	for _, f := range r.chart.chart.Raw {
-		if f.Name == valuesFile {
-			return r.charts.files[f]
-		}
+	if f := rawFile(r.chart.chart, valuesFile); f != nil {
+		return r.charts.files[f]
 	}
 	return &file{}
 }

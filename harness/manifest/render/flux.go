@@ -91,7 +91,7 @@ func (p *planner) waitingFluxObjects() (kustomizations, releases []manifest.Obje
 	superseded := map[string]bool{}
 	for _, o := range p.kustomize.overlays {
 		p.flux.builds[o.request.name] = o
-		superseded[o.request.name] = o.request.declaredBy == nil && o.root.deployed
+		superseded[o.request.name] = o.isSuperseded()
 	}
 	p.flux.referable = map[string][]manifest.Object{}
 	for _, o := range p.found.Objects {
@@ -232,12 +232,7 @@ func (p *planner) fluxLookup(from manifest.Object, ref fluxReference) *manifest.
 
 // sharedElements returns how many leading elements two paths share.
 func sharedElements(a, b string) int {
-	x, y := strings.Split(a, "/"), strings.Split(b, "/")
-	n := 0
-	for n < min(len(x), len(y)) && x[n] == y[n] {
-		n++
-	}
-	return n
+	return commonPrefixLength(strings.Split(a, "/"), strings.Split(b, "/"))
 }
 
 // fluxData returns a ConfigMap or a Secret with its entries. The entries are nil if it is missing or
@@ -264,5 +259,5 @@ func (p *planner) reportFlux(o manifest.Object, failed *sourceError) {
 		return
 	}
 	label, _ := p.fluxLabel(o)
-	p.report(failed.at(fmt.Sprintf("%s:%d", o.File, o.FieldPosition(failed.field...).Line), label, failed.detail, o.Object["spec"]))
+	p.report(failed.at(o.FieldLocation(failed.field...), label, failed.detail, o.Object["spec"]))
 }

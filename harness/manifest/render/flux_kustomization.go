@@ -84,10 +84,8 @@ func (p *planner) planFluxKustomization(o manifest.Object) *sourceError {
 	req := kustomizeRequest{dir: dir, declaredBy: &o, editsAt: []string{"spec"},
 		edits: types.Kustomization{Namespace: spec.TargetNamespace, NamePrefix: spec.NamePrefix, NameSuffix: spec.NameSuffix}}
 	spec.appendTo(&req.edits)
-	for _, component := range spec.Components {
-		if _, err := p.charts.repo.Stat(path.Join(dir, component)); err == nil || !spec.IgnoreMissingComponents {
-			req.edits.Components = append(req.edits.Components, component)
-		}
+	if req.edits.Components = spec.Components; spec.IgnoreMissingComponents {
+		req.edits.Components = p.existingComponents(dir, spec.Components)
 	}
 	if labels := spec.CommonMetadata.Labels; len(labels) > 0 {
 		req.edits.Labels = []types.Label{{Pairs: labels}}
@@ -154,7 +152,7 @@ func (p *planner) substitutionOf(o manifest.Object, spec fluxKustomization) *sub
 	}
 	for name, value := range spec.PostBuild.Substitute {
 		if s.variables[name] = ""; value != nil {
-			s.variables[name] = text(value)
+			s.variables[name] = scalarText(value)
 		}
 	}
 	for name, value := range s.variables {

@@ -125,7 +125,7 @@ func (p *planner) addFluxChart(o manifest.Object, spec helmRelease, r *rendering
 	if failed != nil {
 		return failed
 	}
-	p.taken[p.charts.repo.RealPath(dir)] = true
+	p.claimChart(dir)
 	if r.chart = p.charts.load(dir); r.chart.err != nil {
 		return causeInvalidChart.errorAt(field, "%s: %s", dir, oneLine(r.chart.err))
 	}
@@ -199,13 +199,13 @@ func (p *planner) addFluxValues(o manifest.Object, spec helmRelease, r *renderin
 			targeted = append(targeted, targetPathValues(o, field, ref.TargetPath, text))
 			continue
 		}
-		v, err := embeddedValues(*source, key, text)
+		v, err := readEmbeddedValues(source.File, source.FieldPosition("data", key), text)
 		if err != nil { // the parser's message may quote a secret
 			return causeInvalidValues.errorAt(field, "the key %s of %s is not a YAML mapping", key, ref)
 		}
 		r.values = append(r.values, v)
 	}
-	inline, err := inlineValues(o)
+	inline, err := helmReleaseValues(o)
 	if err != nil {
 		return causeInvalidValues.errorAt("spec.values", "spec.values is not a mapping")
 	}
@@ -226,7 +226,7 @@ func rebuiltValues(build *overlay, release manifest.Object, files replacedFiles)
 	if i < 0 {
 		return nil, fmt.Errorf("the build no longer has %s", release)
 	}
-	return inlineValues(objects[i])
+	return helmReleaseValues(objects[i])
 }
 
 // targetPathValues returns values that set one path, as helm --set does.
@@ -244,23 +244,8 @@ func targetPathValues(o manifest.Object, field, target, text string) *values {
 		}}
 }
 
-// embeddedValues parses the values in one key of a ConfigMap or a Secret.
-func embeddedValues(source manifest.Object, key, text string) (*values, error) {
-	at := source.FieldPosition("data", key)
-	v, err := readValues(&file{name: source.File}, []byte(text), at.Line+1)
-	if err == nil && !at.IsBlockScalar {
-		find := v.find
-		v.find = func(path ...string) yamlpos.Position {
-			found := find(path...)
-			found.Line = at.Line
-			return found
-		}
-	}
-	return v, err
-}
-
-// inlineValues returns the spec.values of a HelmRelease.
-func inlineValues(o manifest.Object) (*values, error) {
+// helmReleaseValues returns the spec.values of a HelmRelease.
+func helmReleaseValues(o manifest.Object) (*values, error) {
 	text, _ := json.Marshal(manifest.MapAt(o.Object, "spec")["values"]) // anything read from YAML can be marshalled
 	v, err := readValues(&file{name: o.File}, text, o.Line)             // gives numbers the type that Helm does
 	if err != nil {

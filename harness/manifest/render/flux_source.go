@@ -2,7 +2,6 @@ package render
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"strings"
 
@@ -21,11 +20,6 @@ var (
 	causeFluxVariables = cause{manifest.RiskExternal, "a Flux variable has no value in the repository",
 		"Pass a file with the ConfigMap or Secret of substituteFrom as another path."}
 )
-
-// errorAt returns an error with this cause for a field of a Flux object, such as "spec.path".
-func (c cause) errorAt(field, format string, args ...any) *sourceError {
-	return &sourceError{c, fmt.Sprintf(format, args...), strings.Split(field, ".")}
-}
 
 // fluxReference names a Flux source, a ConfigMap or a Secret.
 type fluxReference struct {

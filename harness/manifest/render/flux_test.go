@@ -181,3 +181,14 @@ func TestLongReleaseNamesAreShortened(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestPostRenderedReleaseWithAChangedTemplate(t *testing.T) {
+	t.Parallel()
+	release := fluxObject("helm", "HelmRelease", "web",
+		"chart: {spec: {chart: ./web, "+fromGit+"}}\npostRenderers: [{kustomize: {images: [{name: a, newTag: b}]}}]")
+	s := readClone(t, mergeFiles(sizedChart("2"), map[string]string{"r.yaml": release}), Options{}, ".")
+	again, err := s.renderAgain(s.Objects.Rollouts[0], replacedFiles{"web/templates/rollout.yaml": []byte(sizedRollout("6"))})
+	if err != nil || len(again) != 1 || manifest.MapAt(again[0].Object, "spec")["replicas"] != int64(6) {
+		t.Errorf("got %v, %v", again, err)
+	}
+}

@@ -23,7 +23,6 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
-	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
 // Files of a chart (https://helm.sh/docs/topics/charts/#the-chart-file-structure).
@@ -311,8 +310,7 @@ func (c *chartCache) addLocalDependencies(l *loadedChart) error {
 
 // line returns the line of a field in Chart.yaml.
 func (l *loadedChart) line(field ...string) int {
-	text, _ := yamlpos.Parse(rawFile(l.chart, chartFile).Data, 1) // Helm has parsed it
-	return text.Find(field...).Line
+	return textFinder(rawFile(l.chart, chartFile).Data, 1)(field...).Line
 }
 
 // rawFile returns a file of a chart, or nil. Every chart that Helm has loaded has a Chart.yaml.
@@ -321,19 +319,6 @@ func rawFile(c *chart.Chart, name string) *common.File {
 		return c.Raw[i]
 	}
 	return nil
-}
-
-// countRendering notes that one more release uses the templates and values.yaml of a chart and its
-// subcharts.
-func (c *chartCache) countRendering(of *chart.Chart) {
-	for _, f := range of.Raw {
-		if f.Name == valuesFile || strings.HasPrefix(f.Name, "templates/") {
-			c.files[f].readers++
-		}
-	}
-	for _, sub := range of.Dependencies() {
-		c.countRendering(sub)
-	}
 }
 
 // cloneChart returns a copy that Helm may modify: it removes disabled subcharts and adds imported
@@ -350,4 +335,12 @@ func cloneChart(c *chart.Chart) *chart.Chart {
 		out.AddDependency(cloneChart(sub))
 	}
 	return &out
+}
+
+// eachChart calls visit for a chart and all of its subcharts.
+func eachChart(c *chart.Chart, visit func(*chart.Chart)) {
+	visit(c)
+	for _, sub := range c.Dependencies() {
+		eachChart(sub, visit)
+	}
 }

@@ -45,11 +45,8 @@ func defaultTimeout(c *chart.Chart) time.Duration {
 }
 
 func templateSize(c *chart.Chart) (bytes int) {
-	for _, f := range c.Templates {
+	for _, f := range allTemplates(c) {
 		bytes += len(f.Data)
-	}
-	for _, sub := range c.Dependencies() {
-		bytes += templateSize(sub)
 	}
 	return bytes
 }
@@ -98,16 +95,15 @@ func (u *usage) err() error {
 // addCall adds the CPU time of one Helm rendering to the chart's total. It returns the rendering's
 // error, with a hint about --render-timeout if that would help.
 func (u *usage) addCall(cpu, timeout time.Duration, err error) error {
-	const remedy = "%w; --render-timeout raises it"
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if limit, ok := errors.AsType[*sandbox.LimitError](err); ok {
 		if limit.CPUTimeExceeded {
-			err = fmt.Errorf(remedy, err)
+			err = withTimeoutHint(err)
 		}
 		u.exceeded = err
 	} else if u.cpu += cpu; u.cpu/maxChartCPU > timeout {
-		u.exceeded = fmt.Errorf(remedy, fmt.Errorf("its releases need more than the limit of %s of CPU time", maxChartCPU*timeout))
+		u.exceeded = withTimeoutHint(fmt.Errorf("its releases need more than the limit of %s of CPU time", maxChartCPU*timeout))
 	}
 	return err
 }
@@ -128,3 +124,6 @@ func (u *usage) addOutput(bytes, objects int, hasApplications bool) {
 		u.exceeded = fmt.Errorf("the output of its releases exceeds the limit of %d MiB or %d objects", maxChartOutput>>20, maxChartObjects)
 	}
 }
+
+// withTimeoutHint adds the remedy to the error for an exceeded CPU time limit.
+func withTimeoutHint(err error) error { return fmt.Errorf("%w; --render-timeout raises it", err) }

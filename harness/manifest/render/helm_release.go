@@ -2,6 +2,7 @@ package render
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -171,7 +172,7 @@ func (r *rendering) locateError(err error) error {
 		}
 		return located
 	}
-	return fmt.Errorf("%s", text)
+	return errors.New(text)
 }
 
 // templateFile returns the path in the repository of a template, given Helm's name for it.
@@ -183,21 +184,91 @@ func (r *rendering) templateFile(template string) string {
 // source returns the source file of a template that Helm names by chart, such as
 // "web/charts/db/templates/x.yaml".
 func (r *rendering) source(c *chart.Chart, template string) *file {
-	if f := r.charts.files[find(c, template)]; f != nil {
+	if f := r.charts.files[findTemplate(c, template)]; f != nil {
 		return f
 	}
 	return &file{name: path.Join(r.chart.dir, template)}
 }
 
-func find(c *chart.Chart, template string) *common.File {
+func findTemplate(c *chart.Chart, template string) *common.File {
 	for _, f := range c.Templates {
 		if path.Join(c.ChartFullPath(), f.Name) == template {
 			return f
 		}
 	}
 	for _, sub := range c.Dependencies() {
-		if f := find(sub, template); f != nil {
+		if f := findTemplate(sub, template); f != nil {
 			return f
+		}
+	}
+	return nil
+}
+
+// countAsReader notes that one more release uses the files of its chart and its values.
+func (r *rendering) countAsReader() {
+	for _, v := range r.values {
+		v.from.readers++
+	}
+	eachChart(r.chart.chart, func(c *chart.Chart) {
+		for _, f := range c.Raw {
+			if f.Name == valuesFile || strings.HasPrefix(f.Name, "templates/") {
+				r.charts.files[f].readers++
+			}
+		}
+	})
+}
+
+func (r *rendering) identity() identity {
+	return identity{name: r.name, deployedAs: r.deployedAs, application: r.application, namespace: r.namespace}
+}
+
+func (r *rendering) withFiles(files replacedFiles) (unit, error) {
+	out := *r
+	out.chart = &loadedChart{dir: r.chart.dir, chart: cloneChart(r.chart.chart)}
+	if err := r.charts.replaceFiles(out.chart.chart, files); err != nil {
+		return nil, err
+	}
+	out.values = slices.Clone(r.values)
+	for i, v := range r.values {
+		if _, replaced := files[v.from.name]; !replaced && v.partOf == nil {
+			continue
+		}
+		if v.reread == nil {
+			before, _ := r.charts.repo.ReadFile(v.from.name, maxValuesSize) // it was read to be replaced
+			out.values[i] = v.rereadInline(before, files[v.from.name])
+			continue
+		}
+		var err error
+		if out.values[i], err = v.reread(files); err != nil {
+			return nil, err
+		}
+	}
+	return &out, nil
+}
+
+// replaceFiles replaces templates and default values in a cloned chart and its subcharts.
+func (c *chartCache) replaceFiles(of *chart.Chart, files replacedFiles) error {
+	of.Templates = slices.Clone(of.Templates)
+	for i, f := range of.Templates {
+		if c.files[f] == nil { // already replaced: a build with a post-renderer does this twice
+			continue
+		}
+		if text, ok := files[c.files[f].name]; ok {
+			of.Templates[i] = &common.File{Name: f.Name, Data: text}
+		}
+	}
+	for _, f := range of.Raw {
+		if text, ok := files[c.files[f].name]; ok && f.Name == valuesFile {
+			v, err := readValues(c.files[f], text, 1)
+			if err != nil {
+				return err
+			}
+			of.Values = v.content
+		}
+	}
+	for _, sub := range of.Dependencies() {
+		if err := c.replaceFiles(sub, files); err != nil {
+			return err
 		}
 	}
 	return nil

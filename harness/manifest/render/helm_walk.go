@@ -93,5 +93,3 @@ type unfollowed struct {
 }
 
 func (u unfollowed) IsDir() bool { return u.isDir }
-
-func fileError(name string, err error) error { return fmt.Errorf("%s: %w", name, err) }

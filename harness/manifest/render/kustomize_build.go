@@ -48,7 +48,7 @@ func (b *buildRunner) run(job kustomize.Job) ([]kustomize.Resource, error) {
 	out, err := b.Build(job, cmp.Or(b.timeout, kustomizeTimeout))
 	if limit, ok := errors.AsType[*sandbox.LimitError](err); ok {
 		if b.exceeded.Add(1); limit.CPUTimeExceeded {
-			err = fmt.Errorf("%w; --render-timeout raises it", err)
+			err = withTimeoutHint(err)
 		}
 	}
 	return out, err
@@ -82,6 +82,10 @@ func (l *kustomizeLoader) newOverlay(req kustomizeRequest) *overlay {
 }
 
 func (o *overlay) identity() identity { return o.request.identity }
+
+// isSuperseded reports whether a root turned out to be deployed by an Application or a Flux
+// Kustomization, whose build replaces this one.
+func (o *overlay) isSuperseded() bool { return o.request.declaredBy == nil && o.root.deployed }
 
 func (o *overlay) withFiles(files replacedFiles) (unit, error) {
 	req, err := o.request.withFiles(files)

@@ -74,7 +74,7 @@ func (l *kustomizeLoader) chartValues(k *kustomization, args types.HelmChart, di
 	locate func(...string) sourcePosition) (out []*values, err error) {
 	read := func(ref string) {
 		if remoteAddress.MatchString(ref) {
-			err = cmp.Or(err, fmt.Errorf("values file %s is a URL, and Reckon does not download files", withoutCredentials(ref)))
+			err = cmp.Or(err, valuesURLError(ref))
 		} else if v, failure := l.values(l.name(k.abs(ref))); failure != nil {
 			err = cmp.Or(err, failure)
 		} else {

@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,7 +57,7 @@ type kustomization struct {
 	spec types.Kustomization
 	// find returns the position of a field in the file. fromEdits overrides it for the entries that a
 	// request added, by their path.
-	find      func(field ...string) yamlpos.Position
+	find      finder
 	fromEdits map[string]sourcePosition
 
 	// inputs has all files that it reads. manifests are those among them that are resources.
@@ -78,14 +77,6 @@ type kustomization struct {
 	included, deployed bool
 	readers            int
 }
-
-// sourcePosition is the position of a field in a file.
-type sourcePosition struct {
-	file string
-	yamlpos.Position
-}
-
-func (p sourcePosition) String() string { return fmt.Sprintf("%s:%d", p.file, max(p.Line, 1)) }
 
 // locate returns where a field of the kustomization is written.
 func (k *kustomization) locate(field ...string) sourcePosition {
@@ -183,22 +174,13 @@ func (l *kustomizeLoader) parse(dir string) *kustomization {
 			}
 		}
 	}
-	k.inputs, k.find = []*input{in}, positionFinder(in.text, 1)
+	k.inputs, k.find = []*input{in}, textFinder(in.text, 1)
 	return k
 }
 
 func (l *kustomizeLoader) empty(dir string) *kustomization {
 	return &kustomization{dir: l.name(dir), file: l.name(dir), path: dir, fromEdits: map[string]sourcePosition{},
 		find: func(...string) yamlpos.Position { return yamlpos.Position{Line: 1} }}
-}
-
-// positionFinder returns a function that finds fields in YAML text, which it parses on first use.
-func positionFinder(text []byte, firstLine int) func(field ...string) yamlpos.Position {
-	parsed := sync.OnceValue(func() *yamlpos.Source {
-		out, _ := yamlpos.Parse(text, firstLine) // on an error, it has the documents before it
-		return out
-	})
-	return func(field ...string) yamlpos.Position { return parsed().Find(field...) }
 }
 
 // resolve reads what a kustomization refers to, and removes what is not available offline.
@@ -239,9 +221,6 @@ func (l *kustomizeLoader) resolve(k *kustomization) {
 	s.Generators, s.Transformers = l.resolvePlugins(k, "generators", s.Generators), l.resolvePlugins(k, "transformers", s.Transformers)
 	s.HelmCharts, s.Validators = nil, nil // validators change nothing
 }
-
-// remoteAddress matches the URLs and Git addresses that Kustomize would fetch.
-var remoteAddress = regexp.MustCompile(`^(?i)([a-z][a-z0-9+.-]*://|git::|github\.com[/:]|[\w.-]+@[\w.-]+[/:])`)
 
 // target returns the absolute path that a reference leads to. It returns "" and records a missing
 // part if that is in a repository without a local checkout.
@@ -401,4 +380,10 @@ func (k *kustomization) closure() []*kustomization {
 	}
 	visit(k)
 	return out
+}
+
+// mayDeployWorkload reports whether the kustomization itself has a chart or mentions a workload.
+func (k *kustomization) mayDeployWorkload() bool {
+	return len(k.charts) > 0 ||
+		slices.ContainsFunc(k.manifests, func(in *input) bool { return manifest.MentionsWorkload(in.text) })
 }

@@ -22,10 +22,10 @@ type missingPart struct {
 }
 
 var (
-	causeRemoteResource  = cause{manifest.RiskExternal, "a kustomization includes a file or base from another repository", checkoutRemedy}
-	causeRemoteHelmChart = cause{manifest.RiskExternal, "a kustomization includes a chart from another repository", checkoutRemedy}
+	causeRemoteResource  = cause{manifest.RiskExternal, "a kustomization includes a file or base from another repository", repoMapRemedy}
+	causeRemoteHelmChart = cause{manifest.RiskExternal, "a kustomization includes a chart from another repository", repoMapRemedy}
 	causeIncompleteBuild = cause{manifest.RiskExternal, "the kustomization cannot be built without its remote parts or plugins",
-		checkoutRemedy}
+		repoMapRemedy}
 	causeKustomizePlugin = cause{manifest.RiskExternal, "a kustomization uses a plugin, which Reckon does not run",
 		"Run: kustomize build --enable-alpha-plugins DIR | reckon check -"}
 	causeKustomizationTemplate = cause{manifest.RiskExternal, "the kustomization is a template for another tool",
@@ -38,8 +38,6 @@ var (
 	causeUnlistedFile    = cause{manifest.RiskNone, "the kustomization in its directory does not list the file",
 		"If you deploy the file, pass it by name."}
 )
-
-const checkoutRemedy = "Check out the repository or unpack the chart, and pass --repo URL=DIR."
 
 func remotePart(at sourcePosition, address string, changesOthers bool) *missingPart {
 	return &missingPart{causeRemoteResource.at(at.String(), address, "", address), changesOthers}
@@ -125,8 +123,7 @@ func (o *overlay) failedSource() manifest.UnrenderedSource {
 	var texts []string
 	mayDeploy := false
 	for _, k := range o.all {
-		mayDeploy = mayDeploy || k.err != nil || len(k.charts) > 0 ||
-			slices.ContainsFunc(k.manifests, func(in *input) bool { return manifest.MentionsWorkload(in.text) })
+		mayDeploy = mayDeploy || k.err != nil || k.mayDeployWorkload()
 		for _, in := range k.inputs {
 			texts = append(texts, manifest.DigestOf(in.text))
 		}

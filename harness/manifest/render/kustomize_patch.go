@@ -1,7 +1,6 @@
 package render
 
 import (
-	"encoding/json"
 	"regexp"
 	"slices"
 	"strconv"
@@ -86,7 +85,7 @@ func (p *patch) split(text []byte, at sourcePosition) (out []patchDocument) {
 		if err != nil {
 			return nil
 		}
-		find := positionFinder([]byte(piece), line)
+		find := textFinder([]byte(piece), line)
 		for _, content := range contents {
 			out = append(out, patchDocument{p, content, func(field ...string) sourcePosition {
 				if !at.IsBlockScalar {
@@ -135,7 +134,7 @@ func (p *patch) addMarkedTo(spec *types.Kustomization, first int) {
 		if len(p.documents()) > 1 {
 			entry.Path, entry.Patch = "", jsonText(d.content)
 		}
-		mark := "/metadata/annotations/" + strings.ReplaceAll(patchMark, "/", "~1") + strconv.Itoa(first+i)
+		mark := "/metadata/annotations/" + pointerEscaper.Replace(patchMark) + strconv.Itoa(first+i)
 		*list = append(*list, types.Patch{Target: entry.Target, Patch: addOperation(mark, "true")}, entry)
 	}
 }
@@ -154,10 +153,4 @@ func (d patchDocument) selector() *types.Selector {
 // addOperation returns a JSON 6902 patch that sets one field.
 func addOperation(pointer string, value any) string {
 	return jsonText([]any{map[string]any{"op": "add", "path": pointer, "value": value}})
-}
-
-// jsonText encodes a value that was decoded from JSON or YAML.
-func jsonText(value any) string {
-	text, _ := json.Marshal(value)
-	return string(text)
 }

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/kustomize/api/types"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // kustomizeRequest describes one Kustomize build.
@@ -94,7 +95,7 @@ func (p *planner) loadKustomizations() {
 // takeCharts keeps the charts of a kustomization from being rendered on their own.
 func (p *planner) takeCharts(k *kustomization) {
 	for _, use := range k.charts {
-		p.taken[p.charts.repo.RealPath(use.release.chart.dir)] = true
+		p.claimChart(use.release.chart.dir)
 	}
 }
 
@@ -118,10 +119,7 @@ func (p *planner) planKustomization(req kustomizeRequest) {
 			in.readers++
 		}
 		for _, use := range k.charts {
-			p.charts.countRendering(use.release.chart.chart)
-			for _, v := range use.release.values {
-				v.from.readers++
-			}
+			use.release.countAsReader()
 		}
 	}
 	p.kustomize.overlays, p.planned = append(p.kustomize.overlays, o), append(p.planned, o)
@@ -170,7 +168,7 @@ func (p *planner) planUnreached() {
 
 func (p *planner) noteUnusedComponent(component *kustomization) {
 	for _, k := range component.closure() {
-		if len(k.charts) > 0 || slices.ContainsFunc(k.manifests, func(in *input) bool { return manifest.MentionsWorkload(in.text) }) {
+		if k.mayDeployWorkload() {
 			p.report(causeUnusedComponent.at(component.locate().String(), "component "+component.dir, ""))
 			return
 		}
@@ -191,7 +189,7 @@ func (p *planner) planRoot(k *kustomization) {
 func (p *planner) finishKustomizations() {
 	superseded := map[string]bool{}
 	overlays := slices.DeleteFunc(p.kustomize.overlays, func(o *overlay) bool {
-		superseded[o.request.name] = o.request.declaredBy == nil && o.root.deployed
+		superseded[o.request.name] = o.isSuperseded()
 		return superseded[o.request.name]
 	})
 	p.found.Objects = slices.DeleteFunc(p.found.Objects, func(o manifest.Object) bool { return superseded[o.RenderingID] })
@@ -230,7 +228,7 @@ func (p *planner) dropUnlistedFiles() {
 		if len(p.kustomize.kustomizations) == 0 || o.RenderingID != "" || !isUnlisted(o.File) {
 			return false
 		}
-		if slices.Contains([]string{"Rollout", "Deployment", "StatefulSet"}, o.GetKind()) {
+		if isWorkloadKind(o) {
 			notes[o.File] = cmp.Or(notes[o.File], causeUnlistedFile.at(o.Location(), o.GetKind()+" "+o.GetName(), ""))
 		}
 		return true
@@ -250,4 +248,12 @@ func memoized(test func(string) bool) func(string) bool {
 		}
 		return result
 	}
+}
+
+// existingComponents returns those components of the kustomization in dir that exist.
+func (p *planner) existingComponents(dir string, components []string) []string {
+	return lists.Filter(components, func(component string) bool {
+		_, err := p.charts.repo.Stat(path.Join(dir, component))
+		return err == nil
+	})
 }

@@ -28,7 +28,7 @@ func (l *kustomizeLoader) resolvePlugins(k *kustomization, list string, entries 
 			if in == nil {
 				continue
 			}
-			find := positionFinder(in.text, 1)
+			find := textFinder(in.text, 1)
 			text, locate = in.text, func(field ...string) sourcePosition { return sourcePosition{in.name, find(field...)} }
 		}
 		configs, err := parseDocuments(text)

@@ -106,10 +106,7 @@ func globals(want []string) [][]string {
 
 // chartDefault returns where the values.yaml of a chart or its subcharts sets a path.
 func (c *chartCache) chartDefault(of *chart.Chart, want []string, known int) (Origin, bool) {
-	for _, f := range of.Raw {
-		if f.Name != valuesFile {
-			continue
-		}
+	if f := rawFile(of, valuesFile); f != nil {
 		if found := c.parsedValues(f).find(want...); decides(found, known) {
 			return c.files[f].origin(found.Line, want[:found.MatchedDepth]), true
 		}

@@ -50,12 +50,7 @@ func (t *trace) begin() {
 // want.
 func (t *trace) originOf(want []string) Origin {
 	t.once.Do(t.begin)
-	there := len(want)
-	for ; there > 0; there-- {
-		if _, ok := valueAt(t.object, want[:there]); ok {
-			break
-		}
-	}
+	there := existingDepth(t.object, want)
 	if from, depth := t.findCopySource(want[:there]); from != nil {
 		found, _ := t.lastWriter(slices.Concat(from, want[depth:]), len(from))
 		return found
@@ -75,11 +70,7 @@ func (t *trace) lastOrigin(paths [][]string, none Origin) Origin {
 		case i > layer:
 			common, layer, none = path, i, found
 		default:
-			same := 0
-			for same < min(len(common), len(path)) && common[same] == path[same] {
-				same++
-			}
-			if same > len(t.subchartPath) {
+			if same := commonPrefixLength(common, path); same > len(t.subchartPath) {
 				common = path[:same]
 				none, _ = t.lastWriter(common, same)
 			}
@@ -121,15 +112,6 @@ func (t *trace) findEqualValue(want []string, v any) []string {
 		}
 	}
 	return nil
-}
-
-// commonSuffixLength returns how many trailing elements two paths share.
-func commonSuffixLength(a, b []string) int {
-	n := 0
-	for n < min(len(a), len(b)) && a[len(a)-1-n] == b[len(b)-1-n] {
-		n++
-	}
-	return n
 }
 
 // findInputs finds the values that a field is computed from, or that make the template omit it.

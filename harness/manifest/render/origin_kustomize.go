@@ -126,17 +126,6 @@ func (b *builtObject) baseContent() map[string]any {
 	return b.base.Object
 }
 
-// existingDepth returns how many elements of a path exist in an object.
-func existingDepth(object map[string]any, path []string) int {
-	depth := len(path)
-	for ; depth > 0; depth-- {
-		if _, ok := valueAt(object, path[:depth]); ok {
-			break
-		}
-	}
-	return depth
-}
-
 // lastEdit returns the last edit of a kustomization that sets or removes a field. If partly is true, an
 // edit below the field counts too. It changes the list indexes in field to those before the edits.
 func (b *builtObject) lastEdit(o manifest.Object, field fieldPath, partly bool) (Origin, bool) {

@@ -15,7 +15,7 @@ import (
 
 // lineMap maps the fields of a rendered object to the template lines that wrote them.
 type lineMap struct {
-	find func(path ...string) yamlpos.Position
+	find finder
 	// lines has the origin of each output line. Lines without a mark have the zero value.
 	lines []Origin
 	// template is the origin of fields that no marked line wrote.

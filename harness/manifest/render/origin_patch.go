@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // fieldPath is the path of a field in a built object, with what is needed to find the same field in a
@@ -47,11 +48,7 @@ func newFieldPath(object map[string]any, names []string) fieldPath {
 }
 
 func (f fieldPath) names() []string {
-	out := make([]string, len(f))
-	for i, step := range f {
-		out[i] = step.name
-	}
-	return out
+	return lists.Map(f, func(step fieldStep) string { return step.name })
 }
 
 // in returns the part of the path that exists in a value, with that value's list indexes.
@@ -124,15 +121,12 @@ func mergeDecides(patch any, field fieldPath, mergesLists bool) (path []string, 
 	return nil, false
 }
 
-// pointerEscapes decodes an element of a JSON pointer.
-var pointerEscapes = strings.NewReplacer("~1", "/", "~0", "~")
-
 // operationDecides is decides for one operation of a JSON 6902 patch.
 func operationDecides(operation map[string]any, field fieldPath, partly bool) (path []string, ok bool) {
 	op := manifest.StringAt(operation, "op")
 	target := strings.Split(manifest.StringAt(operation, "path"), "/")[1:]
 	for i := range target {
-		target[i] = pointerEscapes.Replace(target[i])
+		target[i] = pointerUnescaper.Replace(target[i])
 	}
 	last, names := len(target)-1, field.names()
 	switch {

@@ -56,7 +56,7 @@ func isUTF16(text []byte) bool {
 
 // failToParse records the error for a kustomization file that Kustomize cannot parse, at its line.
 func (k *kustomization) failToParse(err error, text []byte) {
-	at, find := k.locate(), positionFinder(text, 1)
+	at, find := k.locate(), textFinder(text, 1)
 	if line, description := explainSyntaxError(err, text); line > 0 {
 		at.Line, err = line, errors.New(description)
 	} else if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {

@@ -98,7 +98,7 @@ func (p *planner) load() {
 	for _, dir := range p.found.ChartDirs {
 		l := p.charts.load(dir)
 		for _, beside := range l.used {
-			p.taken[p.charts.repo.RealPath(beside)] = true
+			p.claimChart(beside)
 		}
 		if _, unrelated := errors.AsType[unrelatedChartError](l.err); unrelated && l.chart == nil {
 			p.report(causeUnrelatedInvalidChart.at(path.Join(dir, chartFile), "", oneLine(l.err)))
@@ -113,7 +113,7 @@ func (p *planner) load() {
 // planUnclaimed queues the charts that no Argo CD Application deploys and for which the function
 // which returns true. They are rendered with the values files from the command line.
 func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
-	p.free = slices.DeleteFunc(p.free, func(l *loadedChart) bool { return p.taken[p.charts.repo.RealPath(l.dir)] })
+	p.free = slices.DeleteFunc(p.free, func(l *loadedChart) bool { return p.isClaimed(l.dir) })
 	all, err := expandPatterns(p.charts.repo, p.ValuesFiles)
 	if err != nil {
 		return err
@@ -131,7 +131,7 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 		if !which(l) {
 			continue
 		}
-		p.taken[p.charts.repo.RealPath(l.dir)] = true
+		p.claimChart(l.dir)
 		if len(p.ValuesFiles) == 0 {
 			p.planEnvironments(l)
 			continue
@@ -144,6 +144,11 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 	}
 	return nil
 }
+
+// claimChart keeps a chart from being rendered on its own, because something else deploys it.
+func (p *planner) claimChart(dir string) { p.taken[p.charts.repo.RealPath(dir)] = true }
+
+func (p *planner) isClaimed(dir string) bool { return p.taken[p.charts.repo.RealPath(dir)] }
 
 // owner returns the innermost chart directory that contains a file, or "".
 func (p *planner) owner(file string) string {
@@ -215,31 +220,8 @@ func (p *planner) add(r *rendering) {
 	}
 	p.names[r.name] = true
 	p.argo.withDefaults[r.name] = r.application == nil && len(r.values) == 0 || r.lacksParentValues
-	for _, v := range r.values {
-		v.from.readers++
-	}
-	p.charts.countRendering(r.chart.chart)
+	r.countAsReader()
 	p.planned = append(p.planned, r)
-}
-
-// values reads a values file, with caching.
-func (p *planner) values(name string) (*values, error) {
-	real := p.charts.repo.RealPath(name)
-	if there := p.files[real]; there != nil {
-		return there, nil
-	}
-	text, err := p.charts.repo.ReadFile(name, maxValuesSize)
-	if err != nil {
-		return nil, fmt.Errorf("values file %s: %w", name, err)
-	}
-	v, err := readValues(&file{name: name}, text, 1)
-	if err != nil {
-		return nil, fmt.Errorf("values file %s", oneLine(err))
-	}
-	v.isWholeFile = true
-	v.reread = func(files replacedFiles) (*values, error) { return readValues(v.from, files[name], 1) }
-	p.files[real] = v
-	return v, nil
 }
 
 // isAboutValuesFile reports whether a problem only says that a values file is not a manifest.

@@ -1,16 +1,25 @@
-// Package render turns a repository into the objects that a cluster would get. It handles plain
-// manifests, Helm charts with their values files, kustomizations, and Argo CD Applications. It can
-// also trace each field of an object to the file and line that determine it.
+// Package render turns a repository into the objects that a cluster would get, traces their fields
+// to files and lines, and writes edits back as diffs. It fetches nothing, reads files through package
+// repofs, and runs templates in a sandbox.
 //
-// It fetches nothing, reads files through package repofs, and runs templates in a sandbox. It
-// reports a source that cannot be rendered as a problem and continues with the rest.
+// [Read] alternates between the planner (plan.go), which decides what is deployed, and rendering the
+// planned units (unit.go), whose output may deploy more. A source that cannot be rendered is reported
+// with a cause (unrendered.go), and the rest continues. The other files are named by topic:
+//
+//	argocd_*     Applications and ApplicationSets
+//	flux*        Flux Kustomizations and HelmReleases
+//	helm_*       charts, values and releases
+//	kustomize_*  kustomizations and their builds
+//	origin*      from a field to the line that sets it: [Result.FieldOrigin]
+//	edit*        from changed fields to a verified diff: [Result.TryEdits]
+//	reference*   the syntax that selects one workload: [WorkloadReference]
+//	repo_*       Git checkouts, repository URLs and [RepoMap]
 package render
 
 import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -95,7 +104,7 @@ func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 	}
 	for _, pattern := range o.ValuesFiles {
 		// A directory of the repository that a pattern searches may itself be a link.
-		if p := compile(pattern); len(p.groups) == 0 || !repo.Contains(p.fixedPart()) {
+		if p := compilePattern(pattern); len(p.groups) == 0 || !repo.Contains(p.fixedPart()) {
 			repo.AllowPath(p.fixedPart())
 		}
 	}
@@ -212,5 +221,3 @@ func (s *Result) render(ctx context.Context, all []unit, found *manifest.ParseRe
 	}
 	return out, nil
 }
-
-func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }

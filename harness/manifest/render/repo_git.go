@@ -81,12 +81,6 @@ func remotes(git string) []string {
 	return out
 }
 
-// repoName returns the last path element of a repository URL, which forks and mirrors share.
-func repoName(address string) string {
-	address = strings.TrimSuffix(strings.TrimRight(address, "/"), ".git")
-	return strings.ToLower(address[strings.LastIndexAny(address, "/:")+1:])
-}
-
 // matchesURL reports whether a URL may refer to this repository. Without known remotes, every URL
 // may.
 func (r repository) matchesURL(address string) bool {

@@ -95,28 +95,3 @@ func (c *chartCache) mappedDir(address, chart string) (dir string, ok bool) {
 	}
 	return dir, longest > 0
 }
-
-// canonicalURL reduces the spellings of a repository URL to host/path. It drops the scheme, the user,
-// the port, ".git", the query, and the tag or digest of an OCI reference.
-func canonicalURL(address string) string {
-	address, _, _ = strings.Cut(strings.TrimPrefix(strings.TrimSpace(address), "git::"), "?")
-	_, rest, hasScheme := strings.Cut(address, "://")
-	if !hasScheme {
-		rest = address
-	}
-	host, rest, _ := strings.Cut(rest, "/")
-	host, afterColon, _ := strings.Cut(host[strings.LastIndex(host, "@")+1:], ":")
-	if strings.Trim(afterColon, "0123456789") != "" { // git@host:owner/name
-		rest = afterColon + "/" + rest
-	}
-	if end := strings.IndexAny(rest, ":@"); end >= 0 {
-		rest = rest[:end]
-	}
-	parts := []string{strings.ToLower(host)}
-	for part := range strings.SplitSeq(rest, "/") {
-		if part = strings.TrimSuffix(part, ".git"); part != "" {
-			parts = append(parts, part)
-		}
-	}
-	return strings.Join(parts, "/")
-}

@@ -91,7 +91,7 @@ func (p *planner) reportHelmfile(file string, seen map[string]bool) {
 // line still apply to it.
 func (p *planner) claimForTool(dir string) {
 	if len(p.ValuesFiles) == 0 {
-		p.taken[p.charts.repo.RealPath(dir)] = true
+		p.claimChart(dir)
 	}
 }
 

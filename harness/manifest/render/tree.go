@@ -1,6 +1,7 @@
 package render
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -125,7 +126,7 @@ func leafCount(value any) int {
 // isFalsy reports whether a template's "if" treats a value as false, or the value is the text "0".
 func isFalsy(value any) bool {
 	truth, _ := template.IsTrue(value)
-	return !truth || text(value) == "0"
+	return !truth || scalarText(value) == "0"
 }
 
 // equal reports whether a rendered field equals a value. A number equals its string form.
@@ -142,12 +143,62 @@ func equal(a, b any) bool {
 	case map[string]any, []any:
 		return false
 	}
-	return text(a) == text(b)
+	return scalarText(a) == scalarText(b)
 }
 
-func text(value any) string {
+// scalarText formats a scalar. Numbers get no exponent.
+func scalarText(value any) string {
 	if f, ok := value.(float64); ok {
 		return strconv.FormatFloat(f, 'f', -1, 64)
 	}
 	return fmt.Sprint(value)
 }
+
+// existingDepth returns how many elements of a path exist in an object.
+func existingDepth(object map[string]any, path []string) int {
+	depth := len(path)
+	for ; depth > 0; depth-- {
+		if _, ok := valueAt(object, path[:depth]); ok {
+			break
+		}
+	}
+	return depth
+}
+
+// commonPrefixLength returns how many leading elements two paths share.
+func commonPrefixLength(a, b []string) int {
+	n := 0
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return n
+}
+
+// commonSuffixLength returns how many trailing elements two paths share.
+func commonSuffixLength(a, b []string) int {
+	n := 0
+	for n < min(len(a), len(b)) && a[len(a)-1-n] == b[len(b)-1-n] {
+		n++
+	}
+	return n
+}
+
+func endsWithIndex(path []string) bool {
+	if len(path) == 0 {
+		return false
+	}
+	_, err := strconv.Atoi(path[len(path)-1])
+	return err == nil
+}
+
+// jsonText encodes a value that was decoded from JSON or YAML.
+func jsonText(value any) string {
+	text, _ := json.Marshal(value)
+	return string(text)
+}
+
+// These replacers encode and decode an element of a JSON pointer (RFC 6901).
+var (
+	pointerEscaper   = strings.NewReplacer("~", "~0", "/", "~1")
+	pointerUnescaper = strings.NewReplacer("~1", "/", "~0", "~")
+)

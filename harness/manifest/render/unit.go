@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"helm.sh/helm/v4/pkg/chart/common"
-	chart "helm.sh/helm/v4/pkg/chart/v2"
-
 	"reckon.dev/reckon/harness/manifest"
 )
 
@@ -91,55 +88,10 @@ func renderWith(u unit, files replacedFiles) ([]manifest.Object, error) {
 	return out, err
 }
 
-func (r *rendering) identity() identity {
-	return identity{name: r.name, deployedAs: r.deployedAs, application: r.application, namespace: r.namespace}
-}
-
-func (r *rendering) withFiles(files replacedFiles) (unit, error) {
-	out := *r
-	out.chart = &loadedChart{dir: r.chart.dir, chart: cloneChart(r.chart.chart)}
-	if err := r.charts.replaceFiles(out.chart.chart, files); err != nil {
-		return nil, err
+// location returns where the Application of a unit is defined, or else the unit's name.
+func (id identity) location() string {
+	if id.application != nil {
+		return id.application.Location()
 	}
-	out.values = slices.Clone(r.values)
-	for i, v := range r.values {
-		if _, replaced := files[v.from.name]; !replaced && v.partOf == nil {
-			continue
-		}
-		if v.reread == nil {
-			before, _ := r.charts.repo.ReadFile(v.from.name, maxValuesSize) // it was read to be replaced
-			out.values[i] = v.rereadInline(before, files[v.from.name])
-			continue
-		}
-		var err error
-		if out.values[i], err = v.reread(files); err != nil {
-			return nil, err
-		}
-	}
-	return &out, nil
-}
-
-// replaceFiles replaces templates and default values in a cloned chart and its subcharts.
-func (c *chartCache) replaceFiles(of *chart.Chart, files replacedFiles) error {
-	of.Templates = slices.Clone(of.Templates)
-	for i, f := range of.Templates {
-		if text, ok := files[c.files[f].name]; ok {
-			of.Templates[i] = &common.File{Name: f.Name, Data: text}
-		}
-	}
-	for _, f := range of.Raw {
-		if text, ok := files[c.files[f].name]; ok && f.Name == valuesFile {
-			v, err := readValues(c.files[f], text, 1)
-			if err != nil {
-				return err
-			}
-			of.Values = v.content
-		}
-	}
-	for _, sub := range of.Dependencies() {
-		if err := c.replaceFiles(sub, files); err != nil {
-			return err
-		}
-	}
-	return nil
+	return id.name
 }

@@ -20,11 +20,21 @@ const (
 // Compile returns a function that reports whether a whole path matches the pattern. A malformed
 // pattern matches only itself.
 func Compile(pattern string, mode Mode) func(name string) bool {
-	re, err := regexp.Compile(`(?s)^(?:` + translate(pattern, mode) + `)$`)
+	re, err := toRegexp(pattern, mode)
 	if err != nil {
 		return func(name string) bool { return name == pattern }
 	}
 	return re.MatchString
+}
+
+// IsValid reports whether a pattern is well formed.
+func IsValid(pattern string, mode Mode) bool {
+	_, err := toRegexp(pattern, mode)
+	return err == nil
+}
+
+func toRegexp(pattern string, mode Mode) (*regexp.Regexp, error) {
+	return regexp.Compile(`(?s)^(?:` + translate(pattern, mode) + `)$`)
 }
 
 func translate(pattern string, mode Mode) string {
