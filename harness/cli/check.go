@@ -110,7 +110,7 @@ The last two lines of the report tell how much of that was checked.
 
 // gcPercent is the GOGC value for commands that run many controller simulations. They allocate a
 // lot and retain little, so less frequent garbage collection is faster.
-const gcPercent = 200
+const gcPercent = 130
 
 func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))

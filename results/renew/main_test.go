@@ -67,7 +67,7 @@ func TestRenewIgnoresTheDefaultKubernetes(t *testing.T) {
 
 func TestRenewWantsRuns(t *testing.T) {
 	t.Parallel()
-	if err := renew(&bytes.Buffer{}, t.TempDir(), t.TempDir()); err == nil || !strings.HasPrefix(err.Error(), "no runs in ") {
+	if err := renew(&bytes.Buffer{}, t.TempDir(), t.TempDir()); err == nil || !strings.HasPrefix(err.Error(), "no runs found in ") {
 		t.Error(err)
 	}
 }

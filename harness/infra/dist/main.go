@@ -25,5 +25,5 @@ func run(args []string) error {
 	case len(args) > 3 && args[0] == "image":
 		return writeImage(args[1], args[2], args[3:])
 	}
-	return errors.New("usage: dist licences PROGRAM... | loaders PROGRAM... | image DIRECTORY TAG LAYER...")
+	return errors.New("usage: dist licences PROGRAM... | loaders PROGRAM... | image DIRECTORY TAG LAYERS")
 }

@@ -1,3 +1,5 @@
+//lint:file-ignore SA1019 Users' kustomizations still have the deprecated fields.
+
 package render
 
 import (
@@ -63,7 +65,7 @@ func (d *appSource) kustomizeEdits() (types.Kustomization, error) {
 	if labels := d.envInValues(o.CommonLabels); o.LabelWithoutSelector && labels != nil {
 		out.Labels = []types.Label{{Pairs: labels, IncludeTemplates: o.LabelIncludeTemplates}}
 	} else {
-		out.CommonLabels = labels //nolint:staticcheck // Argo CD sets this deprecated field
+		out.CommonLabels = labels // Argo CD sets this deprecated field
 	}
 	for _, image := range o.Images {
 		out.Images = append(out.Images, parseImageOverride(d.env(image)))

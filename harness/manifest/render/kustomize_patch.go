@@ -1,3 +1,5 @@
+//lint:file-ignore SA1019 Users' kustomizations still have the deprecated fields.
+
 package render
 
 import (

@@ -134,7 +134,7 @@ func (s *upgradeScript) prepare(ctx context.Context) error {
 		present, older := s.replicaSets(m)
 		if present == nil || m.HasDuplicateReplicaSet && older == nil {
 			return errors.Join(driver.ErrNotReached,
-				fmt.Errorf("Rollout %s does not have the ReplicaSets that the scenario must edit", m.Key()))
+				fmt.Errorf("%s does not have the ReplicaSets that the scenario must edit", m.Key()))
 		}
 		name, body := present.Name, `{"spec":{"template":{"spec":{"tolerations":[{"key":"example.com/injected","operator":"Exists"}]}}}}`
 		if m.HasDuplicateReplicaSet {
