@@ -102,7 +102,9 @@ func (w *reportBuilder) reproduceWorkloadArgs(h workloadRule, s scenario.Scenari
 	want := w.evaluateWorkload(h, s, m, sets)
 	for i := len(sets) - 1; i >= len(h.ParamOverrides)-scaled; i-- {
 		fewer := slices.Delete(slices.Clone(sets), i, i+1)
-		if got := w.evaluateWorkload(h, s, m, fewer); got.unsupported == nil && slices.Equal(got.violations, want.violations) {
+		if param, value, _ := strings.Cut(sets[i], "="); value == m.FormatValue(param) {
+			sets = fewer
+		} else if got := w.evaluateWorkload(h, s, m, fewer); got.unsupported == nil && slices.Equal(got.violations, want.violations) {
 			sets = fewer
 		}
 	}
