@@ -55,13 +55,13 @@ func TestCheck(t *testing.T) {
 		code int
 		want string
 	}{
-		"good":                          {exit.CodePass, "Checked 1 Rollout against Argo Rollouts v1.8.2 (the default of --version).\nExit code 0: 0 errors."},
+		"good":                          {exit.CodePass, "Checked 1 of 1 Rollout against Argo Rollouts v1.8.2 (the default of --version). Exit code 0: 0 errors."},
 		"bad":                           {exit.CodeFail, "-      - setWeight: 100"},
 		"bad -o github":                 {exit.CodeFail, "::error file=" + bad + ",line=16,title=reckon rollback::shop/pay: A rollback sends"},
 		"bad -o sarif=" + sarif:         {exit.CodeFail, "1 error"},
 		"accepted":                      {exit.CodePass, "0 errors, 1 accepted"},
 		"bad --baseline " + known:       {exit.CodePass, "0 errors, 1 accepted"},
-		"good bad --version v1.9.2":     {exit.CodeFail, "2 Rollouts against Argo Rollouts v1.9.2 (from the command line).\nExit code 1: 1 error"},
+		"good bad --version v1.9.2":     {exit.CodeFail, "2 Rollouts against Argo Rollouts v1.9.2 (from the command line). Exit code 1: 1 error"},
 		"bad --from v1.8.3 --to v1.9.2": {exit.CodePass, "0 new errors since v1.8.3, 1 existing"},
 		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.CodeFail, "2 new errors since v1.8.3"},
 		"none":                  {exit.CodeUsage, "the manifests contain no Rollout"},

@@ -78,12 +78,11 @@ func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) 
 	p.addRemarks()
 	p.ending = p.block(func(t *textWriter) {
 		defer t.widenForLogs()()
+		scope := v.scope() + "."
 		if v.NothingChecked() && exitCode != 0 { // a change that removes the last workload passes
-			t.paragraph("", nothingCheckedText)
-		} else {
-			t.paragraph("", v.scope()+".")
+			scope = nothingCheckedText
 		}
-		t.paragraph("", CommandExit{Code: exitCode}.Line(v.totals()))
+		t.print("%s %s\n", Sanitize(scope), Sanitize(CommandExit{Code: exitCode}.Line(v.totals()))) // one line, for tail and grep
 	})
 	return p
 }

@@ -161,13 +161,13 @@ func TestCheckEndsWithScopeAndTotals(t *testing.T) {
 		code    int
 		want    string
 	}{
-		"no Rollout": {deployments, nil, 0, "Checked 2 Deployments.\nExit code 0: 0 errors.\n"},
+		"no Rollout": {deployments, nil, 0, "Checked 2 of 2 Deployments. Exit code 0: 0 errors.\n"},
 		"a broken source": {deployments, []findings.Risk{broken}, 1,
 			"Exit code 1: 0 errors in workloads; 1 source not rendered, which fails the check.\n"},
 		"broken and external sources": {deployments, []findings.Risk{broken, broken, external}, 1,
 			"Exit code 1: 0 errors in workloads; 3 sources not rendered, of which 2 fail the check.\n"},
-		"nothing checked":           {nil, []findings.Risk{external}, 2, "was checked.\nExit code 2: 0 errors; 1 source not rendered.\n"},
-		"the last workload removed": {nil, nil, 0, "Checked no workloads.\nExit code 0: 0 errors.\n"},
+		"nothing checked":           {nil, []findings.Risk{external}, 2, "was checked. Exit code 2: 0 errors; 1 source not rendered.\n"},
+		"the last workload removed": {nil, nil, 0, "Checked no workloads. Exit code 0: 0 errors.\n"},
 	} {
 		r := checkReport()
 		r.Coverage.Kinds = c.kinds

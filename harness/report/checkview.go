@@ -75,10 +75,7 @@ func (v checkView) scope() string {
 		return "Checked no workloads"
 	}
 	text := "Checked " + joinWithAnd(lists.Map(kinds, func(k findings.KindCoverage) string {
-		text := count(k.Total, k.Kind)
-		if k.Checked < k.Total {
-			text = groupThousands(int64(k.Checked)) + " of " + text
-		}
+		text := groupThousands(int64(k.Checked)) + " of " + count(k.Total, k.Kind)
 		if k.Partial > 0 {
 			text += fmt.Sprintf(" (%s only in part)", groupThousands(int64(k.Partial)))
 		}

@@ -42,7 +42,7 @@ const RuleIDUpgrade = "upgrade"
 
 var upgradeRule = Rule{
 	ID: RuleIDUpgrade, Title: "Upgrading the controller disrupts a Rollout",
-	Explanation: "With --from and --to, Reckon predicts what the new controller does to Rollouts that nobody has edited. " +
+	Explanation: "With --from and --to, Reckon predicts what the new controller does to Rollouts whose manifests are unchanged. " +
 		"The rule reports pods that are replaced and traffic that shifts.",
 	Remedy: "Plan the upgrade as an update of these Rollouts, and test it first with reckon gate. The annotation " +
 		AcceptAnnotation + " does not apply to this rule.",

@@ -3,7 +3,7 @@
   <testsuite name="reckon check" tests="6" failures="5" errors="0" skipped="0" time="0.000">
     <properties>
       <property name="version argo-rollouts" value="v1.8.2"></property>
-      <property name="summary" value="Checked 6 Rollouts (1 only in part) against Argo Rollouts v1.8.2 (the default of --version): 5 errors."></property>
+      <property name="summary" value="Checked 6 of 6 Rollouts (1 only in part) against Argo Rollouts v1.8.2 (the default of --version): 5 errors."></property>
       <property name="note" value="checked in part: default/mail (base with services/mail/values.yaml): minPodsPerReplicaSet: a minimum of 2 pods exceeds the replicas (1), so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later"></property>
     </properties>
     <testcase name="default/cart" classname="services/cart/values.yaml">
