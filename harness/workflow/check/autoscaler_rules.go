@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 const targetField = "spec.scaleTargetRef"
@@ -107,7 +108,7 @@ func (w *reportBuilder) autoscalerFinding(s manifest.Autoscaler, missed missedTa
 	outcome := fmt.Sprintf("%s %s %s", s.GetKind(), s.GetName(), missed.reason)
 	out := ruleFinding{workload: o, Finding: findings.Finding{
 		Rule: autoscalerTargetRuleID, TriggerEvent: "its load changes", Severity: findings.SeverityWarning,
-		Summary: fmt.Sprintf("This %s stays at %s instead of scaling from %d to %d: %s.", o.GetKind(), countPods(int(replicas)),
+		Summary: fmt.Sprintf("This %s stays at %s instead of scaling from %d to %d: %s.", o.GetKind(), plural.Count(int(replicas), "pod"),
 			s.MinReplicas, s.MaxReplicas, outcome),
 		Violations:       []findings.Violation{{BadOutcome: outcome}},
 		AcceptAnnotation: s.GetAnnotations()[findings.AcceptAnnotation],
@@ -130,12 +131,4 @@ func (w *reportBuilder) autoscalerFinding(s manifest.Autoscaler, missed missedTa
 	}
 	out.proposed = []proposedFix{fix}
 	return out
-}
-
-// countPods returns a number of pods with its unit.
-func countPods(n int) string {
-	if n == 1 {
-		return "1 pod"
-	}
-	return fmt.Sprintf("%d pods", n)
 }

@@ -92,15 +92,16 @@ func (w *reportBuilder) reproduceRejectionArgs(ro manifest.Object) []string {
 // plainYAMLText matches references that --set reads as a string without quotes.
 var plainYAMLText = regexp.MustCompile(`^[\w./][\w./#@=?&-]*$`)
 
-// reproduceWorkloadArgs is reproduceArgs for a workloadRule. The last scaled overrides of the rule fit
-// the workload's size to the scenario. They would hide a fix, so only those that change the result stay.
-func (w *reportBuilder) reproduceWorkloadArgs(h workloadRule, s scenario.Scenario, m podOwner, scaled int) []string {
+// reproduceWorkloadArgs is reproduceArgs for a workloadRule. The rule's overrides end with
+// numSizeOverrides settings that fit the workload's size to the scenario. Those would hide the effect of a
+// fix, so the command keeps only the ones that change the result.
+func (w *reportBuilder) reproduceWorkloadArgs(h workloadRule, s scenario.Scenario, m podOwner, numSizeOverrides int) []string {
 	if w.ReferenceTo == nil {
 		return nil
 	}
-	sets := h.ParamOverrides
+	sets, firstSizeOverride := h.ParamOverrides, len(h.ParamOverrides)-numSizeOverrides
 	want := w.evaluateWorkload(h, s, m, sets)
-	for i := len(sets) - 1; i >= len(h.ParamOverrides)-scaled; i-- {
+	for i := len(sets) - 1; i >= firstSizeOverride; i-- {
 		fewer := slices.Delete(slices.Clone(sets), i, i+1)
 		if param, value, _ := strings.Cut(sets[i], "="); value == m.FormatValue(param) {
 			sets = fewer
@@ -110,7 +111,7 @@ func (w *reportBuilder) reproduceWorkloadArgs(h workloadRule, s scenario.Scenari
 	}
 	var flags []string
 	if h.reproduceFlags != nil {
-		sets, flags = sets[len(h.ParamOverrides)-scaled:], h.reproduceFlags(m)
+		sets, flags = sets[firstSizeOverride:], h.reproduceFlags(m)
 	}
 	ref := w.ReferenceTo(m.Object)
 	if m.GetKind() != "Deployment" {

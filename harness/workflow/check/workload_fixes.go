@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // remedy is a possible fix for a workload: param names the field to edit, do is the instruction for
@@ -40,7 +41,7 @@ func (o podOwner) secondReplicaFixes() []proposedFix {
 func (o podOwner) allowEvictionFixes() []proposedFix {
 	pdb := o.SourceOf("limit")
 	fix := proposedFix{description: "give PodDisruptionBudget " + pdb.GetName() + " maxUnavailable: 1",
-		cost:  fmt.Sprintf("a drain leaves %d of %s running until the replacement is ready", o.pdbPods-1, countPods(o.pdbPods)),
+		cost:  fmt.Sprintf("a drain leaves %d of %s running until the replacement is ready", o.pdbPods-1, plural.Count(o.pdbPods, "pod")),
 		edits: []render.Edit{{Object: pdb, Field: "spec.maxUnavailable", Value: int64(1)}}}
 	if o.FormatValue("budget") == "minAvailable" {
 		fix.edits = append(fix.edits, render.Edit{Object: pdb, Op: render.EditDelete, Field: "spec.minAvailable"})

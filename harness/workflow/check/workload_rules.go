@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -142,11 +143,11 @@ func (o podOwner) drainSummary() string {
 		return fmt.Sprintf("A node drain never finishes: %d PodDisruptionBudgets select its pods, and the eviction API supports only 1.", n)
 	}
 	return fmt.Sprintf("A node drain never finishes: PodDisruptionBudget %s (%s: %s) allows 0 of %s to be evicted.",
-		o.SourceOf("limit").GetName(), o.FormatValue("budget"), o.FormatValue("limit"), countPods(o.pdbPods))
+		o.SourceOf("limit").GetName(), o.FormatValue("budget"), o.FormatValue("limit"), plural.Count(o.pdbPods, "pod"))
 }
 
 func (o podOwner) applySummary() string {
 	replicas, upper := o.intParam("replicas"), o.intParam("maxReplicas")
 	return fmt.Sprintf("Each apply or sync resets the autoscaler's count from up to %d to %s (%.3gx the load per pod).",
-		upper, countPods(replicas), float64(upper)/float64(replicas))
+		upper, plural.Count(replicas, "pod"), float64(upper)/float64(replicas))
 }
