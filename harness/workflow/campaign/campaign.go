@@ -71,6 +71,9 @@ type GateSpec struct {
 	OldVersion    string `json:"from"`
 	NewVersion    string `json:"to"`
 	ManifestsPath string `json:"fleet,omitempty"`
+	// OldQuery and NewQuery are set if the version was resolved from a query such as "latest".
+	OldQuery string `json:"fromQuery,omitempty"`
+	NewQuery string `json:"toQuery,omitempty"`
 	// BaselinesDir is a directory with earlier recordings of the old version. If it is set, the old
 	// version is not run again.
 	BaselinesDir string `json:"baselines,omitempty"`

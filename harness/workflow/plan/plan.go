@@ -24,6 +24,9 @@ type Plan struct {
 	// Parallel is the number of concurrent runs. It affects only scheduling, so Hash ignores it.
 	Parallel int    `json:"-"`
 	Cells    []Cell `json:"cells"`
+	// Resolved lists the version queries that the cells use. A cell's name keeps the query, so that
+	// it does not change with a new release. All other fields hold the release.
+	Resolved []Resolution `json:"resolved,omitempty"`
 }
 
 // New computes the plan of a drill.
