@@ -1,0 +1,118 @@
+package history
+
+import (
+	"strings"
+	"time"
+)
+
+// RecordFormat names the schema of a line of the summary file.
+const RecordFormat = "reckon/history-record/v1"
+
+// Record is all that the history keeps of one campaign. It is one line of the summary file.
+type Record struct {
+	Format string    `json:"format"`
+	ID     string    `json:"id"`
+	Began  time.Time `json:"began"`
+	// Drill names what was tested, without versions: "default", "gate argo-rollouts --fleet apps".
+	Drill string `json:"drill"`
+	// Finished counts the results that the campaign had. Of two records of a campaign, the higher count wins.
+	Finished int `json:"finished"`
+	// Setups and Measures hold what many cells share. Cells refer to them by index.
+	Setups   []Setup      `json:"setups"`
+	Measures []Measure    `json:"measures,omitempty"`
+	Cells    []CellRecord `json:"cells"`
+
+	// Dir is the campaign's directory. It is empty if the record came only from a summary file.
+	Dir string `json:"-"`
+}
+
+// Setup describes what a cell ran with.
+type Setup struct {
+	// Versions maps components, and "reckon", to resolved versions.
+	Versions map[string]string `json:"versions,omitempty"`
+	// Settings holds the other inputs, such as a digest of the manifests.
+	Settings map[string]string `json:"settings,omitempty"`
+}
+
+// MeasureKind is the kind of a Measure.
+type MeasureKind string
+
+// The kinds of measures.
+const (
+	Guard         MeasureKind = "guard"
+	Reconvergence MeasureKind = "reconvergence"
+)
+
+// Measure describes a number that a cell reports: a guard's worst value, or the time to settle after a move.
+type Measure struct {
+	Kind  MeasureKind `json:"kind"`
+	ID    string      `json:"id"`
+	Title string      `json:"title"`
+	Unit  string      `json:"unit,omitempty"`
+	// Limit applies only to a guard.
+	Limit float64 `json:"limit,omitempty"`
+}
+
+// Result states what happened to a cell in one campaign.
+type Result string
+
+// The results. Passed and Failed are those of a gate's decision and of a chaos sweep.
+const (
+	Unsafe       Result = "unsafe"
+	Failed       Result = "failed"
+	Invalid      Result = "invalid"
+	NotRun       Result = "not run"
+	Inconclusive Result = "inconclusive"
+	Completed    Result = "completed" // the scenario has no safety limits
+	Passed       Result = "passed"
+	Safe         Result = "safe"
+)
+
+// IsConclusive reports whether the result says something about the controller.
+func (r Result) IsConclusive() bool {
+	return r == Safe || r == Unsafe || r == Completed || r == Passed || r == Failed
+}
+
+// Undecided is the CellRecord.Gate of a cell on which its gate made no decision.
+const Undecided = "undecided"
+
+// CellRecord holds the worst result and the highest values among the repetitions of a cell.
+type CellRecord struct {
+	// Name is the cell's name without versions, which are in Variant: "argo-rollouts=v1.9.2".
+	Name         string `json:"name"`
+	Variant      string `json:"variant,omitempty"`
+	Result       Result `json:"result"`
+	Mispredicted bool   `json:"mispredicted,omitempty"`
+	// FailsJob reports that the cell made its command exit with code 1.
+	FailsJob bool `json:"failsJob,omitempty"`
+	// Mixed reports that the repetitions had different conclusive results.
+	Mixed bool `json:"mixed,omitempty"`
+	// Gate is a gate's result for the cell, such as "less safe", or Undecided. It is empty for a drill.
+	Gate string `json:"gate,omitempty"`
+	// Reason explains a result that fails the job or is not conclusive.
+	Reason string `json:"reason,omitempty"`
+	// Setup is an index into Record.Setups, and Params is a digest of the parameters.
+	Setup  int    `json:"setup,omitempty"`
+	Params string `json:"params,omitempty"`
+	// Measures holds an index into Record.Measures for each of Values.
+	Measures []int     `json:"measures,omitempty"`
+	Values   []float64 `json:"values,omitempty"`
+}
+
+// Label describes the result: "safe", "unsafe, not as predicted", "unsafe, gate: less safe".
+func (c *CellRecord) Label() string {
+	parts := []string{string(c.Result)}
+	if c.Mispredicted {
+		parts = append(parts, "not as predicted")
+	}
+	switch {
+	case c.FailsJob && c.Gate != "":
+		parts = append(parts, "gate: "+c.Gate)
+	case c.FailsJob && !c.Mispredicted && c.Result != Failed:
+		parts = append(parts, "fails the job")
+	}
+	if c.Mixed {
+		parts = append(parts, "in some repetitions")
+	}
+	return strings.Join(parts, ", ")
+}
