@@ -15,7 +15,7 @@ import (
 
 type bisectFlags struct {
 	upgrade.BisectOptions
-	results, output string
+	output string
 }
 
 func newBisect(a *app) *cobra.Command {
@@ -49,14 +49,14 @@ If a change was reverted and made again, the search may find the later one. With
 	cmd.Flags().StringVar(&f.BadVersion, "bad", "", "later release that has the new behavior")
 	cmd.Flags().StringVar(&f.Component, "component", "", "component to bisect (default: the controller that the drill tests)")
 	addBaselinesFlag(cmd, &f.BaselinesDir, "compare the recordings in this directory instead of running anything")
-	addResultsFlag(cmd, &f.results)
+	addResultsFlag(cmd, &f.ResultsDir)
 	addParallelFlag(cmd, &f.Parallel)
 	addOutputFlag(cmd, &f.output, "text", "json")
 	return cmd
 }
 
 func (a *app) bisect(ctx context.Context, drill string, f *bisectFlags) error {
-	f.Out, f.Err, f.RunPlan = a.Out, a.Err, a.planRunner(f.results)
+	f.Out, f.Err, f.RunPlan = a.Out, a.Err, a.planRunner(f.ResultsDir)
 	f.NewBuilder = func() (*toolchain.Builder, error) { return a.builder(a.newStatus()) }
 	if f.output == "json" {
 		f.Out = io.Discard

@@ -128,6 +128,7 @@ func (a *app) chaos(cmd *cobra.Command, args []string, f *runFlags, o campaign.C
 
 // printChaos prints a sweep's result and returns an error with the exit code unless that is 0.
 func (a *app) printChaos(r chaos.Result, output string) (err error) {
+	page := filepath.Join(r.Dir, campaign.HTMLReportFile)
 	switch output {
 	case "json":
 		err = report.WriteChaosJSON(a.Out, r.Sweep)
@@ -137,7 +138,10 @@ func (a *app) printChaos(r chaos.Result, output string) (err error) {
 		err = report.WriteChaosJUnit(a.Out, r.Sweep, r.Exit, r.Reason)
 	default:
 		err = report.WriteChaosText(a.Out, r.Sweep, a.textOptions())
-		fmt.Fprintf(a.Out, "\nreport: %s\n", filepath.Join(r.Dir, campaign.HTMLReportFile))
+		fmt.Fprintf(a.Out, "\nreport: %s\n", page)
+	}
+	if output != "text" && !a.quiet {
+		fmt.Fprintln(a.Err, "report: "+page)
 	}
 	if r.ResumeHint != "" {
 		progress.PrintError(a.Err, r.ResumeHint)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -195,7 +196,18 @@ func TestResumeCompletedGate(t *testing.T) {
 	if code != exit.CodePass || !strings.Contains(stdout, `"outcome": "pass"`) || strings.Count(stdout, `"class": "unchanged"`) != 2 {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
-	if pages, _ := filepath.Glob(filepath.Join(results, "campaigns", "*", campaign.HTMLReportFile)); len(pages) == 0 {
-		t.Error("the gate's campaign has no page")
+	page := filepath.Join(results, "campaigns", "20261130T120000Z-"+p.Drill, campaign.HTMLReportFile)
+	html, err := os.ReadFile(page)
+	if err != nil || !strings.Contains(stderr, "report: "+page) || !strings.Contains(string(html), "<title>PASSED") {
+		t.Errorf("the gate's page is missing, was not printed or does not start with the decision: %v\n%s", err, stderr)
+	}
+	for _, side := range []string{"old", "new"} {
+		links := regexp.MustCompile(`href="(\.\./\.\./runs/[^"]+)/report.html">`+side+" run").FindAllSubmatch(html, -1)
+		if len(links) != 2 {
+			t.Fatalf("%d links to %s runs, want 2", len(links), side)
+		}
+		if _, err := os.Stat(filepath.Join(filepath.Dir(page), string(links[0][1]))); err != nil {
+			t.Error(err)
+		}
 	}
 }

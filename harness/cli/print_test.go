@@ -35,13 +35,13 @@ func TestLargeCampaignOmitsPathsOfPassingRuns(t *testing.T) {
 		runs, dirs = append(runs, report.RunData{Verdict: judge.Verdict{Outcome: judge.Pass}}), append(dirs, reported("good"))
 	}
 	for name, c := range map[string]struct {
-		runs      int
-		verbose   bool
-		good, all int
+		runs    int
+		verbose bool
+		good    int
 	}{
-		"few":           {report.MaxDetailedRuns, false, report.MaxDetailedRuns - 1, 0},
-		"many":          {len(runs), false, 0, 1},
-		"many, verbose": {len(runs), true, report.MaxDetailedRuns, 1},
+		"few":           {report.MaxDetailedRuns, false, report.MaxDetailedRuns - 1},
+		"many":          {len(runs), false, 0},
+		"many, verbose": {len(runs), true, report.MaxDetailedRuns},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -50,7 +50,7 @@ func TestLargeCampaignOmitsPathsOfPassingRuns(t *testing.T) {
 			a.printPaths(runs[:c.runs], dirs[:c.runs], "all.html")
 			for text, want := range map[string]int{
 				"report: " + root + "/bad/report.html\n": 1, "report: " + root + "/good/report.html\n": c.good,
-				"all runs: all.html\n": c.all,
+				"all runs: all.html\n": 1,
 			} {
 				if got := strings.Count(out.String(), text); got != want {
 					t.Errorf("%q is there %d times, want %d:\n%s", text, got, want, out.String())

@@ -43,6 +43,9 @@ func (a *app) printResults(results []suite.Result, output, page, resumeHint stri
 	if err := a.printRuns(runs, dirs, page, output, end); err != nil {
 		return err
 	}
+	if page != "" && (output != "text" || len(runs) == 0) && !a.quiet {
+		fmt.Fprintln(a.Err, "all runs: "+page)
+	}
 	if resumeHint != "" {
 		progress.PrintError(a.Err, resumeHint)
 	}
@@ -68,8 +71,8 @@ func (a *app) printRuns(runs []report.RunData, dirs []engine.RunDir, page, outpu
 	return nil
 }
 
-// printPaths prints the path of each run's HTML report. With many runs it prints only those of runs
-// that did not pass, followed by the path of the overview page.
+// printPaths prints the path of each run's HTML report, and then that of the campaign's page. With
+// many runs it leaves out the runs that passed.
 func (a *app) printPaths(runs []report.RunData, dirs []engine.RunDir, page string) {
 	many := len(runs) > report.MaxDetailedRuns
 	fmt.Fprintln(a.Out)
@@ -82,6 +85,8 @@ func (a *app) printPaths(runs []report.RunData, dirs []engine.RunDir, page strin
 		for _, note := range lookup.CoverageNotes(runs) { // passing runs were not printed in full
 			fmt.Fprintln(a.Out, "Note: "+note)
 		}
+	}
+	if page != "" {
 		fmt.Fprintln(a.Out, "all runs: "+page)
 	}
 }

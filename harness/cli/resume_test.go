@@ -91,6 +91,21 @@ func TestResumeCompletedCampaign(t *testing.T) {
 	}
 }
 
+// A command that is killed writes nothing at its end, so the page must exist from the start.
+func TestCampaignHasAPageBeforeItReports(t *testing.T) {
+	t.Parallel()
+	const id = "20261130T120000Z-rollback-versions"
+	results := completedCampaign(t, nil)
+	page := filepath.Join(results, "campaigns", id, campaign.HTMLReportFile)
+	if html, _ := os.ReadFile(page); !bytes.Contains(html, []byte("<title>INCOMPLETE")) || !bytes.Contains(html, []byte("--resume "+id)) {
+		t.Errorf("the first page is missing or does not name the command that resumes the campaign:\n%s", html)
+	}
+	_, _, stderr := inProcess(t, "run", "--resume", "-o", "json", "--results", results)
+	if html, _ := os.ReadFile(page); bytes.Contains(html, []byte("INCOMPLETE")) || !strings.Contains(stderr, "all runs: "+page) {
+		t.Errorf("the page was not replaced, or its path was not printed:\n%s", stderr)
+	}
+}
+
 func TestResumeErrorsAreOneLine(t *testing.T) {
 	t.Parallel()
 	whole := completedCampaign(t, nil)

@@ -22,6 +22,24 @@ type CampaignPage struct {
 	RunsWithoutVerdict int
 	// Gate is the decision of the upgrade gate that the campaign belongs to, or nil.
 	Gate *GateResult
+	// OldRuns and NewRuns are the runs that the gate compared, including baselines.
+	OldRuns, NewRuns []RunData
+	// Bisection is set if the runs belong to a bisection.
+	Bisection *Bisection
+	// ResumeCommand is set on the page that is written before the first run.
+	ResumeCommand string
+	// Related links to the pages of other campaigns.
+	Related []Link
+}
+
+// Link is a link to another page.
+type Link struct{ Text, URL string }
+
+// Bisection is the conclusion of a search for the release that changed a behavior.
+type Bisection struct {
+	Label, Sentence string
+	IsFound         bool
+	Steps           judge.Table
 }
 
 // LinkedRun is a run with the URL of its report, relative to the campaign page.
@@ -33,8 +51,7 @@ type LinkedRun struct {
 type campaignView struct {
 	Campaign        CampaignPage
 	Lead            lead
-	GateCells       []gateRow
-	Mesh            *meshView
+	Comparison      *comparisonView
 	Fidelities      []string
 	HasRepetitions  bool
 	Rows            []campaignRow
@@ -66,7 +83,11 @@ type filter struct {
 func WriteCampaignHTML(w io.Writer, c CampaignPage) error {
 	v := campaignView{Campaign: c, Lead: c.lead(), SparklineHeight: sparklineHeight}
 	if c.Gate != nil {
-		v.GateCells, v.Mesh = c.Gate.cellRows(), onlyMesh(c.Gate.Comparison)
+		var err error
+		if v.Comparison, err = c.Gate.view(c.OldRuns, c.NewRuns); err != nil {
+			return err
+		}
+		c.linkRuns(v.Comparison.GateCells)
 	}
 	for _, r := range c.Runs {
 		h := HeadlineOf(r.Verdict)
@@ -89,7 +110,28 @@ func WriteCampaignHTML(w io.Writer, c CampaignPage) error {
 	return writePage(w, "campaign.html.tmpl", "campaign", v)
 }
 
-// lead returns the gate's decision, or else the headline of the worst run.
+// linkRuns links each row of a gate's results to the reports of its runs. Baselines have no report.
+func (c CampaignPage) linkRuns(rows []gateRow) {
+	urls := map[string]string{}
+	for _, r := range c.Runs {
+		urls[r.Verdict.RunID] = r.ReportURL
+	}
+	for i, row := range rows {
+		for side, name := range []string{"old", "new"} {
+			for n, id := range row.runIDs[side] {
+				link := Link{name + " run", urls[id]}
+				if len(row.runIDs[side]) > 1 {
+					link.Text += fmt.Sprint(" ", n+1)
+				}
+				if link.URL != "" {
+					rows[i].Runs = append(rows[i].Runs, link)
+				}
+			}
+		}
+	}
+}
+
+// lead returns the conclusion of the gate or the bisection, or else the headline of the worst run.
 func (c CampaignPage) lead() lead {
 	vs := lists.Map(c.Runs, func(r LinkedRun) judge.Verdict { return r.Verdict })
 	h := worstHeadline(vs)
@@ -97,6 +139,14 @@ func (c CampaignPage) lead() lead {
 	switch {
 	case c.Gate != nil:
 		out = c.Gate.lead()
+	case c.Bisection != nil:
+		out = lead{Label: c.Bisection.Label, Tone: WordInconclusive, Sentence: c.Bisection.Sentence}
+		if c.Bisection.IsFound {
+			out.Tone = WordCompleted
+		}
+	case c.ResumeCommand != "":
+		out = lead{Label: "INCOMPLETE", Tone: WordInconclusive, Sentence: c.Drill + ": the campaign has not finished", Details: []string{
+			"The command is still running, or it ended before it could report. To continue the campaign, run: " + c.ResumeCommand}}
 	case c.RunsWithoutVerdict > 0 && h.Word != WordUnsafe:
 		out = lead{Label: "INCOMPLETE", Tone: WordInconclusive, Sentence: c.Drill + ": the campaign has not finished"}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // WriteGateText writes the result of an upgrade gate for a terminal: the decision, one line per
@@ -88,24 +89,35 @@ func WriteGateMarkdown(w io.Writer, g GateResult) error {
 // WriteGateHTML writes a page with the result of an upgrade gate, and the old and new timelines of
 // each changed cell side by side.
 func WriteGateHTML(w io.Writer, g GateResult, old, new []RunData) error {
-	v := comparisonView{Kicker: "upgrade gate", Lead: g.lead(), SideA: g.OldVersion, SideB: g.NewVersion, GateCells: g.cellRows()}
+	v, err := g.view(old, new)
+	if err != nil {
+		return err
+	}
+	return writePage(w, "compare.html.tmpl", "comparison", v)
+}
+
+func (g GateResult) view(old, new []RunData) (*comparisonView, error) {
+	v := &comparisonView{Kicker: "upgrade gate", Lead: g.lead(), SideA: g.OldVersion, SideB: g.NewVersion, GateCells: g.cellRows()}
 	for _, c := range g.Cells {
 		v.Details = append(v.Details, c.Details...)
 	}
 	for _, c := range g.changedCells() {
 		view, err := g.comparer().cellView(g.pair(c), g.label(c), old, new)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		v.Cells = append(v.Cells, view)
 	}
-	return writePage(w, "compare.html.tmpl", "comparison", v)
+	return v, nil
 }
 
 // gateRow is one cell in the HTML table of a gate's results.
 type gateRow struct {
 	badge
 	Cell, Finding string
+	// runIDs lists the runs of the old and of the new version, and Runs links to their reports.
+	runIDs [2][]string
+	Runs   []Link
 }
 
 func (g GateResult) cellRows() []gateRow {
@@ -120,7 +132,8 @@ func (g GateResult) cellRows() []gateRow {
 		} else if c.Class == gate.Inconclusive {
 			tone = WordInconclusive
 		}
-		out = append(out, gateRow{newBadge(g.label(c), tone), c.Cell, g.finding(c)})
+		out = append(out, gateRow{badge: newBadge(g.label(c), tone), Cell: c.Cell, Finding: g.finding(c),
+			runIDs: [2][]string{g.pair(c).A.RunIDs, lists.Map(c.Verdicts, func(v judge.Verdict) string { return v.RunID })}})
 	}
 	return out
 }

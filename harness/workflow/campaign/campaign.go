@@ -3,6 +3,7 @@
 package campaign
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -178,11 +179,11 @@ func (m *Manifest) choose(cells []plan.Cell) error {
 
 // create writes the campaign's directory and locks it.
 func (m *Manifest) create(results string) (*Campaign, error) {
-	name := m.StartTime.UTC().Format(engine.DirTimestampFormat) + "-" + m.Plan.Drill
+	name := m.Plan.Drill
 	if m.ShardInfo != nil {
 		name += fmt.Sprintf("-%d-of-%d", m.ShardInfo.Shard.Number, m.ShardInfo.Shard.Total)
 	}
-	dir, err := makeDir(results, name)
+	dir, err := MakeDir(results, m.StartTime, name)
 	if err != nil {
 		return nil, fmt.Errorf("creating the campaign directory: %w", err)
 	}
@@ -191,20 +192,11 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := atomicfile.WriteJSON(filepath.Join(dir, manifestFile), m); err != nil {
+	if err := cmp.Or(atomicfile.WriteJSON(filepath.Join(dir, manifestFile), m), m.writeFirstPage(dir)); err != nil {
 		c.Unlock()
 		return nil, errors.Join(fmt.Errorf("writing the campaign manifest: %w", err), os.RemoveAll(dir))
 	}
 	return c, nil
-}
-
-// makeDir creates a new campaign directory, adding a numeric suffix if the name exists.
-func makeDir(results, name string) (string, error) {
-	parent := filepath.Join(results, campaignsDir)
-	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return "", err
-	}
-	return engine.MkdirUnique(parent, name)
 }
 
 // Resume locks an existing campaign. name is an ID, LatestAlias, or a drill name, which selects

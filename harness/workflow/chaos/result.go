@@ -52,14 +52,15 @@ func (s *sweep) finish() (Result, error) {
 	if err := s.writeDrills(&out.Sweep); err != nil {
 		return out, invalid(fmt.Errorf("writing the drill files: %w", err))
 	}
-	for name, write := range map[string]func(io.Writer, chaos.Sweep) error{campaign.HTMLReportFile: report.WriteChaosHTML, jsonFile: report.WriteChaosJSON} {
-		var text bytes.Buffer
-		if err := write(&text, out.Sweep); err != nil {
-			return out, invalid(err)
-		}
-		if err := atomicfile.WriteFile(filepath.Join(out.Dir, name), text.Bytes()); err != nil {
-			return out, invalid(err)
-		}
+	if _, err := campaign.WritePage(out.Dir, func(w io.Writer) error { return report.WriteChaosHTML(w, out.Sweep) }); err != nil {
+		return out, invalid(err)
+	}
+	var text bytes.Buffer
+	if err := report.WriteChaosJSON(&text, out.Sweep); err != nil {
+		return out, invalid(err)
+	}
+	if err := atomicfile.WriteFile(filepath.Join(out.Dir, jsonFile), text.Bytes()); err != nil {
+		return out, invalid(err)
 	}
 	return out, nil
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -138,9 +137,7 @@ func (s *sweep) add(done []campaign.CompletedRun) error {
 		if err != nil {
 			return invalid(fmt.Errorf("cannot read the recording in %s: %w", r.Dir, err))
 		}
-		if link, err := filepath.Rel(s.Dir(s.results), r.Dir.FilePath(engine.HTMLFile)); err == nil {
-			run.Link = filepath.ToSlash(link)
-		}
+		run.Link = campaign.RunLink(s.Dir(s.results), r.Dir)
 		if isUndisturbed(r.Cell) {
 			s.reference, s.undisturbed = append(s.reference, r), append(s.undisturbed, run)
 		} else {

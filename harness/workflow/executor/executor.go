@@ -3,7 +3,6 @@
 package executor
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -18,7 +17,6 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -213,32 +211,7 @@ func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Opt
 // report writes the campaign's page and prints the results, together with those of earlier runs.
 func (x *Executor) report(results []suite.Result, codes ...int) error {
 	all := x.withEarlierRuns(results)
-	page, err := x.writePage(all, nil)
-	if err != nil {
-		progress.PrintError(x.Stderr, fmt.Sprintf("cannot write the campaign's HTML page: %v", err))
-	}
-	return x.hooks.PrintResults(all, page, x.resumeHint(results), codes...)
-}
-
-// writePage writes the HTML page that lists all runs, and returns its path. gate may be nil.
-func (x *Executor) writePage(all []suite.Result, gate *report.GateResult) (string, error) {
-	dir := x.campaign.Dir(x.flags.ResultsDir)
-	runs, dirs := JudgedRuns(all)
-	of := report.CampaignPage{ID: x.campaign.ID, Drill: x.campaign.Plan.Drill, RunsWithoutVerdict: x.campaign.RunCount() - len(runs)}
-	of.Gate = gate
-	for i, r := range runs {
-		link, err := filepath.Rel(dir, dirs[i].FilePath(engine.HTMLFile))
-		if err != nil {
-			return "", err
-		}
-		of.Runs = append(of.Runs, report.LinkedRun{RunData: r, ReportURL: filepath.ToSlash(link)})
-	}
-	var text bytes.Buffer
-	if err := report.WriteCampaignHTML(&text, of); err != nil {
-		return "", err
-	}
-	path := filepath.Join(dir, campaign.HTMLReportFile)
-	return path, atomicfile.WriteFile(path, text.Bytes())
+	return x.hooks.PrintResults(all, x.writePage(report.CampaignPage{}, all), x.resumeHint(results), codes...)
 }
 
 // withEarlierRuns returns results together with the runs that were completed before the campaign was

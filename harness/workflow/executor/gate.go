@@ -4,12 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
@@ -63,15 +61,4 @@ func (x *Executor) RunGateSuite(ctx context.Context, s *suite.Suite, decide func
 	}
 	x.printResumeHint(results)
 	return decide(all, codes)
-}
-
-// WriteGatePage writes the page of a gate's campaign, which starts with the decision unless result is
-// nil. A failure is printed and does not affect the gate.
-func (x *Executor) WriteGatePage(all []suite.Result, result *report.GateResult) {
-	page, err := x.writePage(all, result)
-	if err != nil {
-		progress.PrintError(x.Stderr, fmt.Sprintf("cannot write the campaign's HTML page: %v", err))
-		return
-	}
-	x.progress.Printf("report: %s", page)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,16 +13,20 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/bisect"
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/suite"
 )
 
 // BisectOptions specify a bisection.
@@ -32,6 +37,8 @@ type BisectOptions struct {
 	Component, GoodVersion, BadVersion string
 	// BaselinesDir is a directory of recordings to search instead of running the drill.
 	BaselinesDir string
+	// ResultsDir is the directory in which RunPlan stores its runs.
+	ResultsDir string
 
 	// Out receives each comparison and the conclusion as text. Err receives warnings.
 	Out, Err io.Writer
@@ -48,6 +55,8 @@ type bisection struct {
 	versions []string
 	// goodRuns are the runs of the good version.
 	goodRuns []compare.JudgedRun
+	// ran holds the runs of all releases so far. It stays empty if recordings are searched.
+	ran []suite.Result
 	// codes are the exit codes collected so far.
 	codes  []int
 	result BisectResult
@@ -69,6 +78,8 @@ type BisectResult struct {
 	// appeared and disappeared in them.
 	UntriedVersions []string `json:"untried,omitempty"`
 	ExitCode        int      `json:"exitCode"`
+	// PagePath is the HTML page that lists the runs. It is empty if nothing was run.
+	PagePath string `json:"page,omitempty"`
 }
 
 // A BisectStep is the comparison of one release with the good one.
@@ -85,6 +96,17 @@ func Bisect(ctx context.Context, drill string, f *BisectOptions) (*BisectResult,
 	if err != nil {
 		return nil, err
 	}
+	result, err := s.search(ctx)
+	if result == nil {
+		s.writePage(fmt.Sprintf("INCOMPLETE  The search did not finish: %v.", err))
+		if s.result.PagePath != "" {
+			fmt.Fprintln(s.Err, "report: "+s.result.PagePath)
+		}
+	}
+	return result, err
+}
+
+func (s *bisection) search(ctx context.Context) (*BisectResult, error) {
 	outcome, err := s.compareEnds(ctx)
 	if err != nil {
 		return nil, err
@@ -108,11 +130,41 @@ func Bisect(ctx context.Context, drill string, f *BisectOptions) (*BisectResult,
 	if len(found.Skipped) > 0 {
 		s.codes = append(s.codes, exit.CodeInconclusive)
 	}
-	fmt.Fprintf(s.Out, "\n%s\n", s.result.conclusion())
+	s.conclude(s.result.conclusion())
 	if len(found.Skipped) > 0 {
 		return s.end("a skipped release may be the first that differs", nil)
 	}
 	return s.end("the first release that differs was found", nil)
+}
+
+// conclude prints the conclusion and the path of the page.
+func (s *bisection) conclude(conclusion string) {
+	fmt.Fprintf(s.Out, "\n%s\n", conclusion)
+	if s.writePage(conclusion); s.result.PagePath != "" {
+		fmt.Fprintln(s.Out, "report: "+s.result.PagePath)
+	}
+}
+
+// writePage writes the page of the runs so far, if there are any. conclusion starts with a label and
+// two spaces.
+func (s *bisection) writePage(conclusion string) {
+	runs, _ := executor.JudgedRuns(s.ran)
+	if len(runs) == 0 {
+		return
+	}
+	drill := s.ran[0].Cell.Drill
+	dir, err := campaign.MakeDir(s.ResultsDir, runs[0].Header.StartTime, "bisect-"+drill)
+	if err != nil {
+		progress.PrintError(s.Err, fmt.Sprintf("cannot write the HTML page: %v", err))
+		return
+	}
+	b := report.Bisection{IsFound: s.result.FirstDifferentVersion != "" && len(s.result.UndecidedVersions) == 0,
+		Steps: judge.Table{Title: "Releases compared with " + s.GoodVersion, Head: []string{"Release", "Result", "Details"}}}
+	b.Label, b.Sentence, _ = strings.Cut(conclusion, "  ")
+	for _, step := range s.result.Steps {
+		b.Steps.Rows = append(b.Steps.Rows, []string{step.Version, step.Result.Title(), step.Reason})
+	}
+	s.result.PagePath = executor.WritePage(s.Err, dir, report.CampaignPage{ID: filepath.Base(dir), Drill: drill, Bisection: &b}, s.ran)
 }
 
 // end sets the exit code and prints it with its reason. It returns the result, with an error unless
@@ -263,7 +315,7 @@ func (s *bisection) endInconclusive(outcome bisect.Outcome) (*BisectResult, erro
 	}
 	s.codes = append(s.codes, exit.CodeInconclusive)
 	err := fmt.Errorf("%s %s and %s %s", s.Component, s.GoodVersion, s.BadVersion, what)
-	fmt.Fprintf(s.Out, "\nNOT FOUND  %v.\n", err)
+	s.conclude(fmt.Sprintf("NOT FOUND  %v.", err))
 	return s.end("no release was shown to differ", err)
 }
 
@@ -284,6 +336,7 @@ func (s *bisection) runsOn(ctx context.Context, version string) ([]compare.Judge
 	if err != nil {
 		return nil, exit.WrapBuildError(ctx, err)
 	}
+	s.ran = append(s.ran, results...)
 	if s.codes = append(s.codes, codes...); slices.Contains(s.codes, exit.CodeAborted) {
 		return nil, &exit.Error{Code: exit.MostSevereCode(s.codes), Err: fmt.Errorf("interrupted while testing %s %s", s.Component, version)}
 	}

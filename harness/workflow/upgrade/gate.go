@@ -129,15 +129,15 @@ func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s
 		}
 		swept, more, err := f.runSweeps(ctx, x, p)
 		if err != nil {
-			x.WriteGatePage(all, nil)
+			x.WriteGatePage(all, nil, nil, nil)
 			return err
 		}
 		result, err := f.Decide(sides, append(codes, more...), swept...)
 		if err != nil {
-			x.WriteGatePage(all, nil)
+			x.WriteGatePage(all, nil, nil, nil)
 			return err
 		}
-		x.WriteGatePage(all, &result)
+		x.WriteGatePage(all, &result, sides[0], sides[1])
 		return printResult(result, sides)
 	})
 }
