@@ -1,0 +1,207 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// Analyze returns the history of the campaigns. Records of the same campaign count once.
+func Analyze(records []*Record) *History {
+	h := &History{Nights: groupNights(Distinct(records)), Changes: []Change{}}
+	h.Cells = followCells(h.Nights)
+	tests := fisherCache{}
+	for i := range h.Cells {
+		c := &h.Cells[i]
+		h.Changes = append(h.Changes, h.cellChanges(c, h.classify(c, tests))...)
+	}
+	h.Changes = lists.Unique(append(h.Changes, h.missingDrills()...))
+	slices.SortStableFunc(h.Changes, func(a, b Change) int {
+		return slices.Index(ChangeKinds, a.Kind) - slices.Index(ChangeKinds, b.Kind)
+	})
+	if h.Changes == nil {
+		h.Changes = []Change{}
+	}
+	return h
+}
+
+// Distinct returns the most complete record of each campaign, oldest first. Of equally complete
+// records it returns the first, with the directory of any.
+func Distinct(records []*Record) []*Record {
+	type key struct {
+		id    string
+		began int64
+	}
+	var out []*Record
+	for _, same := range lists.GroupBy(records, func(r *Record) key { return key{r.ID, r.Began.UnixNano()} }) {
+		best := slices.MaxFunc(same, func(a, b *Record) int { return cmp.Compare(a.Finished, b.Finished) })
+		for _, r := range same {
+			best.Dir = cmp.Or(best.Dir, r.Dir)
+		}
+		out = append(out, best)
+	}
+	slices.SortStableFunc(out, func(a, b *Record) int { return cmp.Or(a.Began.Compare(b.Began), strings.Compare(a.ID, b.ID)) })
+	return out
+}
+
+// nightLength is the longest time between the starts of two campaigns of one night.
+const nightLength = 12 * time.Hour
+
+// cellKey identifies a cell. variant is empty where versions do not matter.
+type cellKey struct{ drill, name, variant string }
+
+// groupNights groups sorted records. It works backwards, so that the last night is complete even if a
+// manual run preceded it.
+func groupNights(records []*Record) []Night {
+	var nights []Night
+	var end time.Time
+	sideBySide, seen := drillsRunSideBySide(records), map[cellKey]bool{}
+	for _, r := range slices.Backward(records) {
+		keyOf := func(c CellRecord) cellKey {
+			if sideBySide[r.Drill] {
+				return cellKey{r.Drill, c.Name, c.Variant}
+			}
+			return cellKey{r.Drill, c.Name, ""}
+		}
+		if nights == nil || end.Sub(r.Began) > nightLength || slices.ContainsFunc(r.Cells, func(c CellRecord) bool { return seen[keyOf(c)] }) {
+			nights, end = append(nights, Night{}), r.Began
+			clear(seen)
+		}
+		for _, c := range r.Cells {
+			seen[keyOf(c)] = true
+		}
+		night := &nights[len(nights)-1]
+		night.Began, night.Campaigns = r.Began.UTC(), slices.Insert(night.Campaigns, 0, r)
+	}
+	slices.Reverse(nights)
+	perDate := map[string]int{}
+	for i := range nights {
+		date := nights[i].Began.Format(time.DateOnly)
+		nights[i].Label = date
+		if perDate[date]++; perDate[date] > 1 {
+			nights[i].Label = fmt.Sprintf("%s #%d", date, perDate[date])
+		}
+	}
+	return nights
+}
+
+// drillsRunSideBySide finds the drills that several jobs run with different versions. Their campaigns
+// keep alternating between versions, whereas an upgrade and its rollback return to a version only once.
+func drillsRunSideBySide(records []*Record) map[string]bool {
+	out := map[string]bool{}
+	for _, campaigns := range lists.GroupBy(records, func(r *Record) string { return r.Drill }) {
+		versions := slices.Compact(lists.Map(campaigns, func(r *Record) string {
+			return strings.Join(lists.Unique(lists.Map(r.Cells, func(c CellRecord) string { return c.Variant })), " ")
+		}))
+		out[campaigns[0].Drill] = len(versions)-len(lists.Unique(versions)) >= 2
+	}
+	return out
+}
+
+// family holds the cells of a drill that differ only by version.
+type family struct {
+	members []*member
+	// lastNight is the latest night that had any member.
+	lastNight int
+}
+
+// member is a cell and its latest versions.
+type member struct {
+	points    []Point
+	variant   string
+	lastNight int
+}
+
+// followCells joins the results of the nights into cells.
+func followCells(nights []Night) []Cell {
+	families := map[cellKey]*family{}
+	var order []cellKey
+	for n, night := range nights {
+		var points []Point
+		for _, r := range night.Campaigns {
+			for i := range r.Cells {
+				points = append(points, Point{&r.Cells[i], r})
+			}
+		}
+		keyOf := func(p Point) cellKey { return cellKey{drill: p.Campaign.Drill, name: p.Name} }
+		for _, same := range lists.GroupBy(points, keyOf) {
+			key := keyOf(same[0])
+			if families[key] == nil {
+				families[key], order = &family{}, append(order, key)
+			}
+			families[key].add(same, n, len(nights))
+		}
+	}
+	slices.SortStableFunc(order, func(a, b cellKey) int { return strings.Compare(a.drill, b.drill) })
+	cells := []Cell{}
+	for _, key := range order {
+		for _, m := range families[key].members {
+			c := Cell{Drill: key.drill, Name: key.name, Points: m.points}
+			if len(families[key].members) > 1 && m.variant != "" {
+				c.Name += " (" + m.variant + ")"
+			}
+			cells = append(cells, c)
+		}
+	}
+	return cells
+}
+
+// add assigns a night's points to members. A point continues the member with the same versions. If as
+// many members as points are then left over, their versions were changed, and they are paired in order.
+func (f *family) add(points []Point, night, nightCount int) {
+	assign := func(m *member, p Point) { m.points[night], m.variant, m.lastNight = p, p.Variant, night }
+	var unmatched []Point
+	for _, p := range points {
+		if i := slices.IndexFunc(f.members, func(m *member) bool { return m.variant == p.Variant && m.lastNight < night }); i >= 0 {
+			assign(f.members[i], p)
+		} else {
+			unmatched = append(unmatched, p)
+		}
+	}
+	left := lists.Filter(f.members, func(m *member) bool { return m.lastNight == f.lastNight })
+	for i, p := range unmatched {
+		if len(left) == len(unmatched) {
+			assign(left[i], p)
+			continue
+		}
+		f.members = append(f.members, &member{points: make([]Point, nightCount)})
+		assign(f.members[len(f.members)-1], p)
+	}
+	f.lastNight = night
+}
+
+func (p Point) setup() Setup { return p.Campaign.Setups[p.Setup] }
+
+// hasSameInputs is a fast way to test that differencesFrom is empty.
+func (p Point) hasSameInputs(other Point) bool {
+	return p.Params == other.Params && maps.Equal(p.setup().Versions, other.setup().Versions) &&
+		maps.Equal(p.setup().Settings, other.setup().Settings)
+}
+
+// parametersName is the name of the Difference for a cell's parameters.
+const parametersName = "parameters"
+
+// differencesFrom lists the inputs that differ between an earlier point and p.
+func (p Point) differencesFrom(earlier Point) Differences {
+	out := Differences{}
+	add := func(from, to map[string]string, isVersion bool) {
+		names := slices.AppendSeq(slices.Collect(maps.Keys(from)), maps.Keys(to))
+		slices.Sort(names)
+		for _, name := range slices.Compact(names) {
+			if from[name] != to[name] {
+				out = append(out, Difference{name, from[name], to[name], isVersion})
+			}
+		}
+	}
+	add(earlier.setup().Versions, p.setup().Versions, true)
+	add(earlier.setup().Settings, p.setup().Settings, false)
+	if earlier.Params != p.Params {
+		out = append(out, Difference{Name: parametersName, From: earlier.Params, To: p.Params})
+	}
+	return out
+}

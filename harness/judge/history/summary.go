@@ -1,0 +1,72 @@
+package history
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/util/parallel"
+)
+
+// formatFamily starts the format of every version of a record.
+const formatFamily = "reckon/history-record/"
+
+// ParseSummary returns the records of a summary file. It skips the lines that it cannot use, such as
+// one that was cut off, and describes each of them in skipped. It fails if text is another kind of file.
+func ParseSummary(text []byte) (records []*Record, skipped []string, err error) {
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	lines := bytes.Split(text, []byte("\n"))
+	parsed, errs := make([]*Record, len(lines)), make([]error, len(lines))
+	parallel.For(len(lines), func(i int) {
+		if line := bytes.TrimSpace(lines[i]); len(line) > 0 {
+			parsed[i], errs[i] = parseRecord(line)
+		}
+	})
+	for i, r := range parsed {
+		if errs[i] != nil {
+			skipped = append(skipped, fmt.Sprintf("line %d was skipped: %v", i+1, errs[i]))
+		} else if r != nil {
+			records = append(records, r)
+		}
+	}
+	start := `{"format":"` + formatFamily
+	if n := min(len(text), len(start)); records == nil && skipped != nil && string(text[:n]) != start[:n] {
+		return nil, nil, errors.New("not a summary file, expected the JSON lines that `reckon history --summary` writes")
+	}
+	return records, skipped, nil
+}
+
+func parseRecord(line []byte) (*Record, error) {
+	r := &Record{}
+	err := json.Unmarshal(line, r)
+	switch {
+	case r.Format != RecordFormat && strings.HasPrefix(r.Format, formatFamily):
+		return nil, fmt.Errorf("it has the format %q; use the version of reckon that wrote it", r.Format)
+	case err != nil:
+		return nil, fmt.Errorf("it is damaged (%w); delete it", err)
+	case r.Format != RecordFormat || r.ID == "" || r.Began.IsZero():
+		return nil, errors.New("it has no valid format, id or start time; delete it")
+	}
+	for i := range r.Cells {
+		c := &r.Cells[i]
+		if c.Setup < 0 || c.Setup >= len(r.Setups) || len(c.Measures) != len(c.Values) ||
+			slices.ContainsFunc(c.Measures, func(m int) bool { return m < 0 || m >= len(r.Measures) }) {
+			return nil, fmt.Errorf("cells[%d] refers to a setup, measure or value that the line does not have; delete it", i)
+		}
+	}
+	return r, nil
+}
+
+// FormatSummary returns the lines of a summary file for the records.
+func FormatSummary(records []*Record) ([]byte, error) {
+	var out bytes.Buffer
+	for _, r := range records {
+		if err := json.NewEncoder(&out).Encode(r); err != nil {
+			return nil, fmt.Errorf("campaign %s: %w", r.ID, err)
+		}
+	}
+	return out.Bytes(), nil
+}

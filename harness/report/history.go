@@ -1,0 +1,172 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/history"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// changeNouns names the kinds of changes, so that they can be counted.
+var changeNouns = map[history.ChangeKind]string{
+	history.ChangeFailure: "new failure", history.ChangeNoResult: "missing result", history.ChangeMissing: "removal",
+	history.ChangeFixed: "fixed cell", history.ChangeFlaky: "newly flaky cell", history.ChangeGuard: "changed guard value",
+	history.ChangeVersion: "changed version", history.ChangeAdded: "addition",
+}
+
+// HistoryHeadline returns the label and the sentence that say what changed in the last night.
+func HistoryHeadline(h *history.History) (label, sentence string) {
+	if len(h.Nights) == 0 {
+		return "NO CHANGE", "no campaign has been recorded"
+	}
+	tonight := h.Nights[len(h.Nights)-1].Label
+	var parts []string
+	for _, kind := range history.ChangeKinds {
+		if n := lists.Count(h.Changes, func(c history.Change) bool { return c.Kind == kind && c.Notify }); n > 0 {
+			parts = append(parts, count(n, changeNouns[kind]))
+		}
+	}
+	switch {
+	case parts != nil:
+		return "CHANGED", tonight + ": " + strings.Join(parts, ", ")
+	case len(h.Nights) == 1:
+		return "NO CHANGE", tonight + " is the first night, so there is nothing to compare"
+	}
+	return "NO CHANGE", tonight + ": nothing new needs attention"
+}
+
+// historyTotals counts cells by status: "12 cells over 30 nights: 1 regression, 1 flaky, 10 steady."
+func historyTotals(h *history.History) string {
+	var parts []string
+	for _, status := range history.Statuses {
+		switch n := lists.Count(h.Cells, func(c history.Cell) bool { return c.Status == status }); {
+		case n == 0:
+		case status == history.Regression:
+			parts = append(parts, count(n, string(status)))
+		case status == history.NoResult:
+			parts = append(parts, fmt.Sprintf("%d without a result", n))
+		default:
+			parts = append(parts, fmt.Sprintf("%d %s", n, status))
+		}
+	}
+	text := count(len(h.Cells), "cell") + " over " + count(len(h.Nights), "night")
+	if parts != nil {
+		text += ": " + strings.Join(parts, ", ")
+	}
+	return text + "."
+}
+
+func changeSubject(c history.Change) string { return strings.TrimSuffix(c.Drill+": "+c.Cell, ": ") }
+
+// historyTables returns the changes and the cells, both with the most important first.
+func historyTables(h *history.History) (changes, cells judge.Table) {
+	changes.Head, cells.Head = []string{"Change", "Cell", "Details"}, []string{"Status", "Cell", "Last result", "Details"}
+	for _, c := range h.Changes {
+		changes.Rows = append(changes.Rows, []string{string(c.Kind), changeSubject(c), c.Description})
+	}
+	for _, status := range history.Statuses {
+		for _, c := range h.Cells {
+			if c.Status == status {
+				cells.Rows = append(cells.Rows, []string{string(status), c.Drill + ": " + c.Name, c.Latest, c.Explanation})
+			}
+		}
+	}
+	return changes, cells
+}
+
+// maxHistoryRows limits the cells that the terminal shows without -v, unless more need attention.
+const maxHistoryRows = 20
+
+// WriteHistoryText writes the changes of the last night and the status of the cells for a terminal.
+func WriteHistoryText(w io.Writer, h *history.History, o TextOptions) error {
+	p := NewPrinter(w, o.Width)
+	p.SetColor(o.Color)
+	label, sentence := HistoryHeadline(h)
+	p.PrintHeadline(label, sentence, historyTotals(h))
+	changes, cells := historyTables(h)
+	if !o.Verbose && len(cells.Rows) > maxHistoryRows {
+		cells.Rows = slices.DeleteFunc(cells.Rows, func(row []string) bool {
+			return row[0] == string(history.Steady) || row[0] == string(history.Removed)
+		})
+	}
+	for _, t := range []judge.Table{changes, cells} {
+		if len(t.Rows) > 0 {
+			p.PrintParagraph("", "")
+			p.PrintTable(lists.Map(t.Head, strings.ToUpper), t.Rows...)
+		}
+	}
+	if hidden := len(h.Cells) - len(cells.Rows); hidden > 0 {
+		p.PrintParagraph("", "")
+		p.PrintParagraph("", fmt.Sprintf("-v also lists the %s.", count(hidden, "steady or removed cell")))
+	}
+	return p.Err()
+}
+
+// maxHistoryTableBytes limits each of the two Markdown tables. A GitHub job summary holds 1 MiB.
+const maxHistoryTableBytes = 400 << 10
+
+// WriteHistoryMarkdown writes the changes of the last night and the status of the cells for a job summary.
+func WriteHistoryMarkdown(w io.Writer, h *history.History) error {
+	var b strings.Builder
+	label, sentence := HistoryHeadline(h)
+	fmt.Fprintf(&b, "# Reckon history\n\n**%s** %s.\n\n%s\n", label, md(sentence), historyTotals(h))
+	section := func(title string, t judge.Table) {
+		if len(t.Rows) == 0 {
+			return
+		}
+		b.WriteString("\n## " + title + "\n\n")
+		markdownTable(&b, judge.Table{Head: t.Head})
+		limit := b.Len() + maxHistoryTableBytes
+		for i, row := range t.Rows {
+			row = lists.Map(row, md)
+			if b.Len()+len(strings.Join(row, " | ")) > limit {
+				fmt.Fprintf(&b, "\nThe JSON output has %s.\n", count(len(t.Rows)-i, "more row"))
+				return
+			}
+			markdownRow(&b, row...)
+		}
+	}
+	changes, cells := historyTables(h)
+	section("Changes since the previous night", changes)
+	section("Cells", cells)
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// WriteHistoryJSON writes the changes and the status of the cells, with a message for a chat webhook.
+func WriteHistoryJSON(w io.Writer, h *history.History) error {
+	return EncodeJSON(w, struct {
+		Format  string `json:"format"`
+		Changed bool   `json:"changed"`
+		Text    string `json:"text"`
+		*history.History
+	}{history.Format, h.HasChanged(), historyMessage(h), h})
+}
+
+// The message names at most this many changes, each in at most this many characters.
+const maxMessageChanges, maxMessageChangeLength = 5, 400
+
+// chatEscaper keeps text from becoming a link or a mention in Slack and in services with compatible webhooks.
+var chatEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "@", "@\u200b", "](", "]\u200b(")
+
+// historyMessage returns one paragraph that says what changed.
+func historyMessage(h *history.History) string {
+	_, sentence := HistoryHeadline(h)
+	parts := []string{"Reckon, " + sentence + "."}
+	changes := lists.Filter(h.Changes, func(c history.Change) bool { return c.Notify })
+	for _, c := range changes[:min(len(changes), maxMessageChanges)] {
+		text := []rune(fmt.Sprintf("[%s] %s: %s.", c.Kind, changeSubject(c), c.Description))
+		if len(text) > maxMessageChangeLength {
+			text = append(text[:maxMessageChangeLength], '…')
+		}
+		parts = append(parts, string(text))
+	}
+	if more := len(changes) - maxMessageChanges; more > 0 {
+		parts = append(parts, "The report has "+count(more, "more change")+".")
+	}
+	return chatEscaper.Replace(Sanitize(strings.Join(append(parts, historyTotals(h)), " ")))
+}
