@@ -64,7 +64,7 @@ WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 # Packages that start clusters go first. They mostly wait, so two more packages than cores run at
 # once.
 test: components
-	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p $$(($$(nproc) + 2)) ./harness/cli ./harness/workflow/engine ./...
+	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p $$(($$(nproc) + 2)) ./harness/reckontest ./harness/cli ./harness/workflow/engine ./...
 
 test-wide: TIER = wide
 test-wide: test
@@ -94,10 +94,11 @@ WITH_KIND := RECKON_TEST_KIND=$(CURDIR)/$(RECKON)
 test-nodes: kind-components
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 ./harness/infra/cluster/kind ./harness/infra/component/componenttest
 
-# Also runs drills on real pods, and a campaign as a Job.
+# Also runs drills on real pods, the Go API on kind, and a campaign as a Job.
 test-kind: TIER = wide
 test-kind: test-nodes
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 -run Pods ./harness/workflow/engine .
+	$(SHARED) $(WITH_KIND) $(TEST) -count 1 -run EndToEndOnKind ./drills
 	$(SHARED) $(WITH_KIND) $(TEST) -count 1 -run AsAJob ./harness/cli
 
 # Refreshes the pinned digests of all releases that the built-in drills use.

@@ -1,18 +1,13 @@
 package drills_test
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/onsi/ginkgo/v2"
-	"github.com/onsi/gomega"
-	"k8s.io/utils/clock"
 
-	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/cli"
-	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/reckontest"
 )
 
 // TestDrill runs a drill as a Ginkgo suite, for use with `go test` or the ginkgo command:
@@ -27,31 +22,11 @@ func TestDrill(t *testing.T) {
 	if name == "" {
 		t.Skip("RECKON_DRILL names no drill; it brings clusters up")
 	}
-	drill, err := drills.Find(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := plan.New(drill, plan.Overrides{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	t.Cleanup(cancel)
 	const results = "../results"
-	s, err := cli.NewSuite(p, results, cli.Environment{Out: t.Output(), Err: t.Output(), Getenv: os.Getenv, Clock: clock.RealClock{}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.RemoveSharedClusters(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	s.RegisterSpecs(ctx)
-	gomega.RegisterFailHandler(ginkgo.Fail)
+	reckontest.Drill{Name: name, ResultsDir: results}.Describe()
 	config, reporter := ginkgo.GinkgoConfiguration()
 	config.FailOnEmpty = true // fail if the filter selects nothing
-	ginkgo.RunSpecs(t, p.Drill, config, reporter)
+	ginkgo.RunSpecs(t, "drills", config, reporter)
 	if runs, err := os.ReadDir(filepath.Join(results, "runs")); err == nil {
 		t.Logf("%d entries in %s/runs, the newest run is latest", len(runs), results)
 	}

@@ -203,12 +203,13 @@ func TestTheProgramStaysLight(t *testing.T) {
 	}
 }
 
-// Only package suite and the test behind `go test ./drills` may import Ginkgo.
+// Only packages suite and reckontest, and the tests of drills, may import Ginkgo.
 func TestGinkgoStaysInItsPlace(t *testing.T) {
 	t.Parallel()
 	ginkgo := func(path string) bool { return within(path, "github.com/onsi/ginkgo") }
 	for _, p := range matching(t, "...") {
-		if slices.ContainsFunc(p.Imports, ginkgo) && p.ImportPath != module+"harness/workflow/suite" {
+		if slices.ContainsFunc(p.Imports, ginkgo) && p.ImportPath != module+"harness/workflow/suite" &&
+			p.ImportPath != module+"harness/reckontest" {
 			t.Errorf("%s imports Ginkgo", p.ImportPath)
 		}
 		tests := slices.ContainsFunc(p.TestImports, ginkgo) || slices.ContainsFunc(p.XTestImports, ginkgo)

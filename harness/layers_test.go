@@ -10,18 +10,19 @@ import (
 // layers lists the groups that each group may import, apart from itself and those in shared.
 // docs/architecture.md shows the same rules.
 var layers = map[string][]string{
-	"harness/cli":       append([]string{"harness/workflow", "drills", "scenarios", "results"}, libraries...),
-	"harness/workflow":  append([]string{"drills", "scenarios", "results"}, libraries...),
-	"drills":            append([]string{"scenarios"}, libraries...),
-	"scenarios":         libraries,
-	"harness/scenario":  {"harness/infra", "harness/judge", "harness/model", "harness/recording"},
-	"harness/report":    {"harness/judge", "harness/recording"},
-	"harness/infra":     {"harness/recording", "harness/model"},
-	"harness/judge":     {"harness/recording"},
-	"harness/recording": {"harness/model"},
-	"harness/manifest":  nil,
-	"harness/model":     nil,
-	"harness/util":      nil,
+	"harness/cli":        append([]string{"harness/workflow", "drills", "scenarios", "results"}, libraries...),
+	"harness/reckontest": append([]string{"harness/workflow", "drills", "scenarios"}, libraries...),
+	"harness/workflow":   append([]string{"drills", "scenarios", "results"}, libraries...),
+	"drills":             append([]string{"scenarios"}, libraries...),
+	"scenarios":          libraries,
+	"harness/scenario":   {"harness/infra", "harness/judge", "harness/model", "harness/recording"},
+	"harness/report":     {"harness/judge", "harness/recording"},
+	"harness/infra":      {"harness/recording", "harness/model"},
+	"harness/judge":      {"harness/recording"},
+	"harness/recording":  {"harness/model"},
+	"harness/manifest":   nil,
+	"harness/model":      nil,
+	"harness/util":       nil,
 }
 
 // libraries are the groups that know no particular scenario.

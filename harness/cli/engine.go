@@ -8,14 +8,11 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/infra/cluster/providers"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
@@ -40,17 +37,9 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 	if err != nil {
 		return nil, err
 	}
-	return &engine.Engine{
-		ResultsDir: results, Builder: builder, Clock: a.Clock, KeepCluster: keep, ReckonVersion: ownVersion(), OnProgress: st.PrintRunStep,
-		ProviderFor: func(cell plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
-			m := providers.Config{ClustersDir: clusters, Artifacts: parts, Builder: builder,
-				KubernetesVersion: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
-			if cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet) { // real nodes start slowly, so report each step
-				m.OnProgress = func(step string) { st.Printf("%s", step) }
-			}
-			return providers.New(cell.Provider, m)
-		},
-	}, nil
+	e := executor.NewEngine(results, clusters, builder, a.Clock, st)
+	e.KeepCluster, e.ReckonVersion = keep, ownVersion()
+	return e, nil
 }
 
 // addSourceFlag registers --source, and its hidden alias --from, on a command that downloads or builds

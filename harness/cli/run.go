@@ -12,7 +12,6 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/campaign"
-	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/job"
 	"reckon.dev/reckon/harness/workflow/lookup"
@@ -207,15 +206,4 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 			err, len(p.Cells), f.label, f.versions))
 	}
 	return err
-}
-
-// NewSuite returns the suite of a plan for callers that run Ginkgo themselves, such as `go test`. A
-// cell's components are built when its spec runs.
-func NewSuite(p *plan.Plan, results string, streams Environment) (*suite.Suite, error) {
-	a := &app{Environment: streams}
-	e, err := a.engine(results, false, a.newStatus())
-	if err != nil {
-		return nil, err
-	}
-	return &suite.Suite{Plan: p, RunCell: executor.NewBuildAndRunFunc(e), RemoveSharedClusters: e.Close}, nil
 }

@@ -84,6 +84,8 @@ func (e *AbortError) Unwrap() error { return e.Cause }
 type RunResult struct {
 	Dir RunDir
 	Run report.RunData
+	// Namespace held the run's objects.
+	Namespace string
 	// CleanupErr is set if the teardown left something behind.
 	CleanupErr error
 }
@@ -105,7 +107,7 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 	r.runtime = r.newRuntime()
 	err = r.runOnCluster(ctx)
 	e.clusters.runFinished(context.WithoutCancel(ctx), cell, r.progressf)
-	out := &RunResult{Dir: dir, CleanupErr: cleanupOf(err)}
+	out := &RunResult{Dir: dir, Namespace: r.namespace, CleanupErr: cleanupOf(err)}
 	switch {
 	case r.aborted != nil:
 		return out, &AbortError{r.aborted}

@@ -30,8 +30,6 @@ type Suite struct {
 	// RepetitionNumbers, if set, returns the repetition numbers to run for a cell. It must return
 	// Cell.Repetitions numbers. By default, they count up from 1.
 	RepetitionNumbers func(c plan.Cell) []int
-	// RemoveSharedClusters, if set, removes shared clusters. Callers of RegisterSpecs call it after RunSpecs.
-	RemoveSharedClusters func(ctx context.Context) error
 	// Timeout, if set, returns the time limit for one run of a cell. The default is three times the
 	// expected duration plus five minutes.
 	Timeout func(c plan.Cell) time.Duration
@@ -59,17 +57,17 @@ func (s *Suite) RegisterSpecs(ctx context.Context) *Scheduler {
 	ginkgo.Describe(s.Plan.Drill, func() {
 		for _, cell := range s.Plan.Cells {
 			body := func(ctx ginkgo.SpecContext) { spec(ctx, runs, cell) }
-			ginkgo.It(cell.Name, append(s.decorations(cell), body)...)
+			ginkgo.It(cell.Name, Decorations(cell), ginkgo.SpecTimeout(s.specTimeout()), body)
 		}
 	})
 	return runs
 }
 
-// decorations returns a spec's timeouts, its labels (scenario, provider and component versions) and
+// Decorations returns a spec's grace period, its labels (scenario, provider and component versions) and
 // its semantic version constraints.
-func (s *Suite) decorations(c plan.Cell) []any {
+func Decorations(c plan.Cell) []any {
 	labels := ginkgo.Labels{c.Scenario, c.Provider}
-	out := []any{ginkgo.SpecTimeout(s.specTimeout()), ginkgo.GracePeriod(time.Minute)}
+	out := []any{ginkgo.GracePeriod(time.Minute)}
 	for component, version := range c.Versions {
 		if dir, _ := scenario.SplitVersion(version); dir == "" {
 			labels = append(labels, component+"-"+version)

@@ -100,7 +100,7 @@ func Install(ctx context.Context, c Config) (*Istio, error) {
 	}
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	return nil, errors.Join(err, i.remove(cleanup)) // does not wait 30 s for the pods to terminate
+	return nil, errors.Join(err, i.Uninstall(cleanup)) // does not wait 30 s for the pods to terminate
 }
 
 // cleanupTimeout limits the clean-up after a failed Install.
@@ -190,8 +190,8 @@ func (i *Istio) await(ctx context.Context, charts charts) error {
 	return err
 }
 
-// remove uninstalls the istiod and base Helm releases.
-func (i *Istio) remove(ctx context.Context) error {
+// Uninstall removes the istiod and base Helm releases. The CRDs and the namespace remain.
+func (i *Istio) Uninstall(ctx context.Context) error {
 	releases := i.releases()
 	if err := errors.Join(releases.Uninstall(ctx, releaseIstiod), releases.Uninstall(ctx, releaseBase)); err != nil {
 		return fmt.Errorf("uninstalling Istio: %w", err)
