@@ -3,6 +3,7 @@ package xdsclient
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"slices"
 
 	_ "github.com/cncf/xds/go/udpa/type/v1" // TypedStruct, which has maps
@@ -18,6 +19,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/protofield"
 )
 
 var descriptors = map[recording.XDSType]protoreflect.MessageDescriptor{
@@ -42,25 +44,24 @@ func canonicalize(typ recording.XDSType, body []byte, refer func(recording.XDSTy
 
 // sortFields sorts a serialized message in place, which is possible because no length changes.
 func sortFields(message protoreflect.MessageDescriptor, body []byte, refer func(recording.XDSType, string)) error {
-	var buffer [8]field
-	fields, err := parseFields(buffer[:0], body)
-	if err != nil {
-		return err
+	fields := make([]protofield.Field, 0, 8) // enough for most messages, and not on the heap
+	if err := protofield.Each(body, func(f protofield.Field) error { fields = append(fields, f); return nil }); err != nil {
+		return fmt.Errorf("invalid protobuf: %w", err)
 	}
 	for _, f := range fields {
 		if nested := nestedType(message, fields, f); nested != nil {
-			if err := sortFields(nested, f.value, refer); err != nil {
+			if err := sortFields(nested, f.Bytes, refer); err != nil {
 				return err
 			}
 		}
 	}
 	findReference(message, fields, refer)
-	compare := func(a, b field) int {
-		if a.number != b.number {
-			return cmp.Compare(a.number, b.number)
+	compare := func(a, b protofield.Field) int {
+		if a.Number != b.Number {
+			return cmp.Compare(a.Number, b.Number)
 		}
-		if d := message.Fields().ByNumber(a.number); d != nil && d.IsMap() {
-			return cmp.Or(bytes.Compare(valueAt(a.value, 1), valueAt(b.value, 1)), bytes.Compare(a.value, b.value))
+		if d := message.Fields().ByNumber(a.Number); d != nil && d.IsMap() {
+			return cmp.Or(bytes.Compare(bytesAt(a.Bytes, 1), bytesAt(b.Bytes, 1)), bytes.Compare(a.Bytes, b.Bytes))
 		}
 		return 0
 	}
@@ -68,7 +69,7 @@ func sortFields(message protoreflect.MessageDescriptor, body []byte, refer func(
 		slices.SortStableFunc(fields, compare)
 		sorted := make([]byte, 0, len(body))
 		for _, f := range fields {
-			sorted = append(sorted, f.raw...)
+			sorted = append(sorted, f.Raw...)
 		}
 		copy(body, sorted)
 	}
@@ -76,35 +77,45 @@ func sortFields(message protoreflect.MessageDescriptor, body []byte, refer func(
 }
 
 // nestedType returns the type of the message in field f, or nil if it holds no known message.
-func nestedType(message protoreflect.MessageDescriptor, fields []field, f field) protoreflect.MessageDescriptor {
-	if message.FullName() == "google.protobuf.Any" && f.number == anyValue {
-		if t, err := protoregistry.GlobalTypes.FindMessageByURL(string(find(fields, anyTypeURL).value)); err == nil {
+func nestedType(message protoreflect.MessageDescriptor, fields []protofield.Field, f protofield.Field) protoreflect.MessageDescriptor {
+	if message.FullName() == "google.protobuf.Any" && f.Number == protofield.AnyValue {
+		if t, err := protoregistry.GlobalTypes.FindMessageByURL(string(find(fields, protofield.AnyTypeURL).Bytes)); err == nil {
 			return t.Descriptor()
 		}
-	} else if d := message.Fields().ByNumber(f.number); d != nil {
+	} else if d := message.Fields().ByNumber(f.Number); d != nil {
 		return d.Message()
 	}
 	return nil
 }
 
-// Field numbers of google.protobuf.Any.
-const anyTypeURL, anyValue protowire.Number = 1, 2
-
-func findReference(message protoreflect.MessageDescriptor, fields []field, refer func(recording.XDSType, string)) {
-	get := func(name protoreflect.Name) field { return find(fields, message.Fields().ByName(name).Number()) }
+// findReference calls refer if a message refers to a resource that Envoy subscribes to by name.
+func findReference(message protoreflect.MessageDescriptor, fields []protofield.Field, refer func(recording.XDSType, string)) {
+	get := func(name protoreflect.Name) protofield.Field {
+		return find(fields, message.Fields().ByName(name).Number())
+	}
 	const manager = "envoy.extensions.filters.network.http_connection_manager.v3."
 	switch message.FullName() {
 	case "envoy.config.cluster.v3.Cluster":
-		if get("type").varint == uint64(cluster.Cluster_EDS) {
+		if get("type").Integer == uint64(cluster.Cluster_EDS) {
 			const serviceName = 2
-			service := valueAt(get("eds_cluster_config").value, serviceName)
-			refer(recording.XDSEndpoints, cmp.Or(string(service), string(get("name").value)))
+			service := bytesAt(get("eds_cluster_config").Bytes, serviceName)
+			refer(recording.XDSEndpoints, cmp.Or(string(service), string(get("name").Bytes)))
 		}
 	case manager + "Rds":
-		refer(recording.XDSRoute, string(get("route_config_name").value))
+		refer(recording.XDSRoute, string(get("route_config_name").Bytes))
 	case manager + "HttpFilter", "envoy.config.listener.v3.Filter", "envoy.config.listener.v3.ListenerFilter":
-		if get("config_discovery").raw != nil {
-			refer(recording.XDSExtension, string(get("name").value))
+		if get("config_discovery").Raw != nil {
+			refer(recording.XDSExtension, string(get("name").Bytes))
 		}
 	}
+}
+
+// find returns the field with a number, or the zero value.
+func find(fields []protofield.Field, number protowire.Number) protofield.Field {
+	for _, f := range fields {
+		if f.Number == number {
+			return f
+		}
+	}
+	return protofield.Field{}
 }

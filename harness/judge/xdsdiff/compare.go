@@ -12,6 +12,8 @@ import (
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	"google.golang.org/protobuf/proto"
+
+	"reckon.dev/reckon/harness/util/protofield"
 )
 
 // kinds has the message type of each kind, and the noun with which summaries count it.
@@ -94,7 +96,7 @@ func (w *walker) compareResources(pair resourcePair) ([]*finding, error) {
 		if !ok {
 			return nil, fmt.Errorf("resource %q has the unknown kind %q", r.Name, r.Kind)
 		}
-		if _, err := splitFields(r.Data); err != nil {
+		if _, err := protofield.Split(r.Data); err != nil {
 			return nil, fmt.Errorf("%s %q is not a valid protobuf message: %w", kind.noun, r.Name, err)
 		}
 		values[i] = &message{desc: kind.message.ProtoReflect().Descriptor(), raw: r.Data}

@@ -3,7 +3,6 @@ package xdsdiff
 import (
 	"encoding/base64"
 	"encoding/json"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -19,6 +18,8 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/structpb"
+
+	"reckon.dev/reckon/harness/util/protofield"
 )
 
 // A decoded value is nil, a bool, a string, a json.Number, a []any, an object or a *message. It has
@@ -47,7 +48,7 @@ func (m *message) fields() object {
 	if m.decoded != nil {
 		return m.decoded
 	}
-	wire, err := splitFields(m.raw)
+	wire, err := protofield.Split(m.raw)
 	m.decoded = make(object, len(wire)+1)
 	if err != nil {
 		m.decoded[unknownPrefix+"invalid"] = base64.StdEncoding.EncodeToString(m.raw)
@@ -58,7 +59,7 @@ func (m *message) fields() object {
 	for _, w := range wire {
 		var field protoreflect.FieldDescriptor
 		if m.desc != nil {
-			field = m.desc.Fields().ByNumber(w.number)
+			field = m.desc.Fields().ByNumber(w.Number)
 		}
 		if field == nil || !m.set(field, w) {
 			m.setUnknown(w)
@@ -68,15 +69,15 @@ func (m *message) fields() object {
 }
 
 // set stores one wire field. It returns false if the encoding does not fit the field's type.
-func (m *message) set(field protoreflect.FieldDescriptor, w wireField) bool {
+func (m *message) set(field protoreflect.FieldDescriptor, w protofield.Field) bool {
 	name, expected := string(field.Name()), wireTypeOf(field.Kind())
 	switch {
 	case field.IsList():
-		items := []wireField{w}
-		if w.typ == protowire.BytesType && expected != protowire.BytesType {
-			items = splitPacked(w.bytes, expected)
+		items := []protofield.Field{w}
+		if w.Type == protowire.BytesType && expected != protowire.BytesType {
+			items = protofield.SplitPacked(w.Bytes, expected)
 		}
-		if len(items) == 0 || items[0].typ != expected {
+		if len(items) == 0 || items[0].Type != expected {
 			return false
 		}
 		list, _ := m.decoded[name].([]any)
@@ -84,20 +85,20 @@ func (m *message) set(field protoreflect.FieldDescriptor, w wireField) bool {
 			list = append(list, decodeValue(field, item))
 		}
 		m.decoded[name] = list
-	case w.typ != expected:
+	case w.Type != expected:
 		return false
 	case field.IsMap():
-		entry := (&message{desc: field.Message(), raw: w.bytes}).fields()
+		entry := (&message{desc: field.Message(), raw: w.Bytes}).fields()
 		if m.decoded[name] == nil {
 			m.decoded[name] = object{}
 		}
 		if entry["value"] == nil {
-			entry["value"] = decodeValue(field.MapValue(), wireField{})
+			entry["value"] = decodeValue(field.MapValue(), protofield.Field{})
 		}
 		m.decoded[name].(object)[text(entry["key"])] = entry["value"]
 	case name == "retry_on":
 		// The conditions are a set.
-		conditions := strings.Split(strings.ReplaceAll(string(w.bytes), " ", ""), ",")
+		conditions := strings.Split(strings.ReplaceAll(string(w.Bytes), " ", ""), ",")
 		slices.Sort(conditions)
 		m.decoded[name] = strings.Join(conditions, ",")
 	default:
@@ -107,8 +108,8 @@ func (m *message) set(field protoreflect.FieldDescriptor, w wireField) bool {
 }
 
 // setUnknown stores a wire field under its number. A field that occurs again becomes a list.
-func (m *message) setUnknown(w wireField) {
-	name, value := unknownPrefix+strconv.Itoa(int(w.number)), guessValue(w)
+func (m *message) setUnknown(w protofield.Field) {
+	name, value := unknownPrefix+strconv.Itoa(int(w.Number)), guessValue(w)
 	switch previous := m.decoded[name].(type) {
 	case nil:
 		m.decoded[name] = value
@@ -121,45 +122,45 @@ func (m *message) setUnknown(w wireField) {
 
 // guessValue decodes a field without its definition, for which the wire format does not distinguish
 // strings, messages and bytes.
-func guessValue(w wireField) any {
-	if w.typ != protowire.BytesType {
-		return json.Number(strconv.FormatUint(w.integer, 10))
+func guessValue(w protofield.Field) any {
+	if w.Type != protowire.BytesType {
+		return json.Number(strconv.FormatUint(w.Integer, 10))
 	}
-	s := string(w.bytes)
+	s := string(w.Bytes)
 	printable := utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
-	if _, err := splitFields(w.bytes); err == nil && !printable {
-		return &message{raw: w.bytes}
+	if _, err := protofield.Split(w.Bytes); err == nil && !printable {
+		return &message{raw: w.Bytes}
 	}
 	if utf8.ValidString(s) {
 		return s
 	}
-	return base64.StdEncoding.EncodeToString(w.bytes)
+	return base64.StdEncoding.EncodeToString(w.Bytes)
 }
 
-func decodeValue(field protoreflect.FieldDescriptor, w wireField) any {
+func decodeValue(field protoreflect.FieldDescriptor, w protofield.Field) any {
 	switch field.Kind() {
 	case protoreflect.MessageKind:
-		return decodeMessage(field.Message(), w.bytes)
+		return decodeMessage(field.Message(), w.Bytes)
 	case protoreflect.StringKind:
-		return string(w.bytes)
+		return string(w.Bytes)
 	case protoreflect.BytesKind:
-		return base64.StdEncoding.EncodeToString(w.bytes)
+		return base64.StdEncoding.EncodeToString(w.Bytes)
 	case protoreflect.BoolKind:
-		return w.integer != 0
+		return w.Integer != 0
 	case protoreflect.EnumKind:
-		if value := field.Enum().Values().ByNumber(protoreflect.EnumNumber(w.integer)); value != nil {
+		if value := field.Enum().Values().ByNumber(protoreflect.EnumNumber(w.Integer)); value != nil {
 			return string(value.Name())
 		}
 	case protoreflect.DoubleKind:
-		return floatValue(math.Float64frombits(w.integer), 64)
+		return floatValue(math.Float64frombits(w.Integer), 64)
 	case protoreflect.FloatKind:
-		return floatValue(float64(math.Float32frombits(uint32(w.integer))), 32)
+		return floatValue(float64(math.Float32frombits(uint32(w.Integer))), 32)
 	case protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.Fixed32Kind, protoreflect.Fixed64Kind:
-		return json.Number(strconv.FormatUint(w.integer, 10))
+		return json.Number(strconv.FormatUint(w.Integer, 10))
 	case protoreflect.Sint32Kind, protoreflect.Sint64Kind:
-		return json.Number(strconv.FormatInt(protowire.DecodeZigZag(w.integer), 10))
+		return json.Number(strconv.FormatInt(protowire.DecodeZigZag(w.Integer), 10))
 	}
-	return json.Number(strconv.FormatInt(int64(w.integer), 10))
+	return json.Number(strconv.FormatInt(int64(w.Integer), 10))
 }
 
 func floatValue(f float64, bits int) any {
@@ -175,8 +176,8 @@ func decodeMessage(desc protoreflect.MessageDescriptor, raw []byte) any {
 	m := &message{desc: desc, raw: raw}
 	switch desc.ParentFile().Path() {
 	case "google/protobuf/wrappers.proto":
-		if wire, err := splitFields(raw); err == nil && len(wire) <= 1 {
-			return decodeValue(desc.Fields().Get(0), append(wire, wireField{})[0])
+		if wire, err := protofield.Split(raw); err == nil && len(wire) <= 1 {
+			return decodeValue(desc.Fields().Get(0), append(wire, protofield.Field{})[0])
 		}
 	case "google/protobuf/duration.proto":
 		if d := new(durationpb.Duration); proto.Unmarshal(raw, d) == nil {
@@ -252,62 +253,6 @@ func unpackTypedStruct(raw []byte) (any, bool) {
 }
 
 func typeName(typeURL string) string { return typeURL[strings.LastIndexByte(typeURL, '/')+1:] }
-
-// wireField is one encoded field.
-type wireField struct {
-	number  protowire.Number
-	typ     protowire.Type
-	integer uint64
-	bytes   []byte
-}
-
-func splitFields(raw []byte) ([]wireField, error) {
-	var fields []wireField
-	for len(raw) > 0 {
-		number, typ, n := protowire.ConsumeTag(raw)
-		if n < 0 {
-			return nil, protowire.ParseError(n)
-		}
-		w, size := consumeValue(raw[n:], typ)
-		if size < 0 {
-			return nil, fmt.Errorf("field %d: %w", number, protowire.ParseError(size))
-		}
-		w.number = number
-		fields, raw = append(fields, w), raw[n+size:]
-	}
-	return fields, nil
-}
-
-// splitPacked returns the items of a packed list, or nil if it is not valid.
-func splitPacked(raw []byte, typ protowire.Type) []wireField {
-	var items []wireField
-	for len(raw) > 0 {
-		w, size := consumeValue(raw, typ)
-		if size < 0 {
-			return nil
-		}
-		items, raw = append(items, w), raw[size:]
-	}
-	return items
-}
-
-// consumeValue returns the value at the start of raw and its size, which is negative on error.
-func consumeValue(raw []byte, typ protowire.Type) (w wireField, size int) {
-	w.typ, size = typ, -1
-	switch typ {
-	case protowire.VarintType:
-		w.integer, size = protowire.ConsumeVarint(raw)
-	case protowire.Fixed64Type:
-		w.integer, size = protowire.ConsumeFixed64(raw)
-	case protowire.Fixed32Type:
-		var v uint32
-		v, size = protowire.ConsumeFixed32(raw)
-		w.integer = uint64(v)
-	case protowire.BytesType:
-		w.bytes, size = protowire.ConsumeBytes(raw)
-	}
-	return w, size
-}
 
 func wireTypeOf(kind protoreflect.Kind) protowire.Type {
 	switch kind {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +12,8 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"reckon.dev/reckon/harness/util/protofield"
 )
 
 // xDS resource types, in the order in which Envoy requests them.
@@ -72,7 +73,10 @@ func (codec) Unmarshal(data mem.BufferSlice, v any) error {
 	}
 	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer whole.Free()
-	return a.parse(whole.ReadOnlyData())
+	if err := a.parse(whole.ReadOnlyData()); err != nil {
+		return fmt.Errorf("the xDS response is not valid protobuf: %w", err)
+	}
+	return nil
 }
 
 // parse reads a DeltaDiscoveryResponse
@@ -91,7 +95,7 @@ func (a *response) parse(raw []byte) error {
 		case 6:
 			a.removed = append(a.removed, string(value))
 		case 7:
-			id, err := fieldAt(value, 1)
+			id, err := protofield.BytesAt(value, 1)
 			a.replica = replicaName(id)
 			return err
 		}
@@ -106,7 +110,7 @@ func (a *response) parse(raw []byte) error {
 			return err
 		}
 		if a.keepRoutes && a.typ == routeType {
-			body, _ := fieldAt(raw, 2, anyValue) // parseResource has read it
+			body, _ := protofield.BytesAt(raw, 2, protofield.AnyValue) // parseResource has read it
 			a.routes = append(a.routes, bytes.Clone(body))
 		}
 	}
@@ -133,7 +137,7 @@ func parseResource(typ string, raw []byte) (resource, error) {
 		case 1:
 			version = value
 		case 2:
-			body, err := fieldAt(value, anyValue)
+			body, err := protofield.BytesAt(value, protofield.AnyValue)
 			if err != nil {
 				return err
 			}
@@ -163,21 +167,21 @@ func references(typ string, body []byte) ([]string, error) {
 // (config/cluster/v3/cluster.pb.go).
 func endpointsOf(cluster []byte) ([]string, error) {
 	var name, service string
-	delivered := false
-	err := each(cluster, func(n protowire.Number, value []byte, number uint64) error {
-		switch n {
+	isEDS := false
+	err := protofield.Each(cluster, func(f protofield.Field) error {
+		switch f.Number {
 		case 1:
-			name = string(value)
+			name = string(f.Bytes)
 		case 2:
-			delivered = number == 3
+			isEDS = f.Integer == 3
 		case 3:
-			found, err := fieldAt(value, 2)
+			found, err := protofield.BytesAt(f.Bytes, 2)
 			service = string(found)
 			return err
 		}
 		return nil
 	})
-	if err != nil || !delivered {
+	if err != nil || !isEDS {
 		return nil, err
 	}
 	return []string{cmp.Or(service, name)}, nil
@@ -193,11 +197,11 @@ func routesOf(listener []byte) ([]string, error) {
 		if n != filters {
 			return nil
 		}
-		typ, err := fieldAt(filter, typedConfig, anyTypeURL)
+		typ, err := protofield.BytesAt(filter, typedConfig, protofield.AnyTypeURL)
 		if err != nil || !bytes.HasSuffix(typ, []byte(".HttpConnectionManager")) {
 			return err
 		}
-		name, err := fieldAt(filter, typedConfig, anyValue, rds, routeConfigName)
+		name, err := protofield.BytesAt(filter, typedConfig, protofield.AnyValue, rds, routeConfigName)
 		if name != nil {
 			out = append(out, string(name))
 		}
@@ -212,64 +216,12 @@ func routesOf(listener []byte) ([]string, error) {
 	return out, err
 }
 
-// Field numbers of google.protobuf.Any.
-const anyTypeURL, anyValue = 1, 2
-
-// fieldAt returns the length-delimited field at a path of field numbers in a serialized protobuf
-// message, or nil if it is not set.
-func fieldAt(message []byte, path ...protowire.Number) (found []byte, err error) {
-	err = fields(message, func(n protowire.Number, value []byte) error {
-		if n == path[0] {
-			found = value
-		}
-		return nil
-	})
-	if err != nil || len(path) == 1 {
-		return found, err
-	}
-	return fieldAt(found, path[1:]...)
-}
-
-var errWire = errors.New("the xDS response is not valid protobuf")
-
 // fields calls do for each length-delimited field of a protobuf message.
 func fields(raw []byte, do func(protowire.Number, []byte) error) error {
-	return each(raw, func(n protowire.Number, value []byte, _ uint64) error {
-		if value == nil {
+	return protofield.Each(raw, func(f protofield.Field) error {
+		if f.Type != protowire.BytesType {
 			return nil
 		}
-		return do(n, value)
+		return do(f.Number, f.Bytes)
 	})
-}
-
-// each calls do for each length-delimited field (with a non-nil value) and each varint field (with
-// its number) of a protobuf message.
-func each(raw []byte, do func(n protowire.Number, value []byte, number uint64) error) error {
-	for len(raw) > 0 {
-		n, typ, size := protowire.ConsumeTag(raw)
-		if size < 0 {
-			return errWire
-		}
-		raw = raw[size:]
-		var value []byte
-		var number uint64
-		switch typ {
-		case protowire.BytesType:
-			value, size = protowire.ConsumeBytes(raw)
-		case protowire.VarintType:
-			number, size = protowire.ConsumeVarint(raw)
-		default:
-			size = protowire.ConsumeFieldValue(n, typ, raw)
-		}
-		if size < 0 {
-			return errWire
-		}
-		raw = raw[size:]
-		if typ == protowire.BytesType || typ == protowire.VarintType {
-			if err := do(n, value, number); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
