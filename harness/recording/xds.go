@@ -1,5 +1,7 @@
 package recording
 
+import "strings"
+
 // XDS is an observation of the configuration that istiod sends to simulated proxies. Exactly one of
 // the fields is set.
 type XDS struct {
@@ -28,6 +30,23 @@ const (
 // XDSTypes returns all resource types, in the order in which Envoy subscribes to them.
 func XDSTypes() []XDSType {
 	return []XDSType{XDSCluster, XDSEndpoints, XDSListener, XDSRoute, XDSExtension}
+}
+
+// ClusterName holds the parts of the name that istiod gives to an Envoy cluster, such as
+// "outbound|80|v1|reviews.shop.svc.cluster.local".
+type ClusterName struct{ Direction, Port, Subset, Host string }
+
+// ParseClusterName splits a cluster's name. It returns the zero value and false for any other form.
+func ParseClusterName(name string) (ClusterName, bool) {
+	parts := strings.Split(name, "|")
+	if len(parts) != 4 {
+		return ClusterName{}, false
+	}
+	return ClusterName{parts[0], parts[1], parts[2], parts[3]}, true
+}
+
+func (c ClusterName) String() string {
+	return c.Direction + "|" + c.Port + "|" + c.Subset + "|" + c.Host
 }
 
 // XDSProxy describes a simulated proxy. It is recorded when the proxy connects.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -132,20 +133,6 @@ func (t *tracer) trace(f *finding, before, after any) []Source {
 	})
 }
 
-// SplitClusterName returns the subset and the host of a name such as "outbound|80|v1|host". Both are
-// empty for any other form.
-func SplitClusterName(name string) (subset, host string) {
-	if parts := strings.Split(name, "|"); len(parts) == 4 {
-		return parts[2], parts[3]
-	}
-	return "", ""
-}
-
-func subsetOf(cluster string) string {
-	subset, _ := SplitClusterName(cluster)
-	return subset
-}
-
 // traceItem returns the objects behind an item of a list, or behind a resource if field is empty.
 func (t *tracer) traceItem(f *finding, field string, v any) []Source {
 	sources := t.configured(v)
@@ -235,7 +222,13 @@ func (t *tracer) services(host string) []Source {
 	return sources
 }
 
-// hostOf returns the host in a cluster name such as "outbound|80|v1|host", or "".
+func subsetOf(cluster string) string {
+	name, _ := recording.ParseClusterName(cluster)
+	return name.Subset
+}
+
+// hostOf returns the host in a cluster name such as "outbound|80|v1|host" or in its SNI form
+// "outbound_.80_.v1_.host", or "".
 func hostOf(cluster string) string {
 	for _, separator := range []string{"|", "_."} {
 		if parts := strings.SplitN(cluster, separator, 4); len(parts) == 4 {

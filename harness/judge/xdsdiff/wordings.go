@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -81,7 +82,7 @@ var wordings = []wording{
 	{pattern: `retry_policy|retry_budget`, topic: TopicRetries},
 
 	{pattern: `request_mirror_policies$`, topic: TopicMirrors, phrase: func(f *finding, before, after any) string {
-		return toggle("mirror requests to "+clusterName(get(firstSet(after, before), "cluster")))(f, before, after)
+		return toggle("mirror requests to "+shortClusterName(get(firstSet(after, before), "cluster")))(f, before, after)
 	}},
 	{pattern: `\.disable_shadow_host_suffix_append$`, topic: TopicMirrors, phrase: func(_ *finding, _, after any) string {
 		return nowOrNoLonger(after != true) + `append "-shadow" to the host of mirrored requests`
@@ -302,7 +303,7 @@ func destinationPhrase(_ *finding, before, after any) string {
 func destination(v any) string {
 	v = firstSet(firstSet(get(v, "cluster"), get(v, "weighted_clusters", "clusters")), v)
 	if itemsOf(v) == nil {
-		return clusterName(v)
+		return shortClusterName(v)
 	}
 	weightOf := func(c any) float64 { weight, _ := strconv.ParseFloat(text(get(c, "weight")), 64); return weight }
 	total := 0.0
@@ -310,15 +311,15 @@ func destination(v any) string {
 		total += weightOf(c)
 	}
 	return strings.Join(lists.Map(itemsOf(v), func(c any) string {
-		return fmt.Sprintf("%s (%.4g %%)", clusterName(get(c, "name")), 100*weightOf(c)/max(total, 1))
+		return fmt.Sprintf("%s (%.4g %%)", shortClusterName(get(c, "name")), 100*weightOf(c)/max(total, 1))
 	}), " and ")
 }
 
-// clusterName shortens "outbound|80|v1|reviews.shop.svc.cluster.local" to "reviews.shop:80 v1".
-func clusterName(v any) string {
-	parts := strings.Split(text(v), "|")
-	if len(parts) != 4 || parts[0] != "outbound" {
+// shortClusterName shortens "outbound|80|v1|reviews.shop.svc.cluster.local" to "reviews.shop:80 v1".
+func shortClusterName(v any) string {
+	name, _ := recording.ParseClusterName(text(v))
+	if name.Direction != "outbound" {
 		return brief(v)
 	}
-	return strings.TrimSpace(strings.TrimSuffix(parts[3], ".svc.cluster.local") + ":" + parts[1] + " " + parts[2])
+	return strings.TrimSpace(strings.TrimSuffix(name.Host, ".svc.cluster.local") + ":" + name.Port + " " + name.Subset)
 }

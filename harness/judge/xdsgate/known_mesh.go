@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/xdsdiff"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -73,10 +74,10 @@ func tracedTo(kind string) func(*mesh, xdsdiff.Occurrence) bool {
 
 // inheritsTLSMode reports whether o is in a subset without TLS settings of a rule that has some.
 func (m *mesh) inheritsTLSMode(o xdsdiff.Occurrence) bool {
-	name, host := xdsdiff.SplitClusterName(o.Resource)
-	for _, rule := range m.rules[host] {
+	cluster, _ := recording.ParseClusterName(o.Resource)
+	for _, rule := range m.rules[cluster.Host] {
 		for _, subset := range rule.Subsets {
-			if subset.Name == name && subset.TrafficPolicy.TLS == nil && rule.TrafficPolicy.TLS != nil {
+			if subset.Name == cluster.Subset && subset.TrafficPolicy.TLS == nil && rule.TrafficPolicy.TLS != nil {
 				return true
 			}
 		}
@@ -110,7 +111,7 @@ func (m *mesh) isFromForeignGateway(o xdsdiff.Occurrence) bool {
 // lists beside ".".
 func (m *mesh) isNewlyExported(o xdsdiff.Occurrence) bool {
 	sources := o.Sources
-	if _, host := xdsdiff.SplitClusterName(o.Resource); host == "kubernetes.default.svc.cluster.local" {
+	if cluster, _ := recording.ParseClusterName(o.Resource); cluster.Host == "kubernetes.default.svc.cluster.local" {
 		sources = []xdsdiff.Source{{Kind: "Service", Namespace: "default"}} // it is in no manifest
 	}
 	return slices.ContainsFunc(sources, func(s xdsdiff.Source) bool {
@@ -143,7 +144,7 @@ func (m *mesh) hasAmbiguousHost(o xdsdiff.Occurrence) bool {
 
 // hasUnmergedRules reports whether o's host has DestinationRules that differ in exportTo.
 func (m *mesh) hasUnmergedRules(o xdsdiff.Occurrence) bool {
-	_, host := xdsdiff.SplitClusterName(o.Resource)
-	rules := m.rules[host]
+	cluster, _ := recording.ParseClusterName(o.Resource)
+	rules := m.rules[cluster.Host]
 	return slices.ContainsFunc(rules, func(r *spec) bool { return !slices.Equal(union(r.ExportTo, nil), union(rules[0].ExportTo, nil)) })
 }

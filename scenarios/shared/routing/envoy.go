@@ -178,10 +178,10 @@ func (e *envoy) allRoutes() (out []envoyRoute) {
 // parseCluster returns the target of a cluster such as "outbound|80|canary|shop.prod.svc.cluster.local",
 // and its name without the run's namespace, which differs in every run.
 func parseCluster(name, namespace string) (to target, shortName string) {
-	parts := strings.Split(name, "|")
-	if len(parts) != 4 {
+	cluster, ok := recording.ParseClusterName(name)
+	if !ok {
 		return target{service: name}, name
 	}
-	parts[3] = serviceName(parts[3], namespace)
-	return target{service: parts[3], subset: parts[2]}, strings.Join(parts, "|")
+	cluster.Host = serviceName(cluster.Host, namespace)
+	return target{service: cluster.Host, subset: cluster.Subset}, cluster.String()
 }

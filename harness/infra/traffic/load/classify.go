@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -85,15 +86,9 @@ var clusterName = regexp.MustCompile(`outbound\|\d*\|[^|"\s]*\|[^|"\\\s:,]+`)
 // target returns the short name under which an xDS cluster is recorded: its Istio subset, or else
 // the first label of its host. It returns "" for cluster names in another format.
 func target(cluster string) string {
-	parts := strings.Split(cluster, "|")
-	if len(parts) != 4 {
-		return ""
-	}
-	if parts[2] != "" {
-		return parts[2]
-	}
-	label, _, _ := strings.Cut(parts[3], ".")
-	return label
+	name, _ := recording.ParseClusterName(cluster)
+	label, _, _ := strings.Cut(name.Host, ".")
+	return cmp.Or(name.Subset, label)
 }
 
 func truncate(text string) string {
