@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // TrafficMeasure selects statistics on a load client's requests that the report shows but that cannot fail
@@ -330,10 +331,10 @@ func (d PropagationDelay) measureResponses(set *series.Set, from *series.Series,
 		}
 	}
 	if unseen > 0 {
-		r.Note = fmt.Sprintf("%s not measurable: the previous weight was neither 0 nor 100 %%", countOf(unseen, "change"))
+		r.Note = fmt.Sprintf("%s not measurable: the previous weight was neither 0 nor 100 %%", plural.Count(unseen, "change"))
 	}
 	if few > 0 {
-		r.Note = joinNotes(r.Note, fmt.Sprintf("%s with too few requests", countOf(few, "change")))
+		r.Note = joinNotes(r.Note, fmt.Sprintf("%s with too few requests", plural.Count(few, "change")))
 	}
 	r.put(len(changes), took)
 	r.MaxOverestimateSec = round(worst)

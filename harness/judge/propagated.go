@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // PropagationCheck checks that every change of SourceSeries appears in FollowerSeries within
@@ -160,27 +161,19 @@ func describeDelays(all []propagation) (string, []series.Value) {
 			missed++
 		}
 	}
-	text := fmt.Sprintf("%s: none arrived", countOf(len(all), "change"))
+	text := fmt.Sprintf("%s: none arrived", plural.Count(len(all), "change"))
 	values := IntsToValues(len(all))
 	switch d, ok := summarizeDurations(took); {
 	case len(took) == 1 && len(all) == 1:
 		text = "1 change: " + seconds(took[0])
 		values = append(values, durations(took[0])...)
 	case ok:
-		text = fmt.Sprintf("%s: %s to %s (median %s)", countOf(len(all), "change"), seconds(d.shortest), seconds(d.longest), seconds(d.median))
+		text = fmt.Sprintf("%s: %s to %s (median %s)", plural.Count(len(all), "change"), seconds(d.shortest), seconds(d.longest), seconds(d.median))
 		values = append(values, durations(d.shortest, d.longest, d.median)...)
 	}
 	values = append(values, NamedCounts(map[string]int{"overtaken": overtaken, "already": already, "missed": missed})...)
 	return text + countSuffix(int64(overtaken), "superseded by the next change") + countSuffix(int64(already), "already at that value") +
 		countSuffix(int64(missed), "late or missing"), values
-}
-
-// countOf formats a count with its noun in the singular or plural: "1 change", "2 changes".
-func countOf(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 type durationSummary struct{ shortest, median, longest time.Duration }

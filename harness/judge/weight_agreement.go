@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // WeightAgreementCheck checks that a canary's traffic weight is the same in the Rollout status, the
@@ -163,7 +164,7 @@ func (w *agreementEvaluator) finding() Finding {
 		}
 	}
 	if n := len(w.out); n > 0 {
-		f.Observed = fmt.Sprintf("%s, %d unexplained", countOf(n, "disagreement"), unexplained)
+		f.Observed = fmt.Sprintf("%s, %d unexplained", plural.Count(n, "disagreement"), unexplained)
 		f.Values = IntsToValues(n, unexplained)
 		if n == 1 { // an isolated disagreement is a category of its own in comparisons
 			f.Values[0] = series.Text("isolated")

@@ -15,6 +15,12 @@ func StringAt(m map[string]any, path ...string) string {
 	return s
 }
 
+// StringsAt returns the strings in the list at a path in a manifest.
+func StringsAt(m map[string]any, path ...string) []string {
+	last := len(path) - 1
+	return itemsOfType[string](MapAt(m, path[:last]...)[path[last]])
+}
+
 // MapsIn returns the maps in a list field.
 func MapsIn(m map[string]any, field string) []map[string]any {
 	return itemsOfType[map[string]any](m[field])

@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/stats"
 )
 
@@ -14,7 +15,7 @@ import (
 func (c *pairComparer) claims() {
 	inA, idsA := claimsByID(c.a)
 	inB, idsB := claimsByID(c.b)
-	for _, id := range distinct(append(idsA, idsB...)) {
+	for _, id := range lists.Unique(append(idsA, idsB...)) {
 		a, b := inA[id], inB[id]
 		d := Difference{Kind: KindClaim, SubjectID: id, A: claimSummary(a), B: claimSummary(b),
 			series: append(checkedSeries(c.a, id), checkedSeries(c.b, id)...), p: 1}
@@ -50,7 +51,7 @@ func (c *pairComparer) differInCoverage() bool {
 // results in order, with duplicates.
 func resultsByID[R any](runs []JudgedRun, results func(JudgedRun) []R, id func(R) string) (byID map[string][]R, ids []string) {
 	byID = map[string][]R{}
-	for _, r := range slices.Concat(mapSlice(runs, results)...) {
+	for _, r := range slices.Concat(lists.Map(runs, results)...) {
 		byID[id(r)], ids = append(byID[id(r)], r), append(ids, id(r))
 	}
 	return byID, ids
@@ -89,7 +90,7 @@ func claimSummary(rs []judge.ClaimResult) RunSetResult {
 
 // joinDistinct joins up to three distinct values with "or" and counts the rest.
 func joinDistinct(values []string) string {
-	out := distinct(values)
+	out := lists.Unique(values)
 	const most = 3
 	if len(out) > most {
 		return strings.Join(out[:most], " or ") + fmt.Sprintf(" or %d other values", len(out)-most)
@@ -98,7 +99,7 @@ func joinDistinct(values []string) string {
 }
 
 func claimStatuses(rs []judge.ClaimResult) []judge.Status {
-	return mapSlice(rs, func(r judge.ClaimResult) judge.Status { return r.Status })
+	return lists.Map(rs, func(r judge.ClaimResult) judge.Status { return r.Status })
 }
 
 // formatStatuses summarizes statuses: "held", or "held in 2 of 3 runs, broken in 1 of 3 runs".
@@ -184,7 +185,7 @@ func (c *pairComparer) compareObservations(d Difference, a, b []judge.ClaimResul
 	}
 	if len(differing) == 1 {
 		value := func(r judge.ClaimResult) float64 { return r.Values[differing[0]].Num }
-		c.compareNumbers(d, mapSlice(a, value), mapSlice(b, value), a[0].Unit)
+		c.compareNumbers(d, lists.Map(a, value), lists.Map(b, value), a[0].Unit)
 	}
 }
 
@@ -233,7 +234,7 @@ func (c *pairComparer) compareNumbers(d Difference, a, b []float64, unit string)
 func (c *pairComparer) guards() {
 	inA, idsA := guardsByID(c.a)
 	inB, idsB := guardsByID(c.b)
-	for _, id := range distinct(append(idsA, idsB...)) {
+	for _, id := range lists.Unique(append(idsA, idsB...)) {
 		a, b := inA[id], inB[id]
 		first := slices.Concat(a, b)[0]
 		c.noteUnreliable(KindGuard, id, first.Title, guardStatuses(a), guardStatuses(b))
@@ -244,7 +245,7 @@ func (c *pairComparer) guards() {
 		}
 		c.guard(id, a, b)
 		above := func(r judge.GuardResult) float64 { return r.SecondsAboveLimit }
-		c.compareDurations("above the limit of "+id, first.Name()+", time above the limit", mapSlice(a, above), mapSlice(b, above))
+		c.compareDurations("above the limit of "+id, first.Name()+", time above the limit", lists.Map(a, above), lists.Map(b, above))
 	}
 }
 
@@ -288,7 +289,7 @@ func guardsByID(runs []JudgedRun) (map[string][]judge.GuardResult, []string) {
 }
 
 func guardStatuses(rs []judge.GuardResult) []judge.Status {
-	return mapSlice(rs, func(r judge.GuardResult) judge.Status { return r.Status })
+	return lists.Map(rs, func(r judge.GuardResult) judge.Status { return r.Status })
 }
 
 func guardSummary(rs []judge.GuardResult) RunSetResult {
@@ -341,7 +342,7 @@ func formatRange(values []float64, unit string) string {
 	if len(values) == 0 {
 		return "no value"
 	}
-	sorted := mapSlice(slices.Sorted(slices.Values(values)), func(v float64) string { return judge.FormatValue(v, unit) })
+	sorted := lists.Map(slices.Sorted(slices.Values(values)), func(v float64) string { return judge.FormatValue(v, unit) })
 	lowest, highest := sorted[0], sorted[len(sorted)-1]
 	if lowest == highest {
 		return lowest

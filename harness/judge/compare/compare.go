@@ -21,6 +21,7 @@ import (
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/stats"
 )
 
@@ -308,7 +309,7 @@ func (c *Comparison) testSignificance() {
 			}
 		}
 	}
-	ps := mapSlice(tested, func(d *Difference) float64 { return d.p })
+	ps := lists.Map(tested, func(d *Difference) float64 { return d.p })
 	for i, found := range stats.BenjaminiHochberg(ps, c.SignificanceLevel) {
 		switch {
 		case found:

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/stats"
 )
 
@@ -137,7 +138,7 @@ func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others []int) {
 		}
 		about = append(about, o.all[j].series)
 	}
-	d := Difference{Kind: KindOrder, SubjectID: o.all[i].String(), series: distinct(about), separated: true}
+	d := Difference{Kind: KindOrder, SubjectID: o.all[i].String(), series: lists.Unique(about), separated: true}
 	d.A.Observed, d.B.Observed = neighbours(before, after), neighbours(after, before)
 	d.p = min(1, float64(max(o.uneven, 1))*stats.MinPValue(len(h.a), len(h.b)))
 	h.attributeOrderToModel(&d)

@@ -7,12 +7,13 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/stats"
 )
 
 // compareTrajectories compares the values, extremes, event order and step durations of both sides.
 func (c *pairComparer) compareTrajectories() {
-	h := trajectoryComparer{pairComparer: c, a: mapSlice(c.a, trajectoryOf), b: mapSlice(c.b, trajectoryOf)}
+	h := trajectoryComparer{pairComparer: c, a: lists.Map(c.a, trajectoryOf), b: lists.Map(c.b, trajectoryOf)}
 	for _, name := range h.names() {
 		h.values(name)
 		h.extreme(name, "highest", func(t trajectory) map[string]float64 { return t.highest })
@@ -97,7 +98,7 @@ func (h *trajectoryComparer) values(name string) {
 // version.
 func (h *trajectoryComparer) varying(name string) {
 	for i, ts := range [][]trajectory{h.a, h.b} {
-		sequences := distinct(mapSlice(ts, func(t trajectory) string { return strings.Join(t.values[name], arrow) }))
+		sequences := lists.Unique(lists.Map(ts, func(t trajectory) string { return strings.Join(t.values[name], arrow) }))
 		if len(sequences) > 1 {
 			h.Variations = append(h.Variations, Variation{Side: sideNames[i], Kind: KindTransition, SubjectID: name,
 				Description: fmt.Sprintf("%d different sequences in %d runs", len(sequences), len(ts))})
@@ -189,8 +190,8 @@ func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) map
 // steps compares how long the script's steps took.
 func (h *trajectoryComparer) steps() {
 	steps := func(t trajectory) map[string]float64 { return t.steps }
-	names := mapSlice(h.pairComparer.a[0].SeriesSet.Steps, func(s series.ScriptStep) string { return s.Name })
-	for _, name := range distinct(names) {
+	names := lists.Map(h.pairComparer.a[0].SeriesSet.Steps, func(s series.ScriptStep) string { return s.Name })
+	for _, name := range lists.Unique(names) {
 		if _, ok := h.a[0].steps[name]; ok {
 			h.compareDurations("step "+name, "", collect(h.a, steps, name), collect(h.b, steps, name))
 		}

@@ -118,6 +118,9 @@ func (s Source) String() string {
 	return s.Kind + " " + s.Namespace + "/" + s.Name
 }
 
+// ID returns the source without its file and line, which differ between two versions of an object.
+func (s Source) ID() Source { return Source{Kind: s.Kind, Namespace: s.Namespace, Name: s.Name} }
+
 // Object is one of the user's objects, to which changes can be traced.
 type Object struct {
 	Source

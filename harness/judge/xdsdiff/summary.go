@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // summarize describes a group in one sentence.
@@ -40,7 +41,7 @@ func subjectOf(group []*occurrence) string {
 		noun = "unhealthy " + noun
 	}
 	traced := lists.Filter(group, func(o *occurrence) bool { return len(o.sources) > 0 })
-	subject, isResource := count(n, noun), first.subject == ""
+	subject, isResource := plural.Count(n, noun), first.subject == ""
 	if n == 1 && (first.isWhole() && first.noun != nounFilterChain || isResource && traced == nil) {
 		subject = strings.TrimSpace(noun + " " + first.subjectKey)
 	}
@@ -84,7 +85,7 @@ func originOf(traced []*occurrence) string {
 		if len(same) == 1 {
 			return same[0].String()
 		}
-		return count(len(same), same[0].Kind)
+		return plural.Count(len(same), same[0].Kind)
 	}), " and ")
 }
 
@@ -161,33 +162,11 @@ func brief(v any) string {
 	return string(toJSON(v))
 }
 
-// count returns a number and a noun, as in "2 ServiceEntries".
-func count(n int, noun string) string {
-	if n != 1 {
-		noun = addS(noun)
-	}
-	return strconv.Itoa(n) + " " + noun
-}
-
-// addS returns the plural of a noun, or the third person of a verb.
-func addS(word string) string {
-	switch {
-	case word == "are":
-		return "is"
-	case word == "have":
-		return "has"
-	case strings.HasSuffix(word, "y") && !strings.HasSuffix(word, "ay"):
-		return word[:len(word)-1] + "ies"
-	case strings.HasSuffix(word, "ch"):
-		return word + "es"
-	}
-	return word + "s"
-}
-
 // singular conjugates the verb of a predicate, which is its first word after any adverbs.
 func singular(predicate string) string {
 	words := strings.Split(predicate, " ")
 	verb := slices.IndexFunc(words, func(w string) bool { return !slices.Contains([]string{"now", "also", "no", "longer"}, w) })
-	words[verb] = addS(words[verb])
+	irregular := map[string]string{"are": "is", "have": "has"}
+	words[verb] = cmp.Or(irregular[words[verb]], plural.Of(words[verb])) // a verb takes the same endings as a noun
 	return strings.Join(words, " ")
 }

@@ -13,7 +13,7 @@ import (
 
 // tracer finds the user's objects from the names and metadata that istiod puts into xDS resources.
 type tracer struct {
-	objects map[Source]Source // the keys have no file and line
+	objects map[Source]Source // by ID
 	// serviceEntries and gateways are keyed by host, rules by the namespace and name of a Gateway API
 	// route rule, and subsets by the name and host of a DestinationRule's subset.
 	serviceEntries, gateways, rules, subsets map[string][]Source
@@ -25,7 +25,7 @@ func newTracer(objects []Object) *tracer {
 		rules: map[string][]Source{}, subsets: map[string][]Source{},
 		patches: patchIndex{inserted: map[string][]insertion{}, merged: map[mergedField][]Source{}}}
 	for _, o := range objects {
-		id := Source{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
+		id := o.ID()
 		t.objects[id] = o.Source
 		spec := parseJSON(o.Spec)
 		switch o.Kind {

@@ -54,12 +54,21 @@ func sourceOf(r recording.XDSRejection) xdsdiff.Source {
 	return xdsdiff.Source{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}
 }
 
+// RejectedObject returns the kind and name of the rejected object, as in "VirtualService shop/cart", or
+// "" if it is unknown.
+func RejectedObject(r recording.XDSRejection) string { return strings.TrimSpace(sourceOf(r).String()) }
+
+// DescribeRejection returns the rejected object, if it is known, and the reason.
+func DescribeRejection(r recording.XDSRejection) string {
+	return strings.TrimPrefix(RejectedObject(r)+": "+cmp.Or(r.Message, r.Reason), ": ")
+}
+
 // rejectionKey identifies a rejection across releases, which may word it differently.
 func rejectionKey(r recording.XDSRejection) string {
 	if isUnappliedFilter(r) {
 		return fmt.Sprintln(r.Source, sourceOf(r), r.Message) // the message names the kind of patch
 	}
-	return fmt.Sprintln(r.Source, r.Reason, cmp.Or(strings.TrimSpace(sourceOf(r).String()), r.Message))
+	return fmt.Sprintln(r.Source, r.Reason, cmp.Or(RejectedObject(r), r.Message))
 }
 
 // newRejections returns one finding for each resource that only the new side rejects or ignores.
@@ -69,16 +78,13 @@ func (c *comparison) newRejections(reported []Finding) []Finding {
 	for _, r := range c.before.Rejections {
 		had[rejectionKey(r)] = true
 	}
-	describe := func(r recording.XDSRejection) string {
-		return strings.TrimPrefix(strings.TrimSpace(sourceOf(r).String())+": "+cmp.Or(r.Message, r.Reason), ": ")
-	}
 	var added []recording.XDSRejection
 	for _, r := range c.after.Rejections {
 		isReported := func(f Finding) bool {
-			return isUnappliedFilter(r) && f.Check == CheckEnvoyFilter && identity(f.Sources[0]) == sourceOf(r)
+			return isUnappliedFilter(r) && f.Check == CheckEnvoyFilter && f.Sources[0].ID() == sourceOf(r)
 		}
 		if had[rejectionKey(r)] {
-			c.result.Existing = append(c.result.Existing, describe(r))
+			c.result.Existing = append(c.result.Existing, DescribeRejection(r))
 		} else if !slices.ContainsFunc(reported, isReported) {
 			added = append(added, r)
 		}
@@ -93,7 +99,7 @@ func (c *comparison) newRejections(reported []Finding) []Finding {
 	return lists.Map(groups, func(group []recording.XDSRejection) Finding {
 		first := group[0]
 		f := Finding{ID: newID("rejected", lists.Map(group, rejectionKey)...), Class: Breaking, Check: CheckRejection,
-			Details: lists.Unique(lists.Map(group, describe))}
+			Details: lists.Unique(lists.Map(group, DescribeRejection))}
 		f.Summary = "Newly rejected or ignored: " + firstAndCount(f.Details)
 		if first.Kind != "" {
 			f.Sources = []xdsdiff.Source{c.after.locate(sourceOf(first))}
@@ -113,14 +119,9 @@ func isUnappliedFilter(r recording.XDSRejection) bool {
 	return r.Source == recording.RejectedInMetric && r.Kind == "EnvoyFilter"
 }
 
-// identity returns a source without its file and line.
-func identity(s xdsdiff.Source) xdsdiff.Source {
-	return xdsdiff.Source{Kind: s.Kind, Namespace: s.Namespace, Name: s.Name}
-}
-
 // locate adds the file and line of the user's object to id.
 func (s *Side) locate(id xdsdiff.Source) xdsdiff.Source {
-	if i := slices.IndexFunc(s.Objects, func(o xdsdiff.Object) bool { return identity(o.Source) == id }); i >= 0 {
+	if i := slices.IndexFunc(s.Objects, func(o xdsdiff.Object) bool { return o.ID() == id }); i >= 0 {
 		return s.Objects[i].Source
 	}
 	return id

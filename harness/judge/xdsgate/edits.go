@@ -18,10 +18,10 @@ type edits map[xdsdiff.Source]string
 func userEdits(before, after *Side) edits {
 	out, specs := edits{}, map[xdsdiff.Source][]byte{}
 	for _, o := range before.objects() {
-		out[identity(o.Source)], specs[identity(o.Source)] = "deleted", o.Spec
+		out[o.ID()], specs[o.ID()] = "deleted", o.Spec
 	}
 	for _, o := range after.objects() {
-		switch id := identity(o.Source); {
+		switch id := o.ID(); {
 		case out[id] == "":
 			out[id] = "added"
 		case bytes.Equal(specs[id], o.Spec):
@@ -47,7 +47,7 @@ var endpointWorkload = regexp.MustCompile(`"workload":"([^;"]*);([^;"]*);`)
 // describe returns a sentence for each of the sources that the user changed.
 func (e edits) describe(sources []xdsdiff.Source) (out []string) {
 	for _, s := range sources {
-		if edit := e[identity(s)]; edit != "" {
+		if edit := e[s.ID()]; edit != "" {
 			out = append(out, s.String()+" was "+edit)
 		}
 	}

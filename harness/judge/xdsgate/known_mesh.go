@@ -42,7 +42,7 @@ func newMesh(side *Side) *mesh {
 		if json.Unmarshal(o.Spec, s) != nil {
 			s = &spec{} // another kind uses one of the field names differently
 		}
-		m.specs[identity(o.Source)] = s
+		m.specs[o.ID()] = s
 		if o.Kind == "DestinationRule" {
 			if !strings.Contains(s.Host, ".") {
 				s.Host += "." + o.Namespace + ".svc.cluster.local"
@@ -97,7 +97,7 @@ func (m *mesh) isFromForeignGateway(o xdsdiff.Occurrence) bool {
 		return selected != "" && m.specs[xdsdiff.Source{Kind: "Gateway", Namespace: namespace, Name: selected}] == nil
 	}
 	return slices.ContainsFunc(o.Sources, func(s xdsdiff.Source) bool {
-		if vs := m.specs[identity(s)]; vs != nil && s.Kind == "VirtualService" {
+		if vs := m.specs[s.ID()]; vs != nil && s.Kind == "VirtualService" {
 			return slices.ContainsFunc(vs.Gateways, func(gateway string) bool {
 				namespace, name, isQualified := strings.Cut(gateway, "/")
 				return isQualified && isForeign(namespace, name) || isForeign(s.Namespace, gateway)
@@ -129,7 +129,7 @@ func (m *mesh) hasAmbiguousHost(o xdsdiff.Occurrence) bool {
 		var hosts []string
 		if s.Kind == "Service" {
 			hosts = []string{s.Name + "." + s.Namespace + ".svc.cluster.local"}
-		} else if entry := m.specs[identity(s)]; entry != nil && s.Kind == "ServiceEntry" {
+		} else if entry := m.specs[s.ID()]; entry != nil && s.Kind == "ServiceEntry" {
 			hosts = entry.Hosts
 		}
 		for _, host := range hosts {

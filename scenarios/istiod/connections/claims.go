@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // ModelName is the name of the model in reports.
@@ -54,7 +55,7 @@ func (k claimBuilder) BasePrediction(event string, limits map[string]float64) ju
 			"The simulation also uses kube-proxy's recorded rules, which route new connections and lag behind pod readiness.")
 	}
 	return judge.Prediction{
-		Workload:           fmt.Sprintf("istiod (%s, %d proxies)", countReplicas(k.fleet.Replicas), k.fleet.Connections),
+		Workload:           fmt.Sprintf("istiod (%s, %d proxies)", plural.Count(k.fleet.Replicas, "replica"), k.fleet.Connections),
 		Event:              event,
 		Model:              ModelName,
 		Notes:              notes,
@@ -63,13 +64,6 @@ func (k claimBuilder) BasePrediction(event string, limits map[string]float64) ju
 		Guards:             k.guards(limits, k.nominal.worst),
 		Chart:              k.chart(),
 	}
-}
-
-func countReplicas(n int) string {
-	if n == 1 {
-		return "1 replica"
-	}
-	return fmt.Sprintf("%d replicas", n)
 }
 
 // SteadyStateClaims returns the claims about connection lifetimes and about the steady state before the

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/istiod/meshconfig"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
@@ -88,7 +89,7 @@ func (p *KEDAParams) validate(map[string]string) error {
 			"KEDA cannot scale out: its maximum (%d) must be higher than the replicas parameter (%d)", p.MaxReplicas, p.Replicas)
 	case p.Connections > p.Replicas*p.Threshold:
 		return scenario.NewFieldError("threshold", "%d connections on %s exceed the threshold before the mesh grows; use at least %d",
-			p.Connections, countReplicas(p.Replicas), (p.Connections+p.Replicas-1)/p.Replicas)
+			p.Connections, plural.Count(p.Replicas, "replica"), (p.Connections+p.Replicas-1)/p.Replicas)
 	case p.fleet().ConnectionAge.AsTimeDuration() < minConnectionAge:
 		return scenario.NewFieldError("connectionAge", "setup=%s halves the connection age of %s; use at least %s",
 			p.Setup, p.ConnectionAge, 2*minConnectionAge)

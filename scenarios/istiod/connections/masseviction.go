@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
@@ -189,7 +190,7 @@ func countNoReplicaAsNoLoad(out *judge.Prediction) {
 func (p *MassEvictionParams) describeEvent() string {
 	event := map[string]string{RemoveByKill: "the loss", RemoveByTerminate: "the termination", RemoveByEviction: "the eviction",
 		RemoveBySIGSTOP: "a hang"}[p.RemovalMethod]
-	return event + " of " + countReplicas(p.ReplicasToEvict)
+	return event + " of " + plural.Count(p.ReplicasToEvict, "replica")
 }
 
 // formulaTable returns the model's closed-form results for the report.

@@ -1,18 +1,18 @@
 package istioconfig
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/scenarios/istiod/meshspec"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
@@ -56,12 +56,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 }
 
 func (p *Params) describeMesh() string {
-	services := 0
-	for _, o := range p.Inventory.Objects {
-		if o.Content.GetKind() == "Service" {
-			services++
-		}
-	}
+	services := lists.Count(p.Inventory.Objects, func(o meshspec.Object) bool { return o.Content.GetKind() == "Service" })
 	name := "your mesh"
 	if p.ManifestPath == "" {
 		name = "sample mesh"
@@ -120,10 +115,7 @@ func (c listCheck) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 func (p *Params) notLoaded(set *series.Set) (problems []string, examined int) {
-	for _, o := range p.omissions(set) {
-		problems = append(problems, o.String())
-	}
-	return problems, len(p.Inventory.Objects) + len(p.Inventory.NotLoaded)
+	return lists.Map(p.omissions(set), meshspec.Omission.String), len(p.Inventory.Objects) + len(p.Inventory.NotLoaded)
 }
 
 func (p *Params) unconfigured(set *series.Set) (problems []string, examined int) {
@@ -191,16 +183,9 @@ func (p *Params) countProblems(set *series.Set) []*series.Series {
 		invalid.Points = count(p.validationErrors(set))
 	}
 	if isConfigured(set) && hasSucceeded(set, stepValidate) {
-		rejected.Points = count(describeRejections(set))
+		rejected.Points = count(lists.Map(rejections(set), xdsgate.DescribeRejection))
 	}
 	return []*series.Series{rejected, invalid}
-}
-
-func describeRejections(set *series.Set) (out []string) {
-	for _, r := range rejections(set) {
-		out = append(out, strings.TrimPrefix(objectName(r)+": "+cmp.Or(r.Message, r.Reason), ": "))
-	}
-	return out
 }
 
 // validationErrors returns the distinct defects in the configuration of all proxy versions.

@@ -92,7 +92,7 @@ func (p *Params) isComplete(set *series.Set) bool {
 	}
 	rejected := map[string]bool{}
 	for _, r := range apiRejections(set) {
-		rejected[objectName(r)] = true
+		rejected[xdsgate.RejectedObject(r)] = true
 	}
 	return !slices.ContainsFunc(unrelatedChanges, func(c unrelatedChange) bool {
 		return !isSynced(set, c.step) && (c.isNew || slices.ContainsFunc(p.Inventory.Objects, func(o meshspec.Object) bool {
@@ -180,7 +180,9 @@ func apiRejections(set *series.Set) (out []recording.XDSRejection) {
 		r.Message = message
 		out = append(out, r)
 	}
-	slices.SortFunc(out, func(a, b recording.XDSRejection) int { return cmp.Compare(objectName(a), objectName(b)) })
+	slices.SortFunc(out, func(a, b recording.XDSRejection) int {
+		return cmp.Compare(xdsgate.RejectedObject(a), xdsgate.RejectedObject(b))
+	})
 	return out
 }
 
@@ -189,16 +191,11 @@ func rejections(set *series.Set) []recording.XDSRejection {
 	return slices.Concat(apiRejections(set), set.XDS.Rejections)
 }
 
-// objectName returns the rejected object in the form of meshspec.Object.String, or "" if it is unknown.
-func objectName(r recording.XDSRejection) string {
-	return strings.TrimSpace(xdsdiff.Source{Kind: r.Kind, Namespace: r.Namespace, Name: r.Name}.String())
-}
-
 // omissions returns everything that istiod never saw: what planning left out, and what the API server rejected.
 func (p *Params) omissions(set *series.Set) []meshspec.Omission {
 	out, rejected := slices.Clone(p.Inventory.NotLoaded), map[string]string{}
 	for _, r := range apiRejections(set) {
-		rejected[objectName(r)] = r.Message
+		rejected[xdsgate.RejectedObject(r)] = r.Message
 	}
 	for _, o := range p.Inventory.Objects {
 		if message, ok := rejected[o.String()]; ok {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 const (
@@ -42,12 +43,7 @@ func (l *loader) isWaypoint(gateway manifest.Object) bool {
 // findGateways generates a workload for each Gateway that selects none. Gateways are usually installed
 // from Istio's charts or by istiod, and so are missing from the manifests.
 func (l *loader) findGateways() {
-	var gateways []*workload
-	for _, w := range l.workloads {
-		if w.proxy == Gateway {
-			gateways = append(gateways, w)
-		}
-	}
+	gateways := lists.Filter(l.workloads, func(w *workload) bool { return w.proxy == Gateway })
 	known := len(gateways)
 	ensure := func(selector map[string]string, namespace string, generate func() *workload) {
 		if !slices.ContainsFunc(gateways, func(w *workload) bool {
@@ -83,10 +79,7 @@ func (l *loader) findGateways() {
 		}
 		ensure(selector, "", func() *workload { return l.selectedGateway(o, selector) })
 	}
-	var names []string
-	for _, w := range gateways[known:] {
-		names = append(names, w.key())
-	}
+	names := lists.Map(gateways[known:], (*workload).key)
 	l.note("Gateway workloads are not in the manifests, and were generated with default settings", names)
 }
 

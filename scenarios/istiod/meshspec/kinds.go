@@ -133,18 +133,6 @@ func checkMetadata(o manifest.Object) error {
 	return nil
 }
 
-// stringsAt returns the strings in the list at a path.
-func stringsAt(m fields, path ...string) []string {
-	items, _ := manifest.MapAt(m, path[:len(path)-1]...)[path[len(path)-1]].([]any)
-	var out []string
-	for _, item := range items {
-		if text, ok := item.(string); ok {
-			out = append(out, text)
-		}
-	}
-	return out
-}
-
 // labelsAt returns the map of strings at a path.
 func labelsAt(m fields, path ...string) map[string]string {
 	out := map[string]string{}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 const (
@@ -165,13 +166,7 @@ func (l *loader) addIngresses() {
 
 // objectsOf returns the inventory's objects of a kind.
 func (l *loader) objectsOf(k kind) []Object {
-	var out []Object
-	for _, o := range l.Objects {
-		if kindOf(o.Content) == k {
-			out = append(out, o)
-		}
-	}
-	return out
+	return lists.Filter(l.Objects, func(o Object) bool { return kindOf(o.Content) == k })
 }
 
 func (l *loader) namespaceLabels(name string) map[string]string {

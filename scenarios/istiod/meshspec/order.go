@@ -59,7 +59,7 @@ func conflictKeys(o *unstructured.Unstructured) []string {
 	case k == kindService:
 		return prefixed("host ", []string{o.GetName()})
 	case k == kindServiceEntry:
-		keys := prefixed("host ", slices.Concat(stringsAt(spec, "hosts"), stringsAt(spec, "addresses")))
+		keys := prefixed("host ", slices.Concat(manifest.StringsAt(spec, "hosts"), manifest.StringsAt(spec, "addresses")))
 		for _, port := range manifest.MapsIn(spec, "ports") {
 			if spec["addresses"] == nil && !slices.Contains([]any{"HTTP", "HTTP2", "GRPC", "HTTPS", "TLS"}, port["protocol"]) {
 				keys = append(keys, fmt.Sprint("port ", port["number"]))
@@ -67,20 +67,20 @@ func conflictKeys(o *unstructured.Unstructured) []string {
 		}
 		return keys
 	case k == kindVirtualService:
-		return prefixed("route ", stringsAt(spec, "hosts"))
+		return prefixed("route ", manifest.StringsAt(spec, "hosts"))
 	case k == kindDestinationRule:
 		return prefixed("rule ", []string{manifest.StringAt(spec, "host")})
 	case k == kindIstioGateway:
 		var keys []string
 		for _, server := range manifest.MapsIn(spec, "servers") {
 			port := manifest.MapAt(server, "port")
-			keys = append(keys, prefixed(fmt.Sprint("server ", port["number"]), stringsAt(server, "hosts"))...)
+			keys = append(keys, prefixed(fmt.Sprint("server ", port["number"]), manifest.StringsAt(server, "hosts"))...)
 		}
 		return keys
 	case spec["parentRefs"] != nil:
 		var keys []string
 		for _, parent := range manifest.MapsIn(spec, "parentRefs") {
-			hosts := stringsAt(spec, "hostnames")
+			hosts := manifest.StringsAt(spec, "hostnames")
 			if len(hosts) == 0 {
 				hosts = []string{"*.*"}
 			}

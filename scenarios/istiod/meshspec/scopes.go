@@ -30,10 +30,10 @@ func (l *loader) newScopes(meshed []*workload) *scopes {
 	s := &scopes{root: l.Settings.RootNamespace, pods: newPodIndex(meshed), services: map[string]int{}, isSpecial: map[string]bool{},
 		selectedBy: map[*workload][]string{}, ownSidecar: map[*workload]*Object{}, defaultSidecar: map[string]*Object{}}
 	for _, field := range []string{"defaultServiceExportTo", "defaultVirtualServiceExportTo", "defaultDestinationRuleExportTo"} {
-		s.addExports("", stringsAt(fields{field: l.Settings.mesh(field)}, field))
+		s.addExports("", manifest.StringsAt(fields{field: l.Settings.mesh(field)}, field))
 	}
 	for _, o := range l.byKind[kindService] {
-		s.countServices(o.GetNamespace(), 1)
+		s.countService(o.GetNamespace())
 		s.addExports(o.GetNamespace(), strings.FieldsFunc(o.GetAnnotations()["networking.istio.io/exportTo"],
 			func(r rune) bool { return r == ',' || r == ' ' }))
 	}
@@ -46,8 +46,8 @@ func (l *loader) newScopes(meshed []*workload) *scopes {
 			continue
 		}
 		namespace := o.Content.GetNamespace()
-		for _, host := range stringsAt(o.Content.Object, "spec", "hosts") {
-			s.countServices(namespace, 1)
+		for _, host := range manifest.StringsAt(o.Content.Object, "spec", "hosts") {
+			s.countService(namespace)
 			// A proxy prefers the definition in its own namespace.
 			if other, ok := definedIn[host]; ok && other != namespace || strings.Contains(host, ".svc.") {
 				s.isSpecial[namespace], s.isSpecial[cmp.Or(other, namespace)] = true, true
@@ -58,9 +58,9 @@ func (l *loader) newScopes(meshed []*workload) *scopes {
 	return s
 }
 
-func (s *scopes) countServices(namespace string, n int) {
-	s.services[""] += n
-	s.services[namespace] += n
+func (s *scopes) countService(namespace string) {
+	s.services[""]++
+	s.services[namespace]++
 }
 
 // addExports notes the namespaces to which an object in a namespace is limited.
@@ -80,7 +80,7 @@ func (s *scopes) addExports(namespace string, exportTo []string) {
 func (s *scopes) addResource(o Object) {
 	k, namespace, spec := kindOf(o.Content), o.Content.GetNamespace(), specOf(o.Content)
 	selector := selectorOf(o)
-	s.addExports(namespace, stringsAt(spec, "exportTo"))
+	s.addExports(namespace, manifest.StringsAt(spec, "exportTo"))
 	isForeign := func(host string) bool { // the client's namespace has precedence for such a host
 		return strings.Contains(host, ".") && !strings.Contains(host, "."+namespace+".svc.") || host == "*"
 	}
@@ -94,8 +94,8 @@ func (s *scopes) addResource(o Object) {
 			s.isSpecial[namespace] = true
 		}
 	case "VirtualService":
-		if gateways := stringsAt(spec, "gateways"); len(gateways) == 0 || slices.Contains(gateways, "mesh") {
-			s.isSpecial[namespace] = s.isSpecial[namespace] || slices.ContainsFunc(stringsAt(spec, "hosts"), isForeign)
+		if gateways := manifest.StringsAt(spec, "gateways"); len(gateways) == 0 || slices.Contains(gateways, "mesh") {
+			s.isSpecial[namespace] = s.isSpecial[namespace] || slices.ContainsFunc(manifest.StringsAt(spec, "hosts"), isForeign)
 		}
 		walk(spec, func(match fields) {
 			if source := manifest.StringAt(match, "sourceNamespace"); source != "" {
@@ -162,7 +162,7 @@ func (s *scopes) imports(w *workload) []string {
 	var hosts []string
 	if sidecar := s.sidecarOf(w); sidecar != nil {
 		for _, listener := range manifest.MapsIn(specOf(sidecar.Content), "egress") {
-			hosts = append(hosts, stringsAt(listener, "hosts")...)
+			hosts = append(hosts, manifest.StringsAt(listener, "hosts")...)
 		}
 	}
 	if len(hosts) == 0 {

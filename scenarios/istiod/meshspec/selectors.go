@@ -1,9 +1,9 @@
 package meshspec
 
 import (
-	"slices"
-
 	"k8s.io/apimachinery/pkg/labels"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // A pod is one variant of a workload.
@@ -40,5 +40,5 @@ func (index podIndex) matching(namespace string, selector map[string]string) []p
 		}
 	}
 	matches := labels.ValidatedSetSelector(selector).Matches
-	return slices.DeleteFunc(slices.Clone(candidates), func(p pod) bool { return !matches(labels.Set(p.variants[p.variant])) })
+	return lists.Filter(candidates, func(p pod) bool { return matches(labels.Set(p.variants[p.variant])) })
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	helm "helm.sh/helm/v4/pkg/chart/v2/loader"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
@@ -175,7 +176,7 @@ func (l *loader) fromOperator(o manifest.Object) (s Settings, installsIstiod boo
 	if pilot["enabled"] == false || pilot["enabled"] == nil && (profile == "empty" || profile == "remote") {
 		return s, false
 	}
-	values := overlay(manifest.MapAt(spec, "values"), nil)
+	values := helm.MergeMaps(manifest.MapAt(spec, "values"), nil)
 	if slices.Contains([]string{"demo", "preview", "ambient", "stable"}, profile) { // the others only select components
 		values["profile"] = profile
 	}
@@ -183,27 +184,14 @@ func (l *loader) fromOperator(o manifest.Object) (s Settings, installsIstiod boo
 		values["compatibilityVersion"] = fmt.Sprint(version)
 	}
 	if config := manifest.MapAt(spec, "meshConfig"); config != nil {
-		values = overlay(values, fields{"meshConfig": config})
+		values = helm.MergeMaps(values, fields{"meshConfig": config})
 	}
 	for _, variable := range manifest.MapsIn(manifest.MapAt(pilot, "k8s"), "env") {
 		if value := variable["value"]; value != nil {
-			values = overlay(values, fields{"pilot": fields{"env": fields{manifest.StringAt(variable, "name"): value}}})
+			values = helm.MergeMaps(values, fields{"pilot": fields{"env": fields{manifest.StringAt(variable, "name"): value}}})
 		}
 	}
 	return l.fromValues(values, o.Location()), true
-}
-
-// overlay merges two trees into a new one, map by map.
-func overlay(base, top fields) fields {
-	out := fields{}
-	maps.Copy(out, base)
-	for key, value := range top {
-		if below, ok := value.(fields); ok {
-			value = overlay(manifest.MapAt(base, key), below)
-		}
-		out[key] = value
-	}
-	return out
 }
 
 // fromConfigMap reads the istio ConfigMap of a revision, and the variables of that revision's istiod.

@@ -22,7 +22,7 @@ func selectorOf(o Object) map[string]string {
 // appliesToSidecars reports whether an Istio resource may configure the sidecars of its namespace.
 func appliesToSidecars(o Object) bool {
 	k, spec := kindOf(o.Content), specOf(o.Content)
-	gateways := stringsAt(spec, "gateways")
+	gateways := manifest.StringsAt(spec, "gateways")
 	return strings.HasSuffix(k.Group, ".istio.io") && k != kindIstioGateway && spec["targetRefs"] == nil && spec["targetRef"] == nil &&
 		(len(gateways) == 0 || slices.Contains(gateways, "mesh"))
 }
@@ -72,13 +72,13 @@ func (l *loader) checkHosts() {
 		known[qualified(o.Content.GetName(), o.Content.GetNamespace())], namespaces[o.Content.GetNamespace()] = true, true
 	}
 	for _, o := range l.objectsOf(kindServiceEntry) {
-		for _, host := range stringsAt(specOf(o.Content), "hosts") {
+		for _, host := range manifest.StringsAt(specOf(o.Content), "hosts") {
 			known[qualified(host, o.Content.GetNamespace())] = true
 		}
 	}
 	var unused []string
 	for _, o := range slices.Concat(l.objectsOf(kindDestinationRule), l.objectsOf(kindVirtualService)) {
-		hosts := append(stringsAt(specOf(o.Content), "hosts"), manifest.StringAt(specOf(o.Content), "host"))
+		hosts := append(manifest.StringsAt(specOf(o.Content), "hosts"), manifest.StringAt(specOf(o.Content), "host"))
 		for _, host := range lists.Filter(hosts, func(host string) bool { return host != "" && appliesToSidecars(o) }) {
 			host = qualified(host, o.Content.GetNamespace())
 			switch parts := strings.Split(host, "."); {

@@ -187,15 +187,7 @@ func TestObservedValues(t *testing.T) {
 		unbound:  {"rescales": "8 → 9 → 11 → 12 → 13 → 15", "syncs": "7 syncs", "reading": "always 85Mi"},
 		atTarget: {"desired": "always 8", "active": "always True/ValidMetricFound"},
 	} {
-		for _, c := range enginetest.Load(t, dir).Verdict().Claims {
-			if text, ok := want[c.ID]; ok && c.Observed != text {
-				t.Errorf("%s: %s is %q, want %q", dir, c.ID, c.Observed, text)
-			}
-			delete(want, c.ID)
-		}
-		if len(want) > 0 {
-			t.Errorf("%s: no claims %v", dir, want)
-		}
+		t.Run(dir, func(t *testing.T) { enginetest.Load(t, dir).AssertObserved(want) })
 	}
 }
 

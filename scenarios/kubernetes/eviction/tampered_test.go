@@ -266,15 +266,7 @@ func TestObservedValues(t *testing.T) {
 		"testdata/v1.34.2/kubectl-drain-of-30": {"cause": "65 refusals, 3 reasons: The disruption budget drill needs 24 healthy pods and has 25 currently; " +
 			"The disruption budget drill needs 24 healthy pods and has 24 currently; …"},
 	} {
-		for _, c := range enginetest.Load(t, dir).Verdict().Claims {
-			if text, ok := want[c.ID]; ok && c.Observed != text {
-				t.Errorf("%s: %s is %q, want %q", dir, c.ID, c.Observed, text)
-			}
-			delete(want, c.ID)
-		}
-		if len(want) > 0 {
-			t.Errorf("%s: no claims %v", dir, want)
-		}
+		t.Run(dir, func(t *testing.T) { enginetest.Load(t, dir).AssertObserved(want) })
 	}
 }
 

@@ -165,15 +165,7 @@ func TestObservedValues(t *testing.T) {
 		foreground: {"order": "1 ReplicaSet → 2 pods → 1 ReplicaSet → 1 Deployment"},
 		orphan:     {"order": "2 orphaned ReplicaSets → 1 Deployment", "left-pods": "2 pods"},
 	} {
-		for _, c := range load(t, name).Verdict().Claims {
-			if text, ok := want[c.ID]; ok && c.Observed != text {
-				t.Errorf("%s: %s is %q, want %q", name, c.ID, c.Observed, text)
-			}
-			delete(want, c.ID)
-		}
-		if len(want) > 0 {
-			t.Errorf("%s: no claims %v", name, want)
-		}
+		t.Run(name, func(t *testing.T) { load(t, name).AssertObserved(want) })
 	}
 }
 

@@ -303,15 +303,7 @@ func TestObservedValues(t *testing.T) {
 		"nothing-moves": {"order": "no pod deleted", "moves": "0 pods deleted, 0 created"},
 		"stuck":         {"order": "deleted ordinals: 4 → 3 → 2 → 2 → 4 → 3"},
 	} {
-		for _, c := range enginetest.Load(t, "testdata/"+name).Verdict().Claims {
-			if text, ok := want[c.ID]; ok && c.Observed != text {
-				t.Errorf("%s: %s is %q, want %q", name, c.ID, c.Observed, text)
-			}
-			delete(want, c.ID)
-		}
-		if len(want) > 0 {
-			t.Errorf("%s: no claims %v", name, want)
-		}
+		t.Run(name, func(t *testing.T) { enginetest.Load(t, "testdata/"+name).AssertObserved(want) })
 	}
 }
 

@@ -221,6 +221,19 @@ func (rc *Recording) Verdict() judge.Verdict {
 	return run.Verdict
 }
 
+// AssertObserved fails the test unless the claims, by ID, report the given texts as observed.
+func (rc *Recording) AssertObserved(want map[string]string) {
+	rc.t.Helper()
+	claims := rc.Verdict().Claims
+	for id, text := range want {
+		if i := slices.IndexFunc(claims, func(c judge.ClaimResult) bool { return c.ID == id }); i < 0 {
+			rc.t.Errorf("no claim %s", id)
+		} else if claims[i].Observed != text {
+			rc.t.Errorf("claim %s observed %q, want %q", id, claims[i].Observed, text)
+		}
+	}
+}
+
 // AssertBreaks fails the test unless the recording breaks the claim.
 func (rc *Recording) AssertBreaks(claim string) {
 	rc.t.Helper()
