@@ -168,7 +168,8 @@ func describeDelays(all []propagation) (string, []series.Value) {
 		text = "1 change: " + seconds(took[0])
 		values = append(values, durations(took[0])...)
 	case ok:
-		text = fmt.Sprintf("%s: %s to %s (median %s)", plural.Count(len(all), "change"), seconds(d.shortest), seconds(d.longest), seconds(d.median))
+		text = fmt.Sprintf("%s: %s to %s (median %s)", plural.Count(len(all), "change"),
+			seconds(d.shortest), seconds(d.longest), seconds(d.median))
 		values = append(values, durations(d.shortest, d.longest, d.median)...)
 	}
 	values = append(values, NamedCounts(map[string]int{"overtaken": overtaken, "already": already, "missed": missed})...)

@@ -11,9 +11,9 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// names matches the parts of a value that identify a service: cluster and SNI names, SPIFFE IDs,
-// service hosts, RBAC policy names and IPv4 addresses.
-var names = regexp.MustCompile(`(in|out)bound(\||_\.)[^"\s;]*|spiffe://[^"]*|[\w.*-]+\.svc\b[\w.-]*(:\d+)?|` +
+// serviceIdentifiers matches the parts of a value that identify a service: cluster and SNI names,
+// SPIFFE IDs, service hosts, RBAC policy names and IPv4 addresses.
+var serviceIdentifiers = regexp.MustCompile(`(in|out)bound(\||_\.)[^"\s;]*|spiffe://[^"]*|[\w.*-]+\.svc\b[\w.-]*(:\d+)?|` +
 	`ns\[[^"]*|\b\d+\.\d+\.\d+\.\d+\b`)
 
 // signature returns a key that is equal for findings that differ only in hosts and names.
@@ -26,7 +26,7 @@ func signature(f *finding, before, after any) string {
 		before, after = difference(itemsOf(before), itemsOf(after)), difference(itemsOf(after), itemsOf(before))
 	}
 	for _, v := range []any{before, after} {
-		s := names.ReplaceAllString(text(v), "*")
+		s := serviceIdentifiers.ReplaceAllString(text(v), "*")
 		if host := hostOf(f.resource); host != "" {
 			s = strings.ReplaceAll(s, host, "*")
 		}

@@ -102,6 +102,7 @@ func (x patchIndex) insertions(kind Kind, item any) []Source {
 	return sources
 }
 
+// scalars returns the texts of all values in v that are not messages or lists.
 func scalars(v any) []string {
 	var out []string
 	visit(v, func(_ string, value any) {

@@ -1,8 +1,6 @@
 package xdsdiff
 
 import (
-	"bytes"
-	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
@@ -62,17 +60,6 @@ func newTracer(objects []Object) *tracer {
 	return t
 }
 
-// parseJSON returns an expanded value, or nil if data is not valid.
-func parseJSON(data []byte) any {
-	var v any
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.UseNumber()
-	if decoder.Decode(&v) != nil {
-		return nil
-	}
-	return v
-}
-
 var (
 	// policyName is the name of an RBAC policy (pilot/pkg/security/authz/builder/builder.go).
 	policyName = regexp.MustCompile(`ns\[([^\]]+)\]-policy\[([^\]]+)\]`)
@@ -113,7 +100,7 @@ func (t *tracer) trace(f *finding, before, after any) []Source {
 	if f.isWhole() && f.kind != Cluster {
 		visit(object{"": []any{before, after}}, func(field string, v any) {
 			if field == "routes" {
-				sources = append(sources, t.configured(v)...)
+				sources = append(sources, t.fromMetadata(v)...)
 			}
 		})
 		for _, cluster := range f.clusters {
@@ -135,7 +122,7 @@ func (t *tracer) trace(f *finding, before, after any) []Source {
 
 // traceItem returns the objects behind an item of a list, or behind a resource if field is empty.
 func (t *tracer) traceItem(f *finding, field string, v any) []Source {
-	sources := t.configured(v)
+	sources := t.fromMetadata(v)
 	switch field {
 	case "":
 		if f.kind == Extension { // a WasmPlugin's ends in "namespace.name"
@@ -177,8 +164,8 @@ func (t *tracer) traceItem(f *finding, field string, v any) []Source {
 	return sources
 }
 
-// configured returns the object that the metadata of a route, filter chain or cluster names.
-func (t *tracer) configured(v any) []Source {
+// fromMetadata returns the object that the metadata of a route, filter chain or cluster names.
+func (t *tracer) fromMetadata(v any) []Source {
 	m := configPath.FindStringSubmatch(text(get(v, "metadata", "filter_metadata", "istio", "config")))
 	if m == nil {
 		return nil

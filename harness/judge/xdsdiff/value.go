@@ -132,3 +132,22 @@ func difference(a, b []any) []any {
 	}
 	return out
 }
+
+// parseJSON returns an expanded value, or nil if data is not valid.
+func parseJSON(data []byte) any {
+	var v any
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	if decoder.Decode(&v) != nil {
+		return nil
+	}
+	return v
+}
+
+// firstSet returns a, or b if a is unset.
+func firstSet(a, b any) any {
+	if a != nil {
+		return a
+	}
+	return b
+}

@@ -3,9 +3,7 @@ package xdsdiff
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,74 +12,6 @@ import (
 
 	"reckon.dev/reckon/harness/util/lists"
 )
-
-// position is a place in a pair of resources.
-type position struct {
-	kind           Kind
-	resource       string
-	path, location string
-	parent, field  string // the last two field names
-	// noun, subject and subjectKey are the type, location and key of the innermost item that
-	// summaries count.
-	noun, subject, subjectKey string
-	unknownType               string
-	// scope is the chain of items around the position, for tracing.
-	scope *scope
-}
-
-// scope is a resource or list item, as it was before and after.
-type scope struct {
-	outer         *scope
-	field         string // empty for a resource
-	before, after any
-}
-
-// child returns the position of a field or map entry.
-func (p position) child(name string) position {
-	switch {
-	case p.field == "policies": // RBAC policies are named after the user's objects
-		p.location += "[" + name + "]"
-	case p.field == "typed_per_filter_config" || p.field == "typed_extension_protocol_options":
-		p.path, p.location = p.path+"["+name+"]", p.location+"["+name+"]"
-	case p.path == "":
-		p.path, p.location = name, name
-	default:
-		p.path, p.location = p.path+"."+name, p.location+"."+name
-	}
-	p.parent, p.field = p.field, name
-	return p
-}
-
-// item returns the position of an item of the list at p.
-func (p position) item(rule listRule, key string, before, after any) position {
-	p.location += "[" + key + "]"
-	if rule.isFilter {
-		p.path += "[" + key + "]"
-	}
-	if rule.noun != "" {
-		p.noun, p.subject, p.subjectKey = rule.noun, p.location, key
-	}
-	p.scope = &scope{outer: p.scope, field: p.field, before: before, after: after}
-	return p
-}
-
-// isWhole reports whether p is a whole resource or a whole item that summaries count.
-func (p position) isWhole() bool { return p.location == p.subject }
-
-// finding is one difference.
-type finding struct {
-	position
-	op            Op
-	before, after json.RawMessage
-	wording       *wording
-	// signature is equal for the findings of one Change.
-	signature string
-	// predicate completes a sentence about the subject, if the wording has one for these values.
-	predicate string
-	sources   []Source
-	// clusters and routeConfigs are what an added or removed subject refers to.
-	clusters, routeConfigs []string
-}
 
 // walker finds the differences between two resources.
 type walker struct {
@@ -146,37 +76,6 @@ func (w *walker) compare(p position, before, after any) {
 	}
 }
 
-// isContainer reports whether v only holds entries, so that it equals an unset value when empty.
-func isContainer(p position, v any) bool {
-	if p.field == "metadata" {
-		return fieldsOf(v) != nil
-	}
-	entries, _ := v.(object)
-	return len(entries) > 0 && entries[typeKey] == nil
-}
-
-// apiVersion matches the version in istiod's reference to an object, which differs between releases.
-var apiVersion = regexp.MustCompile(`^(/apis/[^/]+)/[^/]+`)
-
-func equalScalars(p position, before, after any) bool {
-	if itemsOf(before) != nil || itemsOf(after) != nil {
-		return false
-	}
-	if p.parent == "istio" && p.field == "config" {
-		return apiVersion.ReplaceAllString(text(before), "$1") == apiVersion.ReplaceAllString(text(after), "$1")
-	}
-	return before == after
-}
-
-// wasmVersion is the environment variable that holds a WasmPlugin's resourceVersion. The other
-// version stamps and the nonces are in the discovery response, outside of the resources.
-const wasmVersion = "ISTIO_META_WASM_PLUGIN_RESOURCE_VERSION"
-
-// copiesTimeout reports whether a route's max_grpc_timeout only repeats its timeout, as istiod sets it.
-func copiesTimeout(route object) bool {
-	return text(route["max_grpc_timeout"]) == text(route["timeout"])
-}
-
 func (w *walker) compareFields(p position, before, after any) {
 	a, b := fieldsOf(before), fieldsOf(after)
 	skip := map[string]bool{wasmVersion: true}
@@ -234,33 +133,6 @@ func replacement(desc protoreflect.MessageDescriptor, name string, a, b object) 
 		}
 	}
 	return ""
-}
-
-// hasSummedWeight reports whether a locality's weight is the sum of its endpoints' weights. Such a
-// weight changes only with the endpoints, which are reported.
-func hasSummedWeight(locality object) bool {
-	sum := 0
-	for _, endpoint := range itemsOf(locality["lb_endpoints"]) {
-		weight, _ := strconv.Atoi(text(get(endpoint, "load_balancing_weight")))
-		sum += max(weight, 1)
-	}
-	return text(locality["load_balancing_weight"]) == strconv.Itoa(sum)
-}
-
-// followsStatusCodes reports whether two retry policies have the same conditions, except for the one
-// that enables a list of status codes which only one of them has.
-func followsStatusCodes(a, b object) bool {
-	if a["retriable_status_codes"] == nil {
-		a, b = b, a
-	}
-	with, without := conditions(a["retry_on"]), conditions(b["retry_on"])
-	return a["retriable_status_codes"] != nil && b["retriable_status_codes"] == nil &&
-		inline(difference(with, without)) == "retriable-status-codes" && difference(without, with) == nil
-}
-
-// conditions splits the value of retry_on.
-func conditions(v any) []any {
-	return lists.Map(strings.FieldsFunc(text(v), func(r rune) bool { return r == ',' }), func(s string) any { return s })
 }
 
 func (w *walker) compareLists(p position, before, after []any) {

@@ -106,11 +106,11 @@ func (c *comparison) run(opts Options) error {
 		return err
 	}
 	if c.after.OldProxyConfig != nil {
-		during, err := c.compareConfig(c.after.OldProxyConfig)
+		oldProxies, err := c.compareConfig(c.after.OldProxyConfig)
 		if err != nil {
 			return err
 		}
-		findings = mergePhases(during, findings)
+		findings = mergePhases(oldProxies, findings)
 	}
 	findings = append(findings, c.newRejections(findings)...)
 	findings = slices.Concat(findings, c.pushRegressions(opts.SameIstiod), c.omissions())
@@ -226,10 +226,10 @@ func newID(prefix string, parts ...string) string {
 
 // narrowID returns an ID that also depends on where a change occurs, and on the new values.
 func narrowID(f Finding) string {
-	places := lists.Map(f.Change.Occurrences, func(o xdsdiff.Occurrence) string {
+	locations := lists.Map(f.Change.Occurrences, func(o xdsdiff.Occurrence) string {
 		return o.Resource + " " + o.Location + " " + string(o.After)
 	})
-	return newID(string(f.Change.Topic), union(places, []string{f.ID})...)
+	return newID(string(f.Change.Topic), union(locations, []string{f.ID})...)
 }
 
 // union returns the distinct elements of both lists, sorted.

@@ -17,8 +17,8 @@ type knownRule struct {
 	releases           []string
 	reference, restore string
 	pattern
-	// where, if set, selects the occurrences that the user's configuration makes possible.
-	where func(*mesh, xdsdiff.Occurrence) bool
+	// appliesTo, if set, selects the occurrences that the user's configuration makes possible.
+	appliesTo func(*mesh, xdsdiff.Occurrence) bool
 }
 
 const (
@@ -79,7 +79,7 @@ var knownRules = []knownRule{{
 }, {
 	id: "subset-tls-mode", title: "The endpoints of a subset without a TLS mode follow the mode of its DestinationRule",
 	releases: []string{"1.31.0"}, reference: pulls + "60792",
-	pattern: pattern{kind: xdsdiff.Endpoints, topic: xdsdiff.TopicTLS}, where: (*mesh).inheritsTLSMode,
+	pattern: pattern{kind: xdsdiff.Endpoints, topic: xdsdiff.TopicTLS}, appliesTo: (*mesh).inheritsTLSMode,
 }, {
 	id: "gateway-rbac-filter-name", title: "A gateway's RBAC filter for ALLOW policies is named istio.authorization.allow",
 	releases: []string{"1.32.0"}, reference: pulls + "60964", restore: "ENABLE_GATEWAY_API_HTTPROUTE_AUTH=false",
@@ -87,28 +87,28 @@ var knownRules = []knownRule{{
 }, {
 	id: "strict-gateway-merging", title: "An Istio Gateway no longer configures a Gateway API gateway in another namespace",
 	releases: []string{"1.31.0"}, reference: notes + "strict-gateway-merging.yaml", restore: "PILOT_ENABLE_STRICT_GATEWAY_MERGING=false",
-	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, where: (*mesh).isFromForeignGateway,
+	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, appliesTo: (*mesh).isFromForeignGateway,
 }, {
 	id: "default-export-namespaces", title: `The namespaces beside "." in the mesh's default exportTo now take effect`,
 	releases: []string{"1.30.3"}, reference: issues + "60560",
 	restore: `only "." in defaultServiceExportTo and defaultVirtualServiceExportTo`,
-	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Added}, where: (*mesh).isNewlyExported,
+	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Added}, appliesTo: (*mesh).isNewlyExported,
 }, {
 	id: "best-service-namespace", title: "A host in several namespaces resolves to the Kubernetes Service, or else to the oldest entry",
 	releases: []string{"1.30.0"}, reference: pulls + "59486", restore: "PILOT_SIDECAR_PICK_BEST_SERVICE_NAMESPACE=false",
-	where: (*mesh).hasAmbiguousHost,
+	appliesTo: (*mesh).hasAmbiguousHost,
 }, {
 	id: "destination-rule-merging", title: "DestinationRules for one host are no longer merged if their exportTo differs",
 	releases: []string{"1.24.0"}, reference: issues + "52519", restore: "ENABLE_ENHANCED_DESTINATIONRULE_MERGE=false",
-	pattern: pattern{kind: xdsdiff.Cluster}, where: (*mesh).hasUnmergedRules,
+	pattern: pattern{kind: xdsdiff.Cluster}, appliesTo: (*mesh).hasUnmergedRules,
 }, {
 	id: "tlsroute-crd-version", title: "TLSRoutes are ignored if their CRD is older than Gateway API 1.5",
 	releases: []string{"1.30.0"}, reference: notes + "gateway-api-crd-version-warn.yaml", restore: "the CRDs of Gateway API 1.5 or later",
-	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, where: tracedTo("TLSRoute"),
+	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, appliesTo: tracedTo("TLSRoute"),
 }, {
 	id: "tcproute-crd-version", title: "TCPRoutes are ignored if their CRD is older than Gateway API 1.6",
 	releases: []string{"1.31.0"}, reference: notes + "gateway-api-crd-version-warn.yaml", restore: "the CRDs of Gateway API 1.6 or later",
-	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, where: tracedTo("TCPRoute"),
+	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, appliesTo: tracedTo("TCPRoute"),
 }}
 
 // explain returns the known change that accounts for the most occurrences of a finding, or nil.
@@ -127,7 +127,7 @@ func (m *mesh) explain(f Finding, opts Options) *KnownChange {
 		if !rule.isPossible(opts) || !rule.matches(f.Change) {
 			continue
 		}
-		n := lists.Count(f.Change.Occurrences, func(o xdsdiff.Occurrence) bool { return rule.where == nil || rule.where(m, o) })
+		n := lists.Count(f.Change.Occurrences, func(o xdsdiff.Occurrence) bool { return rule.appliesTo == nil || rule.appliesTo(m, o) })
 		// A rule for any field of certain hosts does not explain a change that other hosts have too.
 		if rule.path == "" && rule.topic == "" && n < len(f.Change.Occurrences) {
 			continue

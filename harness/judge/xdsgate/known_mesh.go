@@ -13,8 +13,8 @@ import (
 // mesh holds the parts of the user's configuration that decide whether a known change concerns it.
 type mesh struct {
 	specs map[xdsdiff.Source]*spec
-	// rules holds the DestinationRules by their fully qualified host.
-	rules map[string][]*spec
+	// destinationRules holds the DestinationRules by their fully qualified host.
+	destinationRules map[string][]*spec
 	// defaultExports holds, by kind, the default exportTo of the mesh config.
 	defaultExports map[string][]string
 }
@@ -36,7 +36,7 @@ type spec struct {
 type trafficPolicy struct{ TLS *struct{} }
 
 func newMesh(side *Side) *mesh {
-	m := &mesh{specs: map[xdsdiff.Source]*spec{}, rules: map[string][]*spec{}}
+	m := &mesh{specs: map[xdsdiff.Source]*spec{}, destinationRules: map[string][]*spec{}}
 	for _, o := range side.Objects {
 		s := &spec{}
 		if json.Unmarshal(o.Spec, s) != nil {
@@ -47,7 +47,7 @@ func newMesh(side *Side) *mesh {
 			if !strings.Contains(s.Host, ".") {
 				s.Host += "." + o.Namespace + ".svc.cluster.local"
 			}
-			m.rules[s.Host] = append(m.rules[s.Host], s)
+			m.destinationRules[s.Host] = append(m.destinationRules[s.Host], s)
 		}
 	}
 	list := func(key string) []string {
@@ -75,7 +75,7 @@ func tracedTo(kind string) func(*mesh, xdsdiff.Occurrence) bool {
 // inheritsTLSMode reports whether o is in a subset without TLS settings of a rule that has some.
 func (m *mesh) inheritsTLSMode(o xdsdiff.Occurrence) bool {
 	cluster, _ := recording.ParseClusterName(o.Resource)
-	for _, rule := range m.rules[cluster.Host] {
+	for _, rule := range m.destinationRules[cluster.Host] {
 		for _, subset := range rule.Subsets {
 			if subset.Name == cluster.Subset && subset.TrafficPolicy.TLS == nil && rule.TrafficPolicy.TLS != nil {
 				return true
@@ -145,6 +145,6 @@ func (m *mesh) hasAmbiguousHost(o xdsdiff.Occurrence) bool {
 // hasUnmergedRules reports whether o's host has DestinationRules that differ in exportTo.
 func (m *mesh) hasUnmergedRules(o xdsdiff.Occurrence) bool {
 	cluster, _ := recording.ParseClusterName(o.Resource)
-	rules := m.rules[cluster.Host]
+	rules := m.destinationRules[cluster.Host]
 	return slices.ContainsFunc(rules, func(r *spec) bool { return !slices.Equal(union(r.ExportTo, nil), union(rules[0].ExportTo, nil)) })
 }

@@ -3,6 +3,7 @@ package istioconfig
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/istiod/meshspec"
 )
@@ -68,4 +70,49 @@ func (p *Params) applyHelmValues() error {
 		}
 	}
 	return nil
+}
+
+// loadFiles reads the manifests and the settings, and stores their inventory in p.
+func (p *Params) loadFiles(dir func(param string) string) (err error) {
+	p.ManifestPath = manifest.ResolveDrillPath(dir("fleet"), p.ManifestPath)
+	p.SettingsPath = manifest.ResolveDrillPath(dir("settings"), p.SettingsPath)
+	options := meshspec.Options{SettingsFile: p.SettingsPath, FullProxies: p.FullProxies}
+	for _, file := range p.ValuesFiles {
+		options.Render.ValuesFiles = append(options.Render.ValuesFiles, manifest.ResolveDrillPath(dir("values"), file))
+	}
+	if len(p.ValuesFiles) > 0 && p.ManifestPath == "" {
+		return scenario.NewFieldError("values", "these files are for the charts among your manifests, but none were given; "+
+			"pass istiod's own values with --mesh-config, or the parameter settings")
+	}
+	field := "fleet"
+	switch {
+	case p.Revision != "":
+		field = "revision"
+		p.Inventory, err = p.loadRevision(context.Background(), options)
+	case p.ManifestPath == "":
+		p.Inventory, err = meshspec.Parse("sample-mesh.yaml", SampleMesh(p.SampleServices), options)
+	default:
+		p.Inventory, err = meshspec.Load(context.Background(), []string{p.ManifestPath}, options)
+	}
+	if _, ok := errors.AsType[meshspec.SettingsError](err); ok {
+		field = "settings"
+	}
+	if err != nil {
+		return scenario.NewFieldError(field, "%v", err)
+	}
+	p.CRDs = p.Inventory.CRDs
+	if err := p.applyHelmValues(); err != nil {
+		return err
+	}
+	return p.checkSize()
+}
+
+// checkSize rejects an inventory with which the recording could not be read.
+func (p *Params) checkSize() error {
+	text, err := json.Marshal(p)
+	if err == nil && len(text) > recording.MaxParamsBytes {
+		return scenario.NewFieldError("fleet", "the mesh's %d objects take %d MiB, and the limit is %d MiB; pass fewer namespaces at a time",
+			len(p.Inventory.Objects), len(text)>>20, recording.MaxParamsBytes>>20)
+	}
+	return err
 }

@@ -81,7 +81,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	}
 	for _, change := range unrelatedChanges {
 		if target := s.targetOf(change); target != nil {
-			if err := s.runStep(ctx, change.step, func(ctx context.Context) error { return s.make(ctx, change, target) }); err != nil {
+			if err := s.runStep(ctx, change.step, func(ctx context.Context) error { return s.makeChange(ctx, change, target) }); err != nil {
 				return err
 			}
 		}
@@ -217,8 +217,8 @@ func (s *script) targetOf(change unrelatedChange) *unstructured.Unstructured {
 	return nil
 }
 
-// make makes a change, and waits until the proxies have received every push that it causes.
-func (s *script) make(ctx context.Context, change unrelatedChange, target *unstructured.Unstructured) (err error) {
+// makeChange makes a change, and waits until the proxies have received every push that it causes.
+func (s *script) makeChange(ctx context.Context, change unrelatedChange, target *unstructured.Unstructured) (err error) {
 	if change.isNew {
 		err = s.st.Client.Create(ctx, target)
 	} else {

@@ -95,7 +95,7 @@ func (l *loader) selectedGateway(o Object, selector map[string]string) *workload
 	name = notInName.ReplaceAllString(strings.TrimPrefix(strings.ToLower(name), "istio-"), "-")
 	name = strings.TrimRight(fmt.Sprintf("istio-%.50s", name), "-")
 	w := &workload{namespace: o.Content.GetNamespace(), name: name, location: o.Location,
-		variants: []map[string]string{merged(map[string]string{"app": name}, selector)}}
+		variants: []map[string]string{mergeLabels(map[string]string{"app": name}, selector)}}
 	if slices.Contains([]string{"istio-ingressgateway", "istio-egressgateway", "istio-eastwestgateway"}, name) {
 		w.namespace = l.Settings.RootNamespace
 	}
@@ -112,8 +112,8 @@ func managedGateway(o manifest.Object) *workload {
 	w := &workload{namespace: o.GetNamespace(), location: o.Location(),
 		name: cmp.Or(o.GetAnnotations()["gateway.istio.io/name-override"],
 			o.GetName()+"-"+manifest.StringAt(spec, "gatewayClassName")),
-		variants:    []map[string]string{merged(o.GetLabels(), labelsAt(spec, "infrastructure", "labels"), selector)},
-		annotations: istioAnnotations(merged(o.GetAnnotations(), labelsAt(spec, "infrastructure", "annotations"))),
+		variants:    []map[string]string{mergeLabels(o.GetLabels(), labelsAt(spec, "infrastructure", "labels"), selector)},
+		annotations: istioAnnotations(mergeLabels(o.GetAnnotations(), labelsAt(spec, "infrastructure", "annotations"))),
 		service:     &corev1.Service{Spec: corev1.ServiceSpec{Selector: selector}}}
 	for _, address := range manifest.MapsIn(spec, "addresses") {
 		if parts := strings.Split(manifest.StringAt(address, "value"), "."); address["type"] == "Hostname" {

@@ -132,29 +132,3 @@ func checkMetadata(o manifest.Object) error {
 	}
 	return nil
 }
-
-// labelsAt returns the map of strings at a path.
-func labelsAt(m fields, path ...string) map[string]string {
-	out := map[string]string{}
-	for key, value := range manifest.MapAt(m, path...) {
-		out[key] = fmt.Sprint(value)
-	}
-	return out
-}
-
-func specOf(o *unstructured.Unstructured) fields { return manifest.MapAt(o.Object, "spec") }
-
-// walk calls visit for each map in a value, outer ones first.
-func walk(value any, visit func(fields)) {
-	switch value := value.(type) {
-	case []any:
-		for _, item := range value {
-			walk(item, visit)
-		}
-	case fields:
-		visit(value)
-		for _, key := range slices.Sorted(maps.Keys(value)) {
-			walk(value[key], visit)
-		}
-	}
-}

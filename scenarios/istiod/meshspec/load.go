@@ -48,12 +48,12 @@ type loader struct {
 	options Options
 	// byKind holds the user's objects with all their fields, sorted by namespace and name.
 	byKind map[kind][]manifest.Object
-	// byID holds them too.
+	// byID holds the same objects.
 	byID map[objectID]manifest.Object
-	// added holds the inventory's objects.
+	// added holds the IDs of the inventory's objects.
 	added     map[objectID]bool
 	workloads []*workload
-	// workloadNames holds their keys.
+	// workloadNames holds the keys of the workloads.
 	workloadNames map[string]bool
 	// injectsByDefault reports that namespaces need no label to get sidecars.
 	injectsByDefault bool

@@ -34,10 +34,10 @@ func newObject(apiVersion, kind, namespace, name string, content fields) *unstru
 	return o
 }
 
-// cleaned returns a copy of a user's object without its status, the metadata that a cluster adds, and
+// cleanCopy returns a copy of a user's object without its status, the metadata that a cluster adds, and
 // the annotations of other tools, which may hold credentials. Misplaced top-level fields stay, so that
 // the API server can reject them.
-func cleaned(o manifest.Object) *unstructured.Unstructured {
+func cleanCopy(o manifest.Object) *unstructured.Unstructured {
 	content := runtime.DeepCopyJSON(o.Object)
 	delete(content, "metadata")
 	delete(content, "status")
@@ -86,7 +86,7 @@ func (l *loader) addConfiguration() {
 					l.omit(o, "%s", reason)
 					continue
 				}
-				content := cleaned(o)
+				content := cleanCopy(o)
 				if name == "RequestAuthentication" && replaceKeySets(specOf(content)) {
 					fetching = append(fetching, o.String())
 				}
@@ -121,7 +121,7 @@ func (l *loader) addConfiguration() {
 // keepDefaultRevision keeps a Gateway from inheriting the revision of its namespace.
 func (l *loader) keepDefaultRevision(o *unstructured.Unstructured) {
 	if kindOf(o) == kindGateway && l.namespaceLabels(o.GetNamespace())[revisionLabel] != "" {
-		o.SetLabels(merged(o.GetLabels(), map[string]string{revisionLabel: "default"}))
+		o.SetLabels(mergeLabels(o.GetLabels(), map[string]string{revisionLabel: "default"}))
 	}
 }
 
@@ -154,12 +154,12 @@ func (l *loader) addIngresses() {
 	for _, o := range l.byKind[kindIngressClass] {
 		if manifest.StringAt(o.Object, "spec", "controller") == "istio.io/ingress-controller" {
 			classes = append(classes, o.GetName())
-			l.add(cleaned(o), o.Location())
+			l.add(cleanCopy(o), o.Location())
 		}
 	}
 	for _, o := range l.byKind[kindIngress] {
 		if slices.Contains(classes, cmp.Or(o.GetAnnotations()[ingressClass], manifest.StringAt(o.Object, "spec", "ingressClassName"))) {
-			l.add(cleaned(o), o.Location())
+			l.add(cleanCopy(o), o.Location())
 		}
 	}
 }
@@ -199,13 +199,4 @@ func (l *loader) addNamespaces() {
 				Reason: "it is not in the manifests, so the mesh config's discoverySelectors cannot match its labels"})
 		}
 	}
-}
-
-// merged returns a new map with the entries of all. Later ones win.
-func merged(all ...map[string]string) map[string]string {
-	out := map[string]string{}
-	for _, m := range all {
-		maps.Copy(out, m)
-	}
-	return out
 }

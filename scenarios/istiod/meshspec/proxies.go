@@ -46,7 +46,7 @@ func (l *loader) chooseProxies() {
 			ServiceAccount: w.serviceAccount(), Labels: w.variants[0], Annotations: w.annotations, Metadata: w.proxyMetadata(),
 			Location: w.location}
 		if w.proxy == Sidecar {
-			p.Scope = scopes.of(w)
+			p.Scope = scopes.idOf(w)
 			first, isRepresented := representatives[p.Scope]
 			cost := scopes.visibleServices(w)
 			switch {
@@ -88,7 +88,7 @@ func (w *workload) addInjectedLabels() {
 		if w.proxy == Sidecar {
 			injected["security.istio.io/tlsMode"] = "istio"
 		}
-		w.variants[i] = merged(injected, labels)
+		w.variants[i] = mergeLabels(injected, labels)
 	}
 }
 

@@ -171,8 +171,8 @@ func (s *scopes) imports(w *workload) []string {
 	return hosts
 }
 
-// of returns the id of a workload's scope.
-func (s *scopes) of(w *workload) string {
+// idOf returns the id of a workload's scope.
+func (s *scopes) idOf(w *workload) string {
 	var namespace, sidecar string
 	if s.isSpecial[""] || s.isSpecial[w.namespace] ||
 		slices.ContainsFunc(s.imports(w), func(host string) bool { return strings.HasPrefix(host, "./") }) {

@@ -15,7 +15,7 @@ import (
 // selectorOf returns the labels of the pods to which an Istio resource is limited.
 func selectorOf(o Object) map[string]string {
 	spec := specOf(o.Content)
-	return merged(labelsAt(spec, "workloadSelector", "labels"), labelsAt(spec, "workloadSelector", "matchLabels"),
+	return mergeLabels(labelsAt(spec, "workloadSelector", "labels"), labelsAt(spec, "workloadSelector", "matchLabels"),
 		labelsAt(spec, "selector", "matchLabels"))
 }
 
@@ -69,18 +69,18 @@ func (l *loader) addMissingClients() {
 func (l *loader) checkHosts() {
 	known, namespaces := map[string]bool{}, map[string]bool{}
 	for _, o := range l.objectsOf(kindService) {
-		known[qualified(o.Content.GetName(), o.Content.GetNamespace())], namespaces[o.Content.GetNamespace()] = true, true
+		known[qualifyHost(o.Content.GetName(), o.Content.GetNamespace())], namespaces[o.Content.GetNamespace()] = true, true
 	}
 	for _, o := range l.objectsOf(kindServiceEntry) {
 		for _, host := range manifest.StringsAt(specOf(o.Content), "hosts") {
-			known[qualified(host, o.Content.GetNamespace())] = true
+			known[qualifyHost(host, o.Content.GetNamespace())] = true
 		}
 	}
 	var unused []string
 	for _, o := range slices.Concat(l.objectsOf(kindDestinationRule), l.objectsOf(kindVirtualService)) {
 		hosts := append(manifest.StringsAt(specOf(o.Content), "hosts"), manifest.StringAt(specOf(o.Content), "host"))
 		for _, host := range lists.Filter(hosts, func(host string) bool { return host != "" && appliesToSidecars(o) }) {
-			host = qualified(host, o.Content.GetNamespace())
+			host = qualifyHost(host, o.Content.GetNamespace())
 			switch parts := strings.Split(host, "."); {
 			case known[host] || parts[0] == "*" || len(parts) != 5 || !strings.HasSuffix(host, ".svc.cluster.local"):
 			case host == "kubernetes.default.svc.cluster.local" || parts[1] == l.Settings.RootNamespace:

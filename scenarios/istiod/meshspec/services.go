@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/manifest"
@@ -20,61 +19,12 @@ const (
 	maxServices      = 50000
 )
 
-// addPods adds a ready Pod for each variant of each workload, and their ServiceAccounts. The Pods name
-// a scheduler that does not exist, so that nothing in the test cluster changes them.
-func (l *loader) addPods() {
-	for _, w := range l.workloads {
-		location := ""
-		if account, ok := l.byID[objectID{kindServiceAccount, w.namespace, w.serviceAccount()}]; ok {
-			location = account.Location()
-		}
-		l.add(newObject("v1", "ServiceAccount", w.namespace, w.serviceAccount(), nil), location)
-		container := fields{"name": "app", "image": "none"}
-		if ports := w.ports(); len(ports) > 0 {
-			container["ports"] = lists.Map(ports, func(p corev1.ContainerPort) any {
-				return toFields(&corev1.ContainerPort{Name: p.Name, ContainerPort: p.ContainerPort, Protocol: p.Protocol})
-			})
-		}
-		for i, labels := range w.variants {
-			pod := newObject("v1", "Pod", w.namespace, w.podName(i), fields{
-				"spec": fields{"containers": []any{container}, "serviceAccountName": w.serviceAccount(), "schedulerName": "none",
-					"automountServiceAccountToken": false},
-				"status": fields{"phase": "Running", "podIP": w.ips[i], "podIPs": []any{fields{"ip": w.ips[i]}},
-					"conditions": []any{fields{"type": "Ready", "status": "True"}}},
-			})
-			pod.SetLabels(labels)
-			pod.SetAnnotations(w.annotations)
-			l.add(pod, "")
-		}
-	}
-}
-
-// ports returns the ports of all containers. Of those with the same name, it keeps the first.
-func (w *workload) ports() []corev1.ContainerPort {
-	var out []corev1.ContainerPort
-	for _, c := range slices.Concat(w.spec.Containers, w.spec.InitContainers) {
-		for _, port := range c.Ports {
-			if !slices.ContainsFunc(out, func(p corev1.ContainerPort) bool {
-				return p.Name == port.Name && (p.Name != "" || p.ContainerPort == port.ContainerPort)
-			}) {
-				out = append(out, port)
-			}
-		}
-	}
-	return out
-}
-
-func toFields(typed any) fields {
-	out, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(typed) // API types always convert
-	return out
-}
-
 // addServices adds the Services with fixed addresses, and their EndpointSlices.
 func (l *loader) addServices() error {
 	var services []Object
 	for _, o := range l.byKind[kindService] {
 		if o.GetNamespace() != "default" || o.GetName() != "kubernetes" { // the test cluster has its own
-			services = append(services, Object{Content: cleaned(o), Location: o.Location()})
+			services = append(services, Object{Content: cleanCopy(o), Location: o.Location()})
 		}
 	}
 	for _, w := range l.workloads {
@@ -150,7 +100,8 @@ func (l *loader) addEndpointSlices(service *corev1.Service, pods []pod) bool {
 		}
 		const maxEndpoints = 1000 // the API server's limit
 		for j, part := range slices.Collect(slices.Chunk(endpoints, maxEndpoints)) {
-			l.add(newSlice(service.Namespace, service.Name, fmt.Sprint(i, "-", j), targetPorts(service, group[0].workload), part), "")
+			ports := targetPorts(service, group[0].workload)
+			l.add(newEndpointSlice(service.Namespace, service.Name, fmt.Sprint(i, "-", j), ports, part), "")
 		}
 	}
 	return len(pods) > 0
@@ -178,7 +129,7 @@ func targetPorts(service *corev1.Service, w *workload) []any {
 	return out
 }
 
-func newSlice(namespace, service, suffix string, ports, endpoints any) *unstructured.Unstructured {
+func newEndpointSlice(namespace, service, suffix string, ports, endpoints any) *unstructured.Unstructured {
 	slice := newObject("discovery.k8s.io/v1", "EndpointSlice", namespace, service+"."+suffix,
 		fields{"addressType": "IPv4", "ports": ports, "endpoints": endpoints})
 	slice.SetLabels(map[string]string{serviceNameLabel: service, managedByLabel: "reckon.dev"})
@@ -190,7 +141,7 @@ func (l *loader) addManualEndpoints(services map[objectID]bool) {
 	hasSlice := map[objectID]bool{}
 	for _, o := range l.byKind[kindEndpointSlice] {
 		if id := (objectID{kindService, o.GetNamespace(), o.GetLabels()[serviceNameLabel]}); services[id] {
-			content := cleaned(o)
+			content := cleanCopy(o)
 			content.SetLabels(map[string]string{serviceNameLabel: id.name, managedByLabel: "reckon.dev"})
 			for _, endpoint := range manifest.MapsIn(content.Object, "endpoints") {
 				delete(endpoint, "targetRef") // istiod would wait for that Pod
@@ -204,7 +155,7 @@ func (l *loader) addManualEndpoints(services map[objectID]bool) {
 			for i, subset := range manifest.MapsIn(o.Object, "subsets") {
 				endpoints := lists.Map(manifest.MapsIn(subset, "addresses"),
 					func(a fields) any { return fields{"addresses": []any{a["ip"]}} })
-				l.add(newSlice(id.namespace, id.name, fmt.Sprint(i), subset["ports"], endpoints), o.Location())
+				l.add(newEndpointSlice(id.namespace, id.name, fmt.Sprint(i), subset["ports"], endpoints), o.Location())
 			}
 		}
 	}
