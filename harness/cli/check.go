@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -92,14 +93,12 @@ The last two lines of the report tell how much of that was checked.
 	flags.StringVar(&f.against, "against", "",
 		"fail only on findings that are new since this Git revision or directory")
 	flags.StringVar(&f.baseline, "baseline", "", "fail only on findings that are not in this file, written by -o json=FILE")
-	flags.StringArrayVarP(&f.outputs, "output", "o", nil,
-		strings.Join(checkFormats(), ", ")+"; or FORMAT=FILE (repeatable; default: text)")
+	addOutputsFlag(cmd, &f.outputs, checkFormats())
 	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
 	flags.Lookup("deep").NoOptDefVal = "30s"
 	flags.StringVar(&f.failOn, "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
 	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool")
 	flags.StringVar(&f.explain, "explain", "", "describe the rule with this ID, or all rules, and exit")
-	complete(cmd, "output", checkFormats())
 	complete(cmd, "fail-on", failingSeverities)
 	complete(cmd, "explain", append(findings.RuleIDs(), allRules))
 	cmd.MarkFlagsRequiredTogether("from", "to")
@@ -114,7 +113,7 @@ const gcPercent = 130
 
 func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
-	outputs, err := a.parseCheckOutputs(f.outputs, slices.Concat(paths, f.ValuesFiles))
+	outputs, err := parseOutputs(f.outputs, checkFormats(), slices.Concat(paths, f.ValuesFiles))
 	if err == nil {
 		err = cmp.Or(f.validateVersions(), f.validatePaths(paths), checkOneOf("--fail-on value", f.failOn, failingSeverities))
 	}
@@ -134,10 +133,9 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	}
 	r.RepositoryPath, r.RulesURL = repositoryPaths(paths[0]), a.Getenv(rulesURLEnvVar)
 	code := checkExitCode(r)
-	for _, o := range outputs {
-		if err := o.write(r, code); err != nil {
-			return err
-		}
+	render := func(w io.Writer, format string, o report.TextOptions) error { return renderCheck(w, format, r, code, o) }
+	if err := a.writeOutputs(outputs, render); err != nil {
+		return err
 	}
 	return exitWith(code, nil)
 }

@@ -119,7 +119,7 @@ scenarios and the versions to run them on. Start with "reckon check".`,
 	addCommandGroup(root, "Choose and write drills", interruptible(newScenarios(a)), interruptible(newDrills(a)),
 		interruptible(newPlan(a)), interruptible(newSchema(a)))
 	addCommandGroup(root, "Work with results", interruptible(newReport(a)), interruptible(newCompare(a)),
-		interruptible(newCampaigns(a)), newMerge(a), interruptible(newJudge(a)))
+		interruptible(newCampaigns(a)), interruptible(newHistory(a)), newMerge(a), interruptible(newJudge(a)))
 	addCommandGroup(root, "Set up this machine", newDoctor(a), newBuild(a), newCluster(a), newClean(a))
 	root.AddCommand(newVersion(a), newWorker(a))
 	addDefaultExitCodes(root)

@@ -71,6 +71,7 @@ func explainUnknownFlag(cmd *cobra.Command, err error) error {
 var targetFlags = map[string]string{
 	"fleet": "the path", "rollout": "the manifest", "deployment": "the manifest", "statefulset": "the manifest",
 	"drill": "the drill", "kubernetes": "the version", "context": "the context", "on": "the context", "plan": "the hash",
+	"summary": "the path",
 }
 
 // mayBeEmpty lists the commands and flags for which an empty value only causes a warning and counts

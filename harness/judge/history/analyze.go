@@ -31,7 +31,7 @@ func Analyze(records []*Record) *History {
 }
 
 // Distinct returns the most complete record of each campaign, oldest first. Of equally complete
-// records it returns the first, with the directory of any.
+// records it returns the last, with the directory of any.
 func Distinct(records []*Record) []*Record {
 	type key struct {
 		id    string
@@ -39,7 +39,8 @@ func Distinct(records []*Record) []*Record {
 	}
 	var out []*Record
 	for _, same := range lists.GroupBy(records, func(r *Record) key { return key{r.ID, r.Began.UnixNano()} }) {
-		best := slices.MaxFunc(same, func(a, b *Record) int { return cmp.Compare(a.Finished, b.Finished) })
+		slices.Reverse(same)
+		best := slices.MaxFunc(same, func(a, b *Record) int { return cmp.Compare(a.Progress, b.Progress) })
 		for _, r := range same {
 			best.Dir = cmp.Or(best.Dir, r.Dir)
 		}

@@ -15,8 +15,8 @@ type Record struct {
 	Began  time.Time `json:"began"`
 	// Drill names what was tested, without versions: "default", "gate argo-rollouts --fleet apps".
 	Drill string `json:"drill"`
-	// Finished counts the results that the campaign had. Of two records of a campaign, the higher count wins.
-	Finished int `json:"finished"`
+	// Progress grows with every result. Of two records of a campaign, the one with more progress counts.
+	Progress int `json:"progress"`
 	// Setups and Measures hold what many cells share. Cells refer to them by index.
 	Setups   []Setup      `json:"setups"`
 	Measures []Measure    `json:"measures,omitempty"`

@@ -34,7 +34,10 @@ const (
 	manifestFile = "campaign.json"
 	// HTMLReportFile is the HTML report of all runs.
 	HTMLReportFile = "index.html"
-	lockFile       = "lock"
+	// GateFile and ChaosFile hold the JSON result of a gate and of a chaos sweep, once it is known.
+	GateFile  = "gate.json"
+	ChaosFile = "chaos.json"
+	lockFile  = "lock"
 )
 
 // Manifest is a campaign's plan, stored in campaign.json. It is written before anything is built,

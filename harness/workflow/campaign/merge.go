@@ -43,7 +43,7 @@ const maxSearchDepth = 4
 func FindMergeInputs(paths []string) ([]MergeInput, error) {
 	var out []MergeInput
 	for _, path := range paths {
-		some, err := campaignsBelow(path)
+		some, err := FindBelow(path, func(m *Manifest) bool { return m.Gate == nil && (m.Chaos == nil || m.Chaos.Gate == "") })
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +58,8 @@ func FindMergeInputs(paths []string) ([]MergeInput, error) {
 	return out, nil
 }
 
-func campaignsBelow(path string) ([]MergeInput, error) {
+// FindBelow returns the campaign in the directory path, or else those below it that keep accepts.
+func FindBelow(path string, keep func(*Manifest) bool) ([]MergeInput, error) {
 	if m, results, ok := ReadManifestInDir(path); ok {
 		return []MergeInput{{m, results}}, nil
 	}
@@ -76,7 +77,7 @@ func campaignsBelow(path string) ([]MergeInput, error) {
 			results := filepath.Dir(at)
 			all, err := List(results)
 			for _, m := range all {
-				if m.Gate == nil && (m.Chaos == nil || m.Chaos.Gate == "") {
+				if keep(m) {
 					out = append(out, MergeInput{m, results})
 				}
 			}

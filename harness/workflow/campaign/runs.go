@@ -87,20 +87,42 @@ func (m *Manifest) PartitionRuns(results string) (done []CompletedRun, left []Pe
 
 // runDirs returns the directories of each repetition of a campaign, oldest first.
 func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
+	index, err := IndexRuns(results)
+	return index.byCampaign[id], err
+}
+
+// RunIndex lists the run directories of all campaigns in a results directory.
+type RunIndex struct {
+	byCampaign map[string]map[slot][]engine.RunDir
+}
+
+// IndexRuns reads the plan of every run below results.
+func IndexRuns(results string) (RunIndex, error) {
 	all, err := directories(results)
-	if err != nil {
-		return nil, err
-	}
-	out := map[slot][]engine.RunDir{}
+	out := map[string]map[slot][]engine.RunDir{}
 	for _, dir := range all {
 		p, err := dir.ReadPlan()
-		if err != nil || p.CampaignID != id { // A run that was killed at startup has no plan.json.
+		if err != nil { // A run that was killed at startup has no plan.json.
 			continue
 		}
+		if out[p.CampaignID] == nil {
+			out[p.CampaignID] = map[slot][]engine.RunDir{}
+		}
 		of := slot{p.Name, p.Repetition}
-		out[of] = append(out[of], dir)
+		out[p.CampaignID][of] = append(out[p.CampaignID][of], dir)
 	}
-	return out, nil
+	return RunIndex{out}, err
+}
+
+// Verdicts returns the stored verdict of each repetition of a campaign's cell that has one.
+func (x RunIndex) Verdicts(campaignID string, c plan.Cell) []judge.Verdict {
+	var out []judge.Verdict
+	for n := 1; n <= c.Repetitions; n++ {
+		if r := selectRun(x.byCampaign[campaignID][slot{c.Name, n}]); r.verdict.Outcome != "" {
+			out = append(out, r.verdict)
+		}
+	}
+	return out
 }
 
 // RunDirsWithVerdict returns one run directory per repetition: the one with a final verdict, or else the

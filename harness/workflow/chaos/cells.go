@@ -59,6 +59,13 @@ func defaultAssignments(scenarioName string, hasManifest bool) []string {
 	return out
 }
 
+// UserAssignments returns the parameters that the user set for a sweep, without Reckon's defaults.
+func UserAssignments(m *campaign.Manifest) []string {
+	_, path := workloadOf(m.Overrides)
+	defaults := defaultAssignments(m.Plan.Cells[0].Scenario, path != "")
+	return slices.DeleteFunc(slices.Clone(m.Overrides.ParamAssignments), func(a string) bool { return slices.Contains(defaults, a) })
+}
+
 // Plan validates the options and returns the manifest of the sweep's campaign. Its only cell is the
 // undisturbed script.
 func Plan(ctx context.Context, o Options) (campaign.Manifest, error) {

@@ -19,11 +19,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/search"
 )
 
-// Names of files in a sweep's campaign directory.
-const (
-	jsonFile  = "chaos.json"
-	drillsDir = "failures"
-)
+// drillsDir holds the drill files in a sweep's campaign directory.
+const drillsDir = "failures"
 
 // Result is the outcome of a sweep.
 type Result struct {
@@ -59,7 +56,7 @@ func (s *sweep) finish() (Result, error) {
 	if err := report.WriteChaosJSON(&text, out.Sweep); err != nil {
 		return out, invalid(err)
 	}
-	if err := atomicfile.WriteFile(filepath.Join(out.Dir, jsonFile), text.Bytes()); err != nil {
+	if err := atomicfile.WriteFile(filepath.Join(out.Dir, campaign.ChaosFile), text.Bytes()); err != nil {
 		return out, invalid(err)
 	}
 	return out, nil

@@ -1,11 +1,15 @@
 package executor
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"path"
+	"path/filepath"
 
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/suite"
@@ -34,9 +38,16 @@ func (x *Executor) writePage(page report.CampaignPage, all []suite.Result) strin
 }
 
 // WriteGatePage writes the page of a gate's campaign and prints its path. The page starts with the
-// decision and the comparison of old and new, unless result is nil.
+// decision and the comparison of old and new, unless result is nil. The decision is also stored as JSON.
 func (x *Executor) WriteGatePage(all []suite.Result, result *report.GateResult, old, new []report.RunData) {
 	page := report.CampaignPage{Gate: result, OldRuns: old, NewRuns: new}
+	if result != nil {
+		var text bytes.Buffer
+		file := filepath.Join(x.campaign.Dir(x.flags.ResultsDir), campaign.GateFile)
+		if err := cmp.Or(report.WriteGateJSON(&text, *result), atomicfile.WriteFile(file, text.Bytes())); err != nil {
+			progress.PrintError(x.Stderr, fmt.Sprintf("cannot store the gate's decision: %v", err))
+		}
+	}
 	others, _ := campaign.List(x.flags.ResultsDir) // an unreadable campaign costs only a link
 	for _, m := range others {
 		for _, side := range []string{"old", "new"} {

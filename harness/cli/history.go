@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"reckon.dev/reckon/harness/judge/history"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/nightly"
+	"reckon.dev/reckon/harness/workflow/progress"
+)
+
+var historyFormats = []string{"text", "json", "markdown"}
+
+func newHistory(a *app) *cobra.Command {
+	var summary string
+	var outputs []string
+	cmd := &cobra.Command{
+		Use:   "history [PATH...]",
+		Short: "Show results over many nights, and what changed in the last one",
+		Long: `Follow each cell over many campaigns. Tell regressions from flaky cells, and list
+what changed since the previous night.
+
+A PATH is a results directory, a campaign directory or a summary file. Without a
+PATH or --summary, the command reads ./results.
+
+Keep the file of --summary between nights. It holds all that this command needs,
+so recordings can expire.
+
+The exit code does not depend on the results. To notify only on a change, test
+the field "changed" of -o json.
+
+` + exitCodes{
+			exit.CodePass:  "the history was written, whether or not something changed",
+			exit.CodeUsage: "invalid arguments, a PATH has no campaign, or a file cannot be used",
+		}.help(),
+		Example: examples("reckon history", "reckon history results --summary history.jsonl -o markdown=changes.md"),
+		RunE: func(cmd *cobra.Command, paths []string) error {
+			if len(paths) == 0 && summary == "" {
+				paths = []string{lookup.DefaultResultsDir}
+			}
+			return exit.UsageError(a.history(cmd.Context(), paths, summary, outputs))
+		},
+	}
+	cmd.Flags().StringVar(&summary, "summary", "", "also read this file, and append the campaigns that it does not have; it is created if missing")
+	addOutputsFlag(cmd, &outputs, historyFormats)
+	return cmd
+}
+
+func (a *app) history(ctx context.Context, paths []string, summary string, given []string) error {
+	outputs, err := parseOutputs(given, historyFormats, append(slices.Clone(paths), summary))
+	if err != nil {
+		return err
+	}
+	records, err := nightly.Load(ctx, paths, summary, func(text string) { progress.PrintError(a.Err, "warning: "+text) })
+	if err != nil {
+		return err
+	}
+	h := history.Analyze(records)
+	return a.writeOutputs(outputs, func(w io.Writer, format string, o report.TextOptions) error {
+		switch format {
+		case "json":
+			return report.WriteHistoryJSON(w, h)
+		case "markdown":
+			return report.WriteHistoryMarkdown(w, h)
+		}
+		return report.WriteHistoryText(w, h, o)
+	})
+}
