@@ -133,7 +133,9 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	}
 	r.RepositoryPath, r.RulesURL = repositoryPaths(paths[0]), a.Getenv(rulesURLEnvVar)
 	code := checkExitCode(r)
-	render := func(w io.Writer, format string, o report.TextOptions) error { return renderCheck(w, format, r, code, o) }
+	render := func(w io.Writer, format string, o report.TextOptions) error {
+		return renderCheck(w, format, r, code, o)
+	}
 	if err := a.writeOutputs(outputs, render); err != nil {
 		return err
 	}

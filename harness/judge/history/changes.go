@@ -32,11 +32,11 @@ func (h *History) cellChanges(c *Cell, t trend) []Change {
 		add(ChangeNoResult, previous < 0 || c.Points[previous].isObserved(), now.describe())
 	case t.last == 0 && now.FailsJob:
 		add(ChangeFailure, true, "its first result is "+now.describe())
-	case previous >= 0 && !c.Points[previous].isObserved() && !t.all[t.last].flipped && !t.isNewlyConfirmed:
-		add(ChangeFixed, true, fmt.Sprintf("was %s, now has a result: %s", c.Points[previous].Label(), now.Label()))
 	default:
 		if kind, notify, description := resultChange(c, t); kind != "" {
 			add(kind, notify, description)
+		} else if previous >= 0 && !c.Points[previous].isObserved() {
+			add(ChangeResultAgain, false, fmt.Sprintf("was %s, now %s", c.Points[previous].Label(), now.Label()))
 		}
 	}
 	if now.isObserved() && !t.all[t.last].flipped { // a changed result already implies changed values

@@ -123,7 +123,7 @@ func (t *trend) advance(i int, tests fisherCache) {
 		t.streak = i
 	}
 	t.isFlaky = t.looksFlaky()
-	if t.isNewlyConfirmed = t.hasDeparted() && t.isStreakConfirmed(tests); t.isNewlyConfirmed {
+	if t.isNewlyConfirmed = t.streak > t.settled && (t.hasDeparted() || t.isFlaky) && t.isStreakConfirmed(tests); t.isNewlyConfirmed {
 		t.settled = t.streak
 		t.isFlaky = t.looksFlaky()
 	}
@@ -150,7 +150,11 @@ func (t *trend) isStreakConfirmed(tests fisherCache) bool {
 	if !t.isFlaky && (length >= nightsIfUnexplained || length >= nightsIfExplained && t.all[t.streak].isExplained) {
 		return true
 	}
-	before, same := t.all[max(t.settled, t.streak-window):t.streak], 0
+	from := max(0, t.streak-window)
+	if t.hasDeparted() { // nights before the last confirmed change would hide a return to their state
+		from = max(from, t.settled)
+	}
+	before, same := t.all[from:t.streak], 0
 	for _, o := range before {
 		if o.state == t.all[t.last].state || o.Mixed {
 			same++

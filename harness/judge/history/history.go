@@ -127,21 +127,22 @@ type ChangeKind string
 
 // The kinds of changes.
 const (
-	ChangeFailure  ChangeKind = "new failure"
-	ChangeNoResult ChangeKind = "no result"
-	ChangeMissing  ChangeKind = "missing"
-	ChangeFixed    ChangeKind = "fixed"
-	ChangeFlaky    ChangeKind = "flaky"
-	ChangeGuard    ChangeKind = "guard value"
-	ChangeVersion  ChangeKind = "version"
-	ChangeAdded    ChangeKind = "added"
-	ChangeDuration ChangeKind = "reconvergence time"
-	ChangeInput    ChangeKind = "input"
+	ChangeFailure     ChangeKind = "new failure"
+	ChangeNoResult    ChangeKind = "no result"
+	ChangeMissing     ChangeKind = "missing"
+	ChangeFixed       ChangeKind = "fixed"
+	ChangeFlaky       ChangeKind = "flaky"
+	ChangeGuard       ChangeKind = "guard value"
+	ChangeVersion     ChangeKind = "version"
+	ChangeAdded       ChangeKind = "added"
+	ChangeDuration    ChangeKind = "reconvergence time"
+	ChangeInput       ChangeKind = "input"
+	ChangeResultAgain ChangeKind = "has a result again"
 )
 
 // ChangeKinds lists all kinds, most important first.
 var ChangeKinds = []ChangeKind{ChangeFailure, ChangeNoResult, ChangeMissing, ChangeFixed, ChangeFlaky, ChangeGuard,
-	ChangeVersion, ChangeAdded, ChangeDuration, ChangeInput}
+	ChangeVersion, ChangeAdded, ChangeResultAgain, ChangeDuration, ChangeInput}
 
 // Change is something that is new in the last night.
 type Change struct {

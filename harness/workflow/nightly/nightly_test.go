@@ -144,8 +144,8 @@ func TestThirtyNights(t *testing.T) {
 			notified = append(notified, night)
 		}
 	}
-	// The flaky cell notifies when it first fails and when it recovers, and so does the missing run.
-	if want := []int{4, 5, 15, 16, 21}; !slices.Equal(notified, want) {
+	// The flaky cell notifies when it first fails and when it recovers. Night 15 has a missing run.
+	if want := []int{4, 5, 15, 21}; !slices.Equal(notified, want) {
 		t.Errorf("nights %v notified, want %v", notified, want)
 	}
 	h := load(t, "", results)
@@ -244,7 +244,7 @@ func TestGate(t *testing.T) {
 	}
 	h := load(t, "", results)
 	wantCells(t, h, "decision: regression: failed since 2026-03-03, passed before (argo-rollouts v1.8.3 → v1.9.2)",
-		cell+"regression: unsafe, gate: less safe since 2026-03-03, safe before (argo-rollouts v1.8.3 → v1.9.2)")
+		cell+"regression: unsafe, gate: unexpected change since 2026-03-03, safe before (argo-rollouts v1.8.3 → v1.9.2)")
 	if got := h.Cells[0].Drill; got != "gate argo-rollouts to latest" {
 		t.Errorf("the gate is named %q", got)
 	}
@@ -254,7 +254,7 @@ func TestChaosSweep(t *testing.T) {
 	t.Parallel()
 	for result, want := range map[string]history.Result{
 		"": history.NotRun, `{"outcome": "pass", "counts": {"passed": 3}}`: history.Passed,
-		`{"outcome": "pass", "counts": {"passed": 3, "not run": 1}}`: history.NotRun, `{"outcome": "fail"}`: history.Failed,
+		`{"outcome": "pass", "counts": {"passed": 3, "not-run": 1}}`: history.NotRun, `{"outcome": "fail"}`: history.Failed,
 	} {
 		results := t.TempDir()
 		dir := writeCampaign(t, results, 1, campaign.Manifest{Chaos: &campaign.ChaosSpec{}, Predictions: map[string]campaign.PredictionSummary{}},
