@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -57,20 +56,24 @@ func historyTotals(h *history.History) string {
 	if parts != nil {
 		text += ": " + strings.Join(parts, ", ")
 	}
+	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.FailsJob }); n > 0 {
+		text += fmt.Sprintf("; %d failed the job in the last run", n)
+	}
 	return text + "."
 }
 
 func changeSubject(c history.Change) string { return strings.TrimSuffix(c.Drill+": "+c.Cell, ": ") }
 
-// historyTables returns the changes and the cells, both with the most important first.
-func historyTables(h *history.History) (changes, cells judge.Table) {
+// historyTables returns the changes and the cells, both with the most important first. Unless
+// all is set, it leaves out the cells that need no attention.
+func historyTables(h *history.History, all bool) (changes, cells judge.Table) {
 	changes.Head, cells.Head = []string{"Change", "Cell", "Details"}, []string{"Status", "Cell", "Last result", "Details"}
 	for _, c := range h.Changes {
 		changes.Rows = append(changes.Rows, []string{string(c.Kind), changeSubject(c), c.Description})
 	}
 	for _, status := range history.Statuses {
 		for _, c := range h.Cells {
-			if c.Status == status {
+			if c.Status == status && (all || c.FailsJob || status != history.Steady && status != history.Removed) {
 				cells.Rows = append(cells.Rows, []string{string(status), c.Drill + ": " + c.Name, c.Latest, c.Explanation})
 			}
 		}
@@ -87,12 +90,7 @@ func WriteHistoryText(w io.Writer, h *history.History, o TextOptions) error {
 	p.SetColor(o.Color)
 	label, sentence := HistoryHeadline(h)
 	p.PrintHeadline(label, sentence, historyTotals(h))
-	changes, cells := historyTables(h)
-	if !o.Verbose && len(cells.Rows) > maxHistoryRows {
-		cells.Rows = slices.DeleteFunc(cells.Rows, func(row []string) bool {
-			return row[0] == string(history.Steady) || row[0] == string(history.Removed)
-		})
-	}
+	changes, cells := historyTables(h, o.Verbose || len(h.Cells) <= maxHistoryRows)
 	for _, t := range []judge.Table{changes, cells} {
 		if len(t.Rows) > 0 {
 			p.PrintParagraph("", "")
@@ -130,7 +128,7 @@ func WriteHistoryMarkdown(w io.Writer, h *history.History) error {
 			markdownRow(&b, row...)
 		}
 	}
-	changes, cells := historyTables(h)
+	changes, cells := historyTables(h, true)
 	section("Changes since the previous night", changes)
 	section("Cells", cells)
 	_, err := io.WriteString(w, b.String())

@@ -17,6 +17,8 @@ const (
 	// A cell that was not flaky has changed for good after this many nights in a row, with and without
 	// a changed input that explains it.
 	nightsIfExplained, nightsIfUnexplained = 2, 5
+	// flipsIfInputsChurn is the number of flips that make a cell flaky if its inputs changed with each.
+	flipsIfInputsChurn = 3
 )
 
 // problems is a set of things that are wrong with a result.
@@ -106,6 +108,7 @@ type trend struct {
 	settled int
 	// isFlaky and wasFlaky apply after and before the latest observation.
 	isFlaky, wasFlaky bool
+	unexplainedFlips  int
 	// isNewlyConfirmed reports that the latest observation confirmed a change.
 	isNewlyConfirmed bool
 }
@@ -122,23 +125,26 @@ func (t *trend) advance(i int, tests fisherCache) {
 	if t.all[i].flipped {
 		t.streak = i
 	}
-	t.isFlaky = t.looksFlaky()
+	t.countFlips()
 	if t.isNewlyConfirmed = t.streak > t.settled && (t.hasDeparted() || t.isFlaky) && t.isStreakConfirmed(tests); t.isNewlyConfirmed {
 		t.settled = t.streak
-		t.isFlaky = t.looksFlaky()
+		t.countFlips()
 	}
 }
 
-// looksFlaky reports whether the same inputs recently gave different results. The flip that began a
+// countFlips sets isFlaky and unexplainedFlips. A cell is flaky if the same inputs recently gave different
+// results, or if its result keeps flipping while the inputs change all the time. The flip that began a
 // change, confirmed or not yet, does not count.
-func (t *trend) looksFlaky() bool {
+func (t *trend) countFlips() {
+	t.isFlaky, t.unexplainedFlips = false, 0
 	for i := max(t.settled, t.last+1-window); i <= t.last; i++ {
 		o, beganChange := &t.all[i], i == t.settled || i == t.streak && t.hasDeparted()
-		if o.Mixed || o.flipped && !o.isExplained && !beganChange {
-			return true
+		isUnexplained := o.flipped && !o.isExplained && !beganChange
+		if isUnexplained {
+			t.unexplainedFlips++
 		}
+		t.isFlaky = t.isFlaky || o.Mixed || isUnexplained && !o.hasNewInputs || t.unexplainedFlips >= flipsIfInputsChurn
 	}
-	return false
 }
 
 // isStreakConfirmed reports whether the current streak is too long to be chance.
@@ -147,7 +153,8 @@ func (t *trend) isStreakConfirmed(tests fisherCache) bool {
 	if slices.ContainsFunc(t.all[max(t.streak, t.last+1-window):t.last+1], func(o observation) bool { return o.Mixed }) {
 		return false
 	}
-	if !t.isFlaky && (length >= nightsIfUnexplained || length >= nightsIfExplained && t.all[t.streak].isExplained) {
+	wasStable := !t.isFlaky && t.unexplainedFlips == 0
+	if wasStable && (length >= nightsIfUnexplained || length >= nightsIfExplained && t.all[t.streak].isExplained) {
 		return true
 	}
 	from := max(0, t.streak-window)
@@ -185,11 +192,11 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 		}
 	}
 	last := previousPoint(c.Points, len(c.Points))
-	c.Latest = c.Points[last].Label()
+	c.Latest, c.FailsJob = c.Points[last].Label(), c.Points[last].FailsJob
 	since := func(i int) *Transition { return new(h.transition(t.all[i-1], t.all[i])) }
 	switch {
 	case slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.ran(c.Drill) }):
-		c.Status, c.Explanation = Removed, "last part of the drill on "+h.Nights[last].Label
+		c.Status, c.Explanation, c.FailsJob = Removed, "last ran on "+h.Nights[last].Label, false
 		return t
 	case len(t.all) == 0:
 		c.Status, c.Explanation = NoResult, c.Points[last].describe()
@@ -232,6 +239,9 @@ func (t *trend) describeFlakiness() string {
 	text := fmt.Sprintf("%s in %d of %s", worst.Label(), count, plural.Count(len(recent), "recent night"))
 	if slices.ContainsFunc(recent, func(o observation) bool { return o.Mixed }) {
 		return text + "; repetitions of one night disagree"
+	}
+	if !slices.ContainsFunc(recent[1:], func(o observation) bool { return o.flipped && !o.hasNewInputs }) {
+		return text + "; its inputs also change often"
 	}
 	return text + "; no changed input explains it"
 }

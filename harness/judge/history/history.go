@@ -60,6 +60,8 @@ type Cell struct {
 	Status Status `json:"status"`
 	// Latest is the label of the cell's last result.
 	Latest string `json:"result"`
+	// FailsJob reports that the last result failed its job, and that the cell was not removed.
+	FailsJob bool `json:"failsJob"`
 	// Explanation gives the evidence for Status, as a clause.
 	Explanation string `json:"explanation"`
 	// Since is the change that a regression, a fix or an early result began with. Otherwise it is nil.

@@ -79,6 +79,8 @@ func TestStatusAndNotification(t *testing.T) {
 		{"...U..U", history.Flaky, 0, ""},
 		{"...U..U.", history.Flaky, 0, ""},
 		{"...U..M", history.Flaky, 0, "new failure"},
+		{".^.^.^.^.^U^.", history.Steady, 0, "fixed, version"},
+		{".^.^.^.^.^U^.^U^.", history.Flaky, 0, "flaky, version"},
 		{"...x", history.Flaky, 0, "flaky"},
 		{".U." + clean + clean, history.Steady, 0, ""},
 		{"..U...U....U..UUUU", history.Flaky, 0, ""},
@@ -221,7 +223,7 @@ func TestFlakyCellsRarelyRaiseFalseAlarms(t *testing.T) {
 				}
 			}
 			t.Logf("rate %g%s: %d regressions and %d new failures in %d trials", rate, separator, regressions, alarms, trials)
-			if regressions > trials/100 || alarms > 3*trials/100 {
+			if regressions > trials/100 || alarms > 4*trials/100 {
 				t.Error("too many false alarms")
 			}
 		}

@@ -250,6 +250,17 @@ func TestGate(t *testing.T) {
 	}
 }
 
+func TestGateOnOneVersionShowsOnlyTheNewSide(t *testing.T) {
+	t.Parallel()
+	results, old, new := t.TempDir(), recorded(noWindow, "v1.8.3"), recorded(noWindow, "v1.8.3")
+	old.recording, new.cell.Name = "", new.cell.Name+"#2"
+	spec := &campaign.GateSpec{Component: "argo-rollouts", OldVersion: "v1.8.3", NewVersion: "v1.8.3"}
+	writeCampaign(t, results, 1, campaign.Manifest{Gate: spec}, old, new)
+	if h := load(t, "", results); len(h.Cells) != 2 || h.Cells[1].Name != "rollback-window[no window]" || h.Cells[1].Latest != "safe" {
+		t.Errorf("got %s", toJSON(t, h))
+	}
+}
+
 func TestChaosSweep(t *testing.T) {
 	t.Parallel()
 	for result, want := range map[string]history.Result{
