@@ -101,6 +101,12 @@ type Prediction struct {
 	Coverage *Coverage
 	// ComparedSeries names series that a comparison of runs reads although no claim does.
 	ComparedSeries []string
+	// CoalescedSeries lists counts that a controller reports in batches. Which values they pass on the way
+	// down depends on the machine's load, so comparisons ignore those.
+	CoalescedSeries []string
+	// WaitingSteps lists the steps in which the script only waits. Their start causes nothing, so
+	// comparisons ignore its order among other events.
+	WaitingSteps []string
 	// Substitutions lists how the applied objects differ from the user's manifests.
 	Substitutions []Substitution
 	// SkippedGuards lists the guards that the recording is known not to answer.

@@ -72,7 +72,7 @@ func trajectoryOf(r JudgedRun) trajectory {
 		if err != nil {
 			continue
 		}
-		t.add(s, in)
+		t.add(s, in, slices.Contains(r.Prediction.CoalescedSeries, name))
 		if slices.ContainsFunc(r.SeriesSet.GapsOf(s.Resources, in), func(g series.Gap) bool { return !g.Lossless }) {
 			t.gapped = append(t.gapped, name)
 		}
@@ -86,7 +86,9 @@ func trajectoryOf(r JudgedRun) trajectory {
 		if !step.Ended || step.Begin < in.From || step.End > in.To {
 			continue
 		}
-		t.at[t.next(stepSeries, step.Name)] = moment{t: step.Begin}
+		if !slices.Contains(r.Prediction.WaitingSteps, step.Name) {
+			t.at[t.next(stepSeries, step.Name)] = moment{t: step.Begin}
+		}
 		t.steps[step.Name] = (step.End - step.Begin).Seconds()
 	}
 	return t
@@ -123,13 +125,16 @@ func seriesList(r JudgedRun) []string {
 	return out
 }
 
-func (t *trajectory) add(s *series.Series, in series.Interval) {
+func (t *trajectory) add(s *series.Series, in series.Interval, isCoalesced bool) {
 	points := s.Changes(in)
 	if s.Kind == series.KindEvent && len(points) > maxEvents {
 		return
 	}
 	t.names = append(t.names, s.Name)
 	for i, p := range points {
+		if isCoalesced && 0 < i && i+1 < len(points) && points[i-1].Value.Num > p.Value.Num && p.Value.Num > points[i+1].Value.Num {
+			continue
+		}
 		text := p.Value.String()
 		t.at[t.next(s.Name, text)] = moment{t: p.Time, rv: p.ResourceVersion, begin: s.Kind == series.KindState && p.Time <= in.From}
 		t.values[s.Name] = append(t.values[s.Name], text)

@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Predict returns the full prediction for the plan: claims, guards, time series, chart and table. The
@@ -18,6 +19,12 @@ func (p *RolloutPlan) Predict(limits map[string]float64) judge.Prediction {
 		Chart: p.chart(limits), Tables: []judge.Table{p.table()},
 	}, limits)
 	p.AddTrafficGuards(&out, limits, p.DrillWindow())
+	out.CoalescedSeries = lists.Map(p.Versions, AvailableSeries)
+	for _, phase := range p.Phases() {
+		if !slices.ContainsFunc(phase.MoveResults, func(r rollouts.MoveResult) bool { return r.Move.Kind != rollouts.MoveAdvanceClock }) {
+			out.WaitingSteps = append(out.WaitingSteps, phase.Title)
+		}
+	}
 	return out
 }
 
