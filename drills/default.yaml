@@ -7,7 +7,6 @@ metadata:
   summary: a rollback inside rollbackWindow, and a single-pod restart
 spec:
   cluster: {provider: embedded}
-  parallel: 2
   scenarios:
   - name: rollback-window
     params:

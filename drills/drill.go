@@ -53,7 +53,7 @@ type Metadata struct {
 type Spec struct {
 	Cluster     ClusterSpec `json:"cluster,omitempty"`
 	Repetitions int         `json:"repeat,omitempty"`
-	// Parallel is the number of concurrent runs.
+	// Parallel is the number of concurrent runs. By default, it depends on the machine.
 	Parallel int `json:"parallel,omitempty"`
 	// RealTime keeps the pauses, delays and deadlines of a user's manifest, which are otherwise shortened.
 	RealTime bool `json:"realTime,omitempty"`
@@ -143,7 +143,7 @@ func checkIsDrill(root strictyaml.Node) error {
 func ForScenario(name string) *Drill {
 	d := &Drill{APIVersion: APIVersion, Kind: Kind, Metadata: Metadata{Name: name}}
 	d.Spec.Scenarios = []Scenario{{Name: name}}
-	d.Spec.Repetitions, d.Spec.Parallel = 1, 1
+	d.Spec.Repetitions = 1
 	d.defaults()
 	return d
 }
@@ -186,9 +186,7 @@ func (d *Drill) validate() error {
 	} else if d.Spec.Repetitions < 1 || d.Spec.Repetitions > 1000 {
 		return node.Errorf("invalid number of repetitions %d, expected 1 to 1000", d.Spec.Repetitions)
 	}
-	if node := d.YAMLNodeAt("spec", "parallel"); node.IsZero() {
-		d.Spec.Parallel = 1
-	} else if d.Spec.Parallel < 1 || d.Spec.Parallel > MaxParallel {
+	if node := d.YAMLNodeAt("spec", "parallel"); !node.IsZero() && (d.Spec.Parallel < 1 || d.Spec.Parallel > MaxParallel) {
 		return node.Errorf("invalid number of parallel runs %d, expected 1 to %d", d.Spec.Parallel, MaxParallel)
 	}
 	d.defaults()

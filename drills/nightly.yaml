@@ -10,7 +10,6 @@ metadata:
   summary: rollbacks and Deployments across supported versions
 spec:
   cluster: {provider: embedded}
-  parallel: 2
   scenarios:
   - name: rollback-window
     matrix:

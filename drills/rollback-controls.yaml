@@ -6,7 +6,6 @@ metadata:
   summary: recovery options and safe variants of the rollback
 spec:
   cluster: {provider: embedded}
-  parallel: 2
   releases: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   scenarios:
   - name: rollback-window-abort

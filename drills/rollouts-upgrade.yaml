@@ -10,7 +10,6 @@ metadata:
   summary: the rollbacks that reckon gate argo-rollouts compares
 spec:
   cluster: {provider: embedded}
-  parallel: 2
   scenarios:
   - name: rollback-window
     matrix:

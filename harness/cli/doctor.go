@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -17,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/machine"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -165,19 +165,13 @@ func diagnoseDisk(dir string) diagnosis {
 }
 
 func diagnoseMemory() diagnosis {
-	text, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
+	free := machine.Current().MemoryBytes
+	if free == 0 {
 		return diagnosis{what: "the free memory cannot be read"}
 	}
-	var kb uint64
-	for line := range strings.Lines(string(text)) {
-		if _, err := fmt.Sscanf(line, "MemAvailable: %d kB", &kb); err == nil {
-			break
-		}
-	}
-	return diagnosis{ok: kb<<10 >= minMemory,
+	return diagnosis{ok: free >= minMemory,
 		what: fmt.Sprintf("%d MB of memory available: a cluster with its controller needs about 1 GB, and compiling the API server 1.5 GB",
-			kb>>10)}
+			free>>20)}
 }
 
 func diagnoseOpenFiles() diagnosis {

@@ -127,11 +127,11 @@ func addPreRunCheck(cmd *cobra.Command, check func(*cobra.Command) error) {
 func examples(commands ...string) string { return "  " + strings.Join(commands, "\n  ") }
 
 func addParallelFlag(cmd *cobra.Command, parallel *int) {
-	cmd.Flags().IntVar(parallel, "parallel", 0, "number of parallel runs (default: the drill's value, or 1)")
+	cmd.Flags().IntVar(parallel, "parallel", 0, "number of parallel runs (default: the drill's value, or as many as fit on this machine)")
 }
 
 func addRealTimeFlag(cmd *cobra.Command, realTime *bool) {
-	cmd.Flags().BoolVar(realTime, "real-time", false, "keep your manifest's pauses, delays and deadlines instead of shortening them")
+	cmd.Flags().BoolVar(realTime, "real-time", false, "keep pauses, delays, deadlines and pod start intervals instead of shortening them")
 }
 
 func addResultsFlag(cmd *cobra.Command, dir *string) {

@@ -88,7 +88,7 @@ func printPlan(page *report.Printer, p *plan.Plan) {
 		cells = "1 cell"
 	}
 	page.PrintParagraph("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells,
-		p.ExpectedDuration().Round(time.Second), p.Parallel, p.Hash()))
+		p.ExpectedDuration().Round(time.Second), p.ConcurrentRuns(), p.Hash()))
 	page.PrintParagraph("", "")
 	var rows [][]string
 	for _, c := range p.Cells {

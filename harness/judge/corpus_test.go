@@ -208,6 +208,9 @@ func (p *parser) parse(line string) {
 		what, at := p.point()
 		c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: int64(at),
 			Fault: &recording.RunFailure{FailedPart: what, Detail: strings.Join(p.rest(), " ")}}})
+	case "idle":
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: int64(secs(p.number())),
+			Sample: &recording.Sample{Series: recording.ControllerIdleMetric, Value: 1}}})
 	case "signs":
 		p.heartbeats(c)
 	case "end":

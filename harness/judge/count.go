@@ -53,7 +53,8 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	points := s.Changes(in)
 	f := Finding{Status: StatusHeld, Observed: fmt.Sprint(len(points)), Values: IntsToValues(len(points)), SampleCount: len(points)}
-	if c.LivenessSeries != "" {
+	required, isIdle := requiredQuietPeriod(set, in, c.MinWindowLength)
+	if c.LivenessSeries != "" && !isIdle {
 		seen, early, err := countLivenessPoints(set, c.LivenessSeries, c.Window)
 		if err != nil || early != nil {
 			return deref(early), err
@@ -62,7 +63,7 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 	} else if len(points) == 0 {
 		return noSampleInWindow(c.SeriesName), nil
 	}
-	if why := LivenessProblem(set, in, c.MinWindowLength, ""); why != "" && len(points) <= c.Max {
+	if why := LivenessProblem(set, in, required, ""); why != "" && len(points) <= c.Max {
 		return inconclusive(f.SampleCount, "%s, so events of %s may be missing", why, c.SeriesName), nil
 	}
 	if len(points) < c.Min || len(points) > c.Max {

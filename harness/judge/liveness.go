@@ -2,10 +2,24 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
 )
+
+// QuietPeriodWhenIdle is how long all components must run after the controller was shown to have no work
+// and no timer left. It replaces a longer quiet period, in which such a controller could do nothing.
+const QuietPeriodWhenIdle = time.Second
+
+// requiredQuietPeriod returns how long the components must have run in the interval, and whether that is
+// less than planned because the controller was shown to be idle.
+func requiredQuietPeriod(set *series.Set, in series.Interval, planned time.Duration) (time.Duration, bool) {
+	if planned > 0 && slices.ContainsFunc(set.ControllerIdleAt, in.Contains) {
+		return min(planned, QuietPeriodWhenIdle), true
+	}
+	return planned, false
+}
 
 // LivenessProblem returns a message if the heartbeats of a component show that it may have run for
 // less than the given duration in the interval, so that a lack of activity is not evidence. It

@@ -11,9 +11,9 @@ import (
 // NoChangeCheck checks that none of the series changes from the start of the window until the
 // script's next step, because many faults begin only after an update appears to be complete. A
 // stalled controller would also change nothing, so every component with heartbeats, except
-// AbsentComponent, must have run for at least MinQuietDuration. LivenessSeries optionally names a
-// series that changes constantly and must not pause for longer than MaxSilence. LivenessProof
-// optionally requires the component to react to a later request.
+// AbsentComponent, must have run for at least MinQuietDuration, or for QuietPeriodWhenIdle.
+// LivenessSeries optionally names a series that changes constantly and must not pause for longer than
+// MaxSilence. LivenessProof optionally requires the component to react to a later request.
 type NoChangeCheck struct {
 	SeriesNames      []string
 	MinQuietDuration time.Duration
@@ -86,13 +86,15 @@ func (c NoChangeCheck) Predicted() string        { return "no change for " + sec
 func (c NoChangeCheck) Expected() []series.Value { return durations(c.MinQuietDuration) }
 
 func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
+	in, _ := set.ResolveWindow(c.Window)
+	required, isIdle := requiredQuietPeriod(set, in, c.MinQuietDuration)
 	samples := 0
 	for _, name := range c.SeriesNames {
 		s, in, early, err := resolveSeries(set, name, c.Window)
 		if err != nil || early != nil {
 			return deref(early), err
 		}
-		if in.To-in.From < c.MinQuietDuration {
+		if in.To-in.From < required {
 			return inconclusive(samples, "the idle period lasted only %s, which is too short to check", seconds(in.To-in.From)), nil
 		}
 		changes := s.Changes(extendToNextStep(set, in))
@@ -111,11 +113,10 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 			return f, nil
 		}
 	}
-	in, _ := set.ResolveWindow(c.Window)
-	if why := LivenessProblem(set, in, c.MinQuietDuration, c.AbsentComponent); why != "" {
+	if why := LivenessProblem(set, in, required, c.AbsentComponent); why != "" {
 		return inconclusive(samples, "%s, so it may have been stalled instead of idle", why), nil
 	}
-	if c.LivenessSeries != "" {
+	if c.LivenessSeries != "" && !isIdle {
 		alive, err := set.Get(c.LivenessSeries)
 		if err != nil {
 			return Finding{}, err
@@ -139,5 +140,8 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	f := Finding{Status: StatusHeld, Observed: "no change for " + seconds(lasted), Values: durations(lasted),
 		Unit: UnitSeconds, SampleCount: samples}
+	if isIdle { // Values stays the period that the evidence covers, so that runs compare equal
+		f.Observed = "no change, and no work or timer left"
+	}
 	return checkGaps(set, in, false, f, c.SeriesNames...), nil
 }

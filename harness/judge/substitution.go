@@ -31,3 +31,6 @@ var routineReasons = []string{ReasonOwnNamespace, ReasonNamespaceReference, Reas
 
 // IsRoutine reports whether a brief report may count the substitution instead of listing it.
 func (s Substitution) IsRoutine() bool { return slices.Contains(routineReasons, s.Reason) }
+
+// ParamsObject is the object of a substitution that changes a parameter instead of a manifest.
+const ParamsObject = "parameter"

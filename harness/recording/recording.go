@@ -374,6 +374,10 @@ const (
 	HeartbeatComponentLabel = "part"
 )
 
+// ControllerIdleMetric is recorded when the controller under test has finished a reconcile that Reckon
+// triggered, and its metrics show neither queued work nor a pending timer.
+const ControllerIdleMetric = "controller_idle"
+
 // APICall is a write request that Reckon sent to the API server, with its response and duration.
 // Record.ReceivedNS is the time of the response.
 type APICall struct {

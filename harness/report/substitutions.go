@@ -3,13 +3,20 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-const substitutionsTitle = "Differences from your manifests"
+// titleOfSubstitutions names manifests only if one was changed, because a built-in workload has none.
+func titleOfSubstitutions(all []judge.Substitution) string {
+	if slices.ContainsFunc(all, func(s judge.Substitution) bool { return s.Object != judge.ParamsObject }) {
+		return "Differences from your manifests"
+	}
+	return "Changed parameters"
+}
 
 // substitutionTable lists how the applied objects differ from the user's manifests. It returns nil
 // if they do not.
@@ -18,7 +25,7 @@ func substitutionTable(all []judge.Substitution) *judge.Table {
 		return nil
 	}
 	return &judge.Table{
-		Title: substitutionsTitle, Head: []string{"Object", "Field", "In your manifests", "In this run", "Reason"},
+		Title: titleOfSubstitutions(all), Head: []string{"Object", "Field", "Original", "In this run", "Reason"},
 		Rows: lists.Map(all, func(s judge.Substitution) []string {
 			return []string{s.Object, cmp.Or(s.Field, "whole object"), cmp.Or(s.Original, "-"), cmp.Or(s.Applied, "-"), s.Reason}
 		}),
@@ -65,13 +72,14 @@ func (t *textWriter) substitutions(v judge.Verdict) {
 	}
 	shown := lists.Filter(v.Substitutions, func(s judge.Substitution) bool { return t.o.Verbose || !s.IsRoutine() })
 	t.print("\n")
+	title := titleOfSubstitutions(v.Substitutions)
 	switch total := len(v.Substitutions); len(shown) {
 	case 0:
-		t.paragraph(indent, fmt.Sprintf("%s: %d routine, such as the namespace. Use -v to list them.", substitutionsTitle, total))
+		t.paragraph(indent, fmt.Sprintf("%s: %d routine, such as the namespace. Use -v to list them.", title, total))
 	case total:
-		t.paragraph(indent, fmt.Sprintf("%s (%d):", substitutionsTitle, total))
+		t.paragraph(indent, fmt.Sprintf("%s (%d):", title, total))
 	default:
-		t.paragraph(indent, fmt.Sprintf("%s (%d, and %d routine that -v lists):", substitutionsTitle, len(shown), total-len(shown)))
+		t.paragraph(indent, fmt.Sprintf("%s (%d, and %d routine that -v lists):", title, len(shown), total-len(shown)))
 	}
 	for _, line := range substitutionLines(shown, t.o.Verbose) {
 		t.paragraph(indent+"- ", line)

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -77,6 +78,10 @@ type Definition[P any] struct {
 	// params itself if there are none. It is called when a run on a new cluster is planned.
 	ShortenTimes func(params P, in ShorteningInput) P
 }
+
+// IsTooLargeToShare reports whether a workload with any of these pod counts needs a dedicated cluster. It
+// would keep the controllers busy for seconds, which would delay other runs.
+func IsTooLargeToShare(sizes ...int) bool { return slices.Max(sizes) >= 200 }
 
 // PerServiceSuffix ends a key of Definition.Guards that stands for one guard for each Service, such as
 // "overload/SERVICE" for "overload/checkout-preview".

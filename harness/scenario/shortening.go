@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"slices"
+	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
@@ -37,9 +38,24 @@ type ShorteningInput struct {
 const (
 	// ShortenedReason is the reason of each substitution that shortens a duration.
 	ShortenedReason = "time is shortened, so the durations in this result are not those of production; --real-time keeps them"
-	// ParamsObject is the object of a substitution that changes a parameter instead of a manifest.
-	ParamsObject = "parameter"
 )
+
+// RampParam names the interval at which simulated pods become ready.
+const RampParam = "ramp"
+
+// RestoreRamp undoes the shortening of RampParam in params. A script waits for the controller's reaction
+// to each pod, so runs that differ only in this go through the same states.
+func RestoreRamp(params any) {
+	all := ShortenedTimes(params)
+	i := slices.IndexFunc(all, func(s judge.Substitution) bool { return s.Object == judge.ParamsObject && s.Field == RampParam })
+	if i < 0 || !slices.Contains(ParamNames(params), RampParam) {
+		return
+	}
+	if real, err := time.ParseDuration(all[i].Original); err == nil {
+		AssignParam(params, RampParam, Duration(real))
+		params.(Shortenable).Shortening().ShortenedTimes = slices.Delete(all, i, i+1)
+	}
+}
 
 // ShortenedTimes returns the durations that were shortened in params.
 func ShortenedTimes(params any) []judge.Substitution {

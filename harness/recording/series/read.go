@@ -423,8 +423,11 @@ func (b *builder) sample(t time.Duration, s *recording.Sample) {
 	if s.AtNS != 0 {
 		t = time.Duration(s.AtNS)
 	}
-	if s.Series == recording.HeartbeatSeries {
+	switch s.Series {
+	case recording.HeartbeatSeries:
 		b.addHeartbeat(t, s)
+	case recording.ControllerIdleMetric:
+		b.set.ControllerIdleAt = append(b.set.ControllerIdleAt, t)
 	}
 	for _, i := range b.bySample[s.Series] {
 		if !subset(b.defs[i].Sample.Labels, s.Labels) {

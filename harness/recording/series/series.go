@@ -168,6 +168,8 @@ type Set struct {
 	changes map[*Replay][]ObjectChange
 	// Heartbeats holds the recorded heartbeats by component.
 	Heartbeats map[string]Heartbeats
+	// ControllerIdleAt holds the times of recording.ControllerIdleMetric.
+	ControllerIdleAt []time.Duration
 	// LateTicksBySampler counts sampler ticks that came too late, by sampler.
 	LateTicksBySampler map[string]int
 	lateness           []SamplerDelay

@@ -16,4 +16,6 @@ type Activity struct {
 	// Reconciles counts the finished reconciles of workloads in the run's namespace, and Failures
 	// those that returned an error or panicked. Both restart at 0 with the controller.
 	Reconciles, Failures int
+	// Timers counts the items that were ever added to a work queue with a delay.
+	Timers int
 }

@@ -22,8 +22,8 @@ func TestCheckReportsDifferences(t *testing.T) {
 		"nothing":                     {},
 		"how many at a time":          {today: plan.Overrides{Parallel: 4}},
 		"how long it is said to take": {change: func(_ *campaign.Manifest, today *plan.Plan) { today.Cells[0].ExpectedDurationSec *= 2 }},
-		"a parameter": {today: plan.Overrides{ParamAssignments: []string{"replicas=7"}},
-			want: "cell " + first + ": parameter replicas was 20 and is now 7"},
+		"a parameter": {today: plan.Overrides{ParamAssignments: []string{"rollbackWindow=7"}},
+			want: "cell " + first + ": parameter rollbackWindow was 3 and is now 7"},
 		"a version that the drill pins": {change: func(_ *campaign.Manifest, today *plan.Plan) {
 			today.Cells[0].Versions["kubernetes"] = "v1.34.2"
 		},

@@ -44,6 +44,7 @@ func ToComparableRun(r report.RunData) (compare.JudgedRun, error) {
 	if err != nil {
 		return compare.JudgedRun{}, err
 	}
+	scenario.RestoreRamp(params)
 	raw, err := json.Marshal(params)
 	run := compare.JudgedRun{Header: r.Header, Verdict: r.Verdict, Prediction: r.Prediction, SeriesSet: r.SeriesSet, Params: raw}
 	if recorder, ok := params.(scenario.MeshRecorder); ok && err == nil {
@@ -85,6 +86,7 @@ func changedParams(h recording.Header) []string {
 	if err != nil {
 		return nil
 	}
+	scenario.RestoreRamp(params) // the report lists it as a substitution
 	return scenario.ChosenParams(s.Defaults(), params)
 }
 

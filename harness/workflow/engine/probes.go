@@ -51,7 +51,7 @@ func managerProbe(config *rest.Config, namespace string) (driver.Probe, error) {
 
 // rolloutsProbe returns a probe that scrapes the metrics of an Argo Rollouts controller.
 func rolloutsProbe(page recorder.MetricsEndpoint, namespace string) driver.Probe {
-	page.NamePrefixes = []string{"workqueue_adds_total", "workqueue_work_duration_seconds", "rollout_reconcile"}
+	page.NamePrefixes = []string{"workqueue_adds_total", "workqueue_retries_total", "workqueue_work_duration_seconds", "rollout_reconcile"}
 	return func(ctx context.Context) (driver.Activity, error) {
 		var out driver.Activity
 		samples, err := recorder.MetricsSampler("", 0, page).Sample(ctx) // a new sampler returns every value
@@ -63,6 +63,8 @@ func rolloutsProbe(page recorder.MetricsEndpoint, namespace string) driver.Probe
 				out.Queued += n
 			case s.Series == "workqueue_work_duration_seconds_count":
 				out.Queued -= n
+			case s.Series == "workqueue_retries_total": // counts every delayed addition, not only retries
+				out.Timers += n
 			case s.Series == "rollout_reconcile_count" && ours:
 				out.Reconciles += n
 			case s.Series == "rollout_reconcile_error" && ours:

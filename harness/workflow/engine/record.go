@@ -194,7 +194,7 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 	if err != nil {
 		return err
 	}
-	if p, ok := r.params.(scenario.NamespaceConfined); ok && p.IsConfinedToNamespace() {
+	if r.shares() && len(r.controllers()) > 0 {
 		alive.Interval = sampleInterval // each probe costs two writes, and many such runs share the API server
 	}
 	rec.AddSampler(alive)

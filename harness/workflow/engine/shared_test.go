@@ -4,6 +4,7 @@ package engine_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -117,6 +118,37 @@ func TestRunsShareACluster(t *testing.T) {
 	r.messages.call(nil)
 	if got := together(); got[0] != judge.Pass || got[1] != judge.Pass {
 		t.Errorf("two runs after that: %v", got)
+	}
+	if err := r.Close(t.Context()); err != nil {
+		t.Error(err)
+	}
+	r.nothingLeft()
+}
+
+// Both runs use one control plane, each with its own controller. Only the one whose controller has no
+// timer left may end its quiet period early.
+func TestQuietPeriodEndsEarlyOnlyWithoutATimer(t *testing.T) {
+	t.Parallel()
+	r := newRigOf(t, "rollout")
+	var runs sync.WaitGroup
+	for delay, want := range map[string]string{"1": "no change, and no work or timer left", "600": "no change for 5.000 s"} {
+		cell := cellOf(t, "rollout", "replicas=2", "steps=[50]", "script=[update]", "quiet=5s", "scaleDownDelaySeconds="+delay)
+		runs.Go(func() {
+			out, err := r.Run(t.Context(), cell, r.parts, 1)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			v := out.Run.Verdict
+			i := slices.IndexFunc(v.Claims, func(c judge.ClaimResult) bool { return c.ID == "quiet" })
+			if v.Outcome != judge.Pass || i < 0 || v.Claims[i].Observed != want {
+				t.Errorf("scale-down delay of %s s: %s with the claims %+v, want a pass and %q", delay, v.Outcome, v.Claims, want)
+			}
+		})
+	}
+	runs.Wait()
+	if n := r.messages.count("starting a cluster"); n != 1 {
+		t.Errorf("%d clusters were started for two runs", n)
 	}
 	if err := r.Close(t.Context()); err != nil {
 		t.Error(err)

@@ -95,7 +95,7 @@ type RunPlanFunc func(context.Context, *plan.Plan) ([]suite.Result, []int, error
 // it returns that error unchanged.
 func (x *Executor) RunPlan(ctx context.Context, p *plan.Plan) ([]suite.Result, []int, error) {
 	every := campaign.Manifest{Plan: p, SelectedCells: plan.CellNames(p.Cells)}
-	x.progress.BeginCampaign(every.RunCount(), every.AllRuns(), p.Parallel, campaign.LoadDurations(x.flags.ResultsDir))
+	x.progress.BeginCampaign(every.RunCount(), every.AllRuns(), p.ConcurrentRuns(), campaign.LoadDurations(x.flags.ResultsDir))
 	s := x.newSuite(p)
 	s.Prepare = x.prepare
 	return x.runSuite(ctx, s)
@@ -139,6 +139,8 @@ func (x *Executor) beginAndPrepare(m campaign.Manifest) func(context.Context, []
 // setCampaign makes c the current campaign and starts tracking the runs in left.
 func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun, parallel int) {
 	x.campaign, x.engine.CampaignID = c, c.ID
+	cells, _ := campaign.GroupRunsByCell(left)
+	parallel = (&plan.Plan{Parallel: parallel, Cells: cells}).ConcurrentRuns()
 	if c.Job != nil {
 		parallel = c.Job.Shards * x.runsPerPod()
 	}

@@ -71,7 +71,7 @@ func TestWorkOrderHasEachRunOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	var left []campaign.PendingRun
-	for _, c := range p.Cells {
+	for _, c := range plan.GroupByCluster(p.Cells) {
 		left = append(left, campaign.PendingRun{Cell: c, Repetition: 1}, campaign.PendingRun{Cell: c, Repetition: 3})
 	}
 	for _, pods := range []int{1, 40, 400} {

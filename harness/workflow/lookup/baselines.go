@@ -87,7 +87,7 @@ func KubernetesVersion(h recording.Header) string {
 // component versions as the cell c. If c uses the default Kubernetes version, any version matches, so
 // that recordings stay usable when the default changes.
 func RunMatchesCell(r compare.JudgedRun, c plan.Cell) bool {
-	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
+	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider {
 		return false
 	}
 	for component, version := range c.Versions {
@@ -98,7 +98,7 @@ func RunMatchesCell(r compare.JudgedRun, c plan.Cell) bool {
 			return false
 		}
 	}
-	return true
+	return bytes.Equal(r.Params, c.ComparableParams())
 }
 
 // RecordedReleases returns the releases of a component that have recordings in dir, oldest first.

@@ -82,11 +82,23 @@ func (c Cell) LoadScenario() (scenario.Scenario, any, error) {
 	return s, params, nil
 }
 
-// ShortenedTimes returns the durations of the user's manifest that the cell's runs shorten.
+// ShortenedTimes returns the durations that the cell's runs shorten.
 func (c Cell) ShortenedTimes() []judge.Substitution {
 	var s scenario.TimeShortening
 	_ = json.Unmarshal(c.Params, &s) // LoadScenario reports invalid parameters
 	return s.ShortenedTimes
+}
+
+// ComparableParams returns the cell's parameters in the form in which runs are compared; see
+// scenario.RestoreRamp.
+func (c Cell) ComparableParams() json.RawMessage {
+	_, params, err := c.LoadScenario()
+	if err != nil {
+		return c.Params
+	}
+	scenario.RestoreRamp(params)
+	raw, _ := json.Marshal(params) // they were decoded from JSON
+	return raw
 }
 
 // podOverhead estimates the extra time that real pods need to start, terminate and be cleaned up.
@@ -209,22 +221,13 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 	return out
 }
 
-// canShareCluster reports whether a run may share a cluster with other runs. A run needs its own
-// cluster if the scenario disrupts the cluster or controls istiod. It also does if its controllers run
-// as local processes, because those watch all namespaces, unless the parameters confine them to one and
-// the run installs no other release's CRDs.
+// canShareCluster reports whether a run may share a cluster with other runs. Its controllers then watch
+// only its namespace. A run needs its own cluster if it changes something that all namespaces have in
+// common: nodes, CRDs, APIs, istiod or kube-controller-manager.
 func canShareCluster(cell *Cell, s scenario.Scenario, params any, on cluster.Capabilities) bool {
-	if _, hasKEDA := cell.Versions[scenario.KEDA]; hasKEDA || s.RequiredCapabilities(params).DisruptsNodes() {
-		return false
-	}
-	if s.NeedsDedicatedCluster(params) || slices.Contains(s.RequiredCapabilities(params), cluster.CapabilityScriptedMesh) {
-		return false
-	}
-	if s.RequiredCapabilities(params).HasAPIProxy() && !slices.Contains(s.Components(on), scenario.ArgoRollouts) {
-		return false // kube-controller-manager is restarted behind the proxy
-	}
-	if p, ok := params.(scenario.NamespaceConfined); ok && p.IsConfinedToNamespace() && len(cell.UpgradeVersions) == 0 {
-		return true
-	}
-	return on.Has(cluster.CapabilityKubelet) || len(scenario.ComponentsOfRun(s, params, on)) == 0
+	needs := s.RequiredCapabilities(params)
+	_, hasKEDA := cell.Versions[scenario.KEDA]
+	restartsManager := needs.HasAPIProxy() && !slices.Contains(s.Components(on), scenario.ArgoRollouts)
+	return !s.NeedsDedicatedCluster(params) && !s.Clusterwide && len(cell.UpgradeVersions) == 0 && !hasKEDA && !restartsManager &&
+		!needs.DisruptsNodes() && !needs.Has(cluster.CapabilityScriptedMesh)
 }

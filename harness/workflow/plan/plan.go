@@ -21,7 +21,8 @@ import (
 // Plan lists the cells that running a drill will execute.
 type Plan struct {
 	Drill string `json:"drill"`
-	// Parallel is the number of concurrent runs. It affects only scheduling, so Hash ignores it.
+	// Parallel is the number of concurrent runs that the user chose, or 0; see ConcurrentRuns. It affects
+	// only scheduling, so Hash ignores it.
 	Parallel int    `json:"-"`
 	Cells    []Cell `json:"cells"`
 	// Resolved lists the version queries that the cells use. A cell's name keeps the query, so that
@@ -110,15 +111,15 @@ func (p *Plan) Hash() string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// ExpectedDuration estimates how long the plan takes with Parallel concurrent runs. It is never
-// less than the longest run.
+// ExpectedDuration estimates how long the plan takes on this machine. It is never less than
+// the longest run.
 func (p *Plan) ExpectedDuration() time.Duration {
 	var total, longest time.Duration
 	for _, c := range p.Cells {
 		total += c.ExpectedDuration() * time.Duration(c.Repetitions)
 		longest = max(longest, c.ExpectedDuration())
 	}
-	expected := max(longest, total/time.Duration(max(p.Parallel, 1)))
+	expected := max(longest, total/time.Duration(p.ConcurrentRuns()))
 	if i := slices.IndexFunc(p.Cells, func(c Cell) bool { return c.SharesCluster }); i >= 0 {
 		expected += clusterOverhead(p.Cells[i].Provider)
 	}
@@ -132,7 +133,7 @@ func (p *Plan) ShorteningNotes() []string {
 		durations := lists.Filter(c.ShortenedTimes(), func(s judge.Substitution) bool { return s.Reason == scenario.ShortenedReason })
 		changes := lists.Unique(lists.Map(durations, func(s judge.Substitution) string { return s.Original + " → " + s.Applied }))
 		if len(changes) > 0 {
-			out = append(out, "time is shortened ("+strings.Join(changes, ", ")+"); --real-time keeps your manifest's durations")
+			out = append(out, "time is shortened ("+strings.Join(changes, ", ")+"); --real-time keeps the real durations")
 		}
 		_, params, _ := c.LoadScenario() // planning has validated the cell
 		if explainer, ok := params.(scenario.ShorteningExplainer); ok && explainer.ShorteningNote() != "" {

@@ -349,9 +349,9 @@ func TestHash(t *testing.T) {
 	for name, p := range map[string]*plan.Plan{
 		"written anew":            planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{}),
 		"in another order":        planOf(t, head+"    params:\n      ramp: 1000ms\n      replicas: 8\n", plan.Overrides{}),
-		"the default spelled out": planOf(t, head+"    params: {replicas: 8, quiet: 10s}\n", plan.Overrides{}),
-		"the value from --set":    planOf(t, head, plan.Overrides{ParamAssignments: []string{"replicas=8"}}),
-		"the repetitions spelled out": planOf(t, strings.Replace(head, "spec:\n", "spec:\n  repeat: 1\n", 1)+"    params: {replicas: 8}\n",
+		"the default spelled out": planOf(t, head+"    params: {replicas: 8, ramp: 1s, quiet: 10s}\n", plan.Overrides{}),
+		"the value from --set":    planOf(t, head, plan.Overrides{ParamAssignments: []string{"replicas=8", "ramp=1s"}}),
+		"the repetitions spelled out": planOf(t, strings.Replace(head, "spec:\n", "spec:\n  repeat: 1\n", 1)+"    params: {replicas: 8, ramp: 1s}\n",
 			plan.Overrides{}),
 	} {
 		if p.Hash() != same.Hash() {
@@ -385,25 +385,26 @@ func TestSharesCluster(t *testing.T) {
 		scenario, params string
 		want             bool
 	}{
-		"without components":             {"rolling-update", "", true},
-		"another one":                    {"single-replica-restart", "", true},
-		"with a component":               {"rollback-window", "", false},
-		"with a component, small":        {"rollback-window", "replicas: 2", false},
-		"with a component, of the abort": {"rollback-window-abort", "", false},
-		"script":                         {"rollout", "", false},
-		"fast script":                    {"rollout", "fast: true", true},
-		"fast script with a restart":     {"rollout", "fast: true, script: [update, restart controller]", true},
-		"fast script with an upgrade":    {"rollout", "fast: true, script: [update, controller v1.9.2]", false},
-		"fast script with an HPA":        {"rollout", "fast: true, script: [update, load 150]", false},
-		"large, nearly":                  {"rolling-update", "replicas: 199", true},
-		"large":                          {"rolling-update", "replicas: 200", false},
-		"larger":                         {"rolling-update", "replicas: 201", false},
-		"large at the end":               {"rolling-update", "meanwhile: scale, scaleTo: 200", false},
-		"large in the middle":            {"scaling", "sizes: [1, 200, 1]", false},
-		"large in the middle, nearly":    {"scaling", "sizes: [1, 199, 1]", true},
-		"large at the beginning":         {"scaling", "replicas: 200, sizes: [0]", false},
-		"large with revisions":           {"revisions", "replicas: 200", false},
-		"revisions":                      {"revisions", "", true},
+		"without components":          {"rolling-update", "", true},
+		"another one":                 {"single-replica-restart", "", true},
+		"with a component":            {"rollback-window", "", true},
+		"with a component, large":     {"rollback-window", "replicas: 200", false},
+		"with a metrics API":          {"canary-autoscaled", "", false},
+		"with several namespaces":     {"upgrade-noop", "", false},
+		"script":                      {"rollout", "", true},
+		"fast script":                 {"rollout", "fast: true", true},
+		"fast script with a restart":  {"rollout", "fast: true, script: [update, restart controller]", true},
+		"fast script with an upgrade": {"rollout", "fast: true, script: [update, controller v1.9.2]", false},
+		"fast script with an HPA":     {"rollout", "fast: true, script: [update, load 150]", false},
+		"large, nearly":               {"rolling-update", "replicas: 199", true},
+		"large":                       {"rolling-update", "replicas: 200", false},
+		"larger":                      {"rolling-update", "replicas: 201", false},
+		"large at the end":            {"rolling-update", "meanwhile: scale, scaleTo: 200", false},
+		"large in the middle":         {"scaling", "sizes: [1, 200, 1]", false},
+		"large in the middle, nearly": {"scaling", "sizes: [1, 199, 1]", true},
+		"large at the beginning":      {"scaling", "replicas: 200, sizes: [0]", false},
+		"large with revisions":        {"revisions", "replicas: 200", false},
+		"revisions":                   {"revisions", "", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -437,13 +438,13 @@ func TestParallel(t *testing.T) {
 		want int
 		err  string
 	}{
-		"one at a time without a word":   {loadParamFiles(t, head), 0, 1, ""},
+		"left to the machine by default": {loadParamFiles(t, head), 0, 0, ""},
 		"as the drill says":              {loadParamFiles(t, four), 0, 4, ""},
 		"the most that a drill can say":  {loadParamFiles(t, strings.Replace(four, "4", "64", 1)), 0, 64, ""},
 		"the command line's on its own":  {loadParamFiles(t, head), 3, 3, ""},
 		"the command line's, over it":    {loadParamFiles(t, four), 1, 1, ""},
 		"the most":                       {loadParamFiles(t, four), 64, 64, ""},
-		"a scenario without a file":      {drills.ForScenario("rolling-update"), 0, 1, ""},
+		"a scenario without a file":      {drills.ForScenario("rolling-update"), 0, 0, ""},
 		"the same with the command line": {drills.ForScenario("rolling-update"), 8, 8, ""},
 		"too many":                       {loadParamFiles(t, four), 65, 0, "--parallel: invalid number of parallel runs 65, expected 1 to 64"},
 		"fewer than none":                {loadParamFiles(t, four), -1, 0, "--parallel: invalid number of parallel runs -1, expected 1 to 64"},
@@ -521,7 +522,8 @@ func TestVersionsOfDirectories(t *testing.T) {
 
 func TestExpectedTimeAddsUp(t *testing.T) {
 	t.Parallel()
-	p := planOf(t, head+"    matrix: {replicas: [4, 8]}\n", plan.Overrides{Repetitions: 3, ParamAssignments: []string{"ramp=2s"}})
+	p := planOf(t, head+"    matrix: {replicas: [4, 8]}\n", plan.Overrides{Repetitions: 3, Parallel: 1, ParamAssignments: []string{"ramp=2s"}})
+	p.Cells[0].SharesCluster, p.Cells[1].SharesCluster = false, false
 	if a, b := p.Cells[0].ExpectedDuration(), p.Cells[1].ExpectedDuration(); b-a != 8*time.Second || p.ExpectedDuration() != 3*(a+b) {
 		t.Errorf("cells %s and %s, plan %s", a, b, p.ExpectedDuration())
 	}

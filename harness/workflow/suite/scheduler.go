@@ -88,7 +88,12 @@ func (r *Scheduler) startWorkers() {
 		repetition int
 	}
 	var queue []job
-	for _, c := range plan.GroupByCluster(r.chosen()) {
+	chosen := plan.Plan{Parallel: r.suite.Plan.Parallel, Cells: r.chosen()}
+	workers := chosen.ConcurrentRuns()
+	if chosen.Parallel == 0 && workers > 1 { // long runs first, so that the last ones end at about the same time
+		slices.SortStableFunc(chosen.Cells, func(a, b plan.Cell) int { return cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec) })
+	}
+	for _, c := range plan.GroupByCluster(chosen.Cells) {
 		for _, n := range r.suite.repetitions(c) {
 			queue = append(queue, job{r.tasks[c.Name], n})
 		}
@@ -98,7 +103,7 @@ func (r *Scheduler) startWorkers() {
 		jobs <- j
 	}
 	close(jobs)
-	for range max(r.suite.Plan.Parallel, 1) {
+	for range workers {
 		r.done.Go(func() {
 			for j := range jobs {
 				r.finish(j.task, r.run(j.task, j.repetition))

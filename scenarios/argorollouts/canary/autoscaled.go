@@ -35,10 +35,11 @@ var AutoscaledScenario = runner.DefineScenario(scenario.Definition[*AutoscaledPa
 	Name:    "canary-autoscaled",
 	Summary: "does traffic shift before pods are ready when an HPA scales a Rollout during a canary update?",
 
-	Guards:           autoscaledGuardDescriptions(),
-	Defaults:         defaultAutoscaledParams,
-	Script:           (*AutoscaledParams).runScript,
-	ExpectedDuration: (*AutoscaledParams).expectedDuration,
+	Guards:                autoscaledGuardDescriptions(),
+	Defaults:              defaultAutoscaledParams,
+	Script:                (*AutoscaledParams).runScript,
+	ExpectedDuration:      (*AutoscaledParams).expectedDuration,
+	NeedsDedicatedCluster: scenario.ConstantFunc[*AutoscaledParams](true), // it registers the metrics API
 })
 
 // defaultAutoscaledParams returns loads that put each pod at 95 % of the HPA target, both before

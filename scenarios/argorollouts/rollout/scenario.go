@@ -86,6 +86,9 @@ var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	ExpectedDuration: func(p *Params) time.Duration {
 		return runner.ExpectedDuration(p) + p.Script.shared().KEDADuration(p.UserObjects())
 	},
+	NeedsDedicatedCluster: func(p *Params) bool { // a load move registers an API for the whole cluster
+		return p.Script.shared().HasLoad() || scenario.IsTooLargeToShare(p.Replicas)
+	},
 	LoadParamFiles: (*Params).loadFiles,
 	Releases:       (*Params).releasesByComponent,
 })
@@ -115,10 +118,6 @@ func (p *Params) needs() cluster.Capabilities {
 	}
 	return p.Script.shared().Needs(needs...)
 }
-
-// IsConfinedToNamespace implements scenario.NamespaceConfined. A load move registers an API for the
-// whole cluster.
-func (p *Params) IsConfinedToNamespace() bool { return p.Fast && !p.Script.shared().HasLoad() }
 
 // CheckNodes implements scenario.NodeChecker.
 func (p *Params) CheckNodes(nodes, zones []string) error {

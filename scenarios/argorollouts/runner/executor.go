@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
@@ -118,16 +117,6 @@ func (s *Executor) moveSteps() (out []ScriptStep) {
 		out = append(out, ScriptStep{phase.Title, func(ctx context.Context) error { return s.RunPhase(ctx, phase) }})
 	}
 	return out
-}
-
-func (s *Executor) waitQuietPeriod(ctx context.Context) error {
-	if c := s.Driver.Controller; c != nil && s.Gap != nil && c.CheckRunning() != nil { // the script left it stopped
-		return s.Driver.WaitQuietPeriod(ctx, s.QuietPeriod, argorollouts.ComponentName)
-	}
-	if s.Fast && s.waiter().HasSettled() {
-		return s.Driver.WaitQuietPeriod(ctx, scenario.FastQuietPeriod)
-	}
-	return s.Driver.WaitQuietPeriod(ctx, s.QuietPeriod)
 }
 
 // RunSteps runs and records the steps in order. It stops at the first error.

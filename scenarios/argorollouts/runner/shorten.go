@@ -25,10 +25,14 @@ import (
 // every modelled release line goes through the same states as with the real ones.
 func shortenTimes[P DrillParams](params P, defaults func() P, in scenario.ShorteningInput) P {
 	user := params.Source().UserRollout
-	if user == nil || params.Source().File == "" { // without a file, the Rollout is on an existing cluster
+	if user != nil && params.Source().File == "" { // without a file, the Rollout is on an existing cluster
 		return params
 	}
 	params, ramp := shortenRamp(params, in)
+	if user == nil { // the other durations of the built-in Rollout are short already
+		params.Shortening().ShortenedTimes = ramp
+		return params
+	}
 	var releases []Environment
 	var real []*RolloutPlan
 	for _, group := range rollouts.Groups() {
@@ -90,7 +94,7 @@ func (s *Executor) skipBackoff(ctx context.Context, stop *rollouts.MoveResult, b
 // shortenRamp makes the simulated pods of a large Rollout become ready faster, unless the user set the
 // interval. The script still waits for the controller's reaction to each pod.
 func shortenRamp[P DrillParams](params P, in scenario.ShorteningInput) (P, []judge.Substitution) {
-	const param, longestRamp, shortestInterval = "ramp", 12 * time.Second, 200 * time.Millisecond
+	const param, longestRamp, shortestInterval = scenario.RampParam, 6 * time.Second, 200 * time.Millisecond
 	if !slices.Contains(scenario.ParamNames(params), param) || slices.Contains(in.GivenParams, param) ||
 		!in.Capabilities.Has(cluster.CapabilityScriptedReadiness) {
 		return params, nil
@@ -103,7 +107,7 @@ func shortenRamp[P DrillParams](params P, in scenario.ShorteningInput) (P, []jud
 	}
 	out := scenario.CopyParams(params).(P)
 	scenario.AssignParam(out, param, scenario.Duration(short))
-	return out, []judge.Substitution{{Object: scenario.ParamsObject, Field: param, Original: real.String(), Applied: short.String(),
+	return out, []judge.Substitution{{Object: judge.ParamsObject, Field: param, Original: real.String(), Applied: short.String(),
 		Reason: scenario.ShortenedReason}}
 }
 

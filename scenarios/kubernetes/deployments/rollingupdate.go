@@ -94,7 +94,7 @@ func (p *RollingUpdateParams) validate(map[string]string) error {
 
 // isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (p *RollingUpdateParams) isExclusive() bool {
-	return workload.NeedsDedicatedCluster(p.maxReplicas())
+	return scenario.IsTooLargeToShare(p.maxReplicas())
 }
 
 // maxPods returns replicas + maxSurge, but at most twice the replicas, since only new pods surge.

@@ -75,7 +75,7 @@ func (p *ScalingParams) AdaptObjects(set *userobjects.Set) {
 
 // isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (p *ScalingParams) isExclusive() bool {
-	return workload.NeedsDedicatedCluster(p.sizes()...)
+	return scenario.IsTooLargeToShare(p.sizes()...)
 }
 
 func (p *ScalingParams) expectedDuration() time.Duration {

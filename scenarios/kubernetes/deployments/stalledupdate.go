@@ -55,7 +55,7 @@ func (p *StalledUpdateParams) validate(map[string]string) error {
 
 // isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (p *StalledUpdateParams) isExclusive() bool {
-	return workload.NeedsDedicatedCluster(p.Replicas)
+	return scenario.IsTooLargeToShare(p.Replicas)
 }
 
 func (p *StalledUpdateParams) expectedDuration() time.Duration {

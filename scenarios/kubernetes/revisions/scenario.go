@@ -73,7 +73,7 @@ func (p *Params) validate(map[string]string) error {
 
 // isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (p *Params) isExclusive() bool {
-	return workload.NeedsDedicatedCluster(p.Replicas)
+	return scenario.IsTooLargeToShare(p.Replicas)
 }
 
 func (p *Params) expectedDuration() time.Duration {

@@ -152,7 +152,7 @@ func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
 		return err
 	}
 	d.NeedsDedicatedCluster = func(p P) bool {
-		return p.scriptParams().Script.HasLoad() || workload.NeedsDedicatedCluster(scaledSizes(p)...)
+		return p.scriptParams().Script.HasLoad() || scenario.IsTooLargeToShare(scaledSizes(p)...)
 	}
 	d.Guards, d.Script, d.ExpectedDuration = guardDescriptions(d.Defaults().Workload().Kind), runScript[P], expectedDuration[P]
 	d.Predict = func(p P, in scenario.PredictionInput) (judge.Prediction, error) {

@@ -3,7 +3,6 @@
 package workload
 
 import (
-	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/model/deployment"
@@ -73,13 +72,6 @@ func (p DeploymentParams) PodBounds() (lower, upper int) {
 
 // MaxReplicas is the largest Deployment size that the parameters allow.
 const MaxReplicas = 2000
-
-// dedicatedClusterThreshold is the pod count from which a run gets its own cluster. Such a run
-// keeps the controllers busy for seconds, which would delay other runs.
-const dedicatedClusterThreshold = 200
-
-// NeedsDedicatedCluster reports whether any of the sizes is too large for a shared cluster.
-func NeedsDedicatedCluster(sizes ...int) bool { return slices.Max(sizes) >= dedicatedClusterThreshold }
 
 // EstimatePodCreationTime returns roughly how long it takes to create or delete n pods.
 func EstimatePodCreationTime(n int) time.Duration { return time.Duration(n) * 15 * time.Millisecond }

@@ -76,7 +76,7 @@ type Timer struct {
 }
 
 func (t Timer) substitution(short time.Duration) judge.Substitution {
-	out := judge.Substitution{Object: cmp.Or(t.Object, scenario.ParamsObject), Field: t.Field,
+	out := judge.Substitution{Object: cmp.Or(t.Object, judge.ParamsObject), Field: t.Field,
 		Original: Format(t.Duration), Applied: Format(short), Reason: scenario.ShortenedReason}
 	if t.IsDefault {
 		out.Original += " by default"

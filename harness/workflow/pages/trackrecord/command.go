@@ -19,6 +19,7 @@ func ReproduceCommand(c plan.Cell) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	scenario.RestoreRamp(params)
 	words := []string{"reckon", "run", drills.ScenarioPrefix + c.Scenario}
 	if c.Provider != cluster.DefaultProvider {
 		words = append(words, "--provider", c.Provider)
