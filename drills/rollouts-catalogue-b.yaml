@@ -8,7 +8,6 @@ metadata:
   summary: blue-green Rollouts, superseded canaries and managed routes
 spec:
   cluster: {provider: embedded}
-  parallel: 2
   releases: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   scenarios:
   # A preview with one pod and manual promotion.

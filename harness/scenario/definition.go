@@ -59,9 +59,11 @@ type Definition[P any] struct {
 	// MaxPods returns the maximum number of pods that exist at once during the script. It is for
 	// parameters that can require more pods than fit on real nodes.
 	MaxPods func(P) int
-	// NeedsDedicatedCluster reports whether a run needs a dedicated cluster, because it would disturb or slow
-	// down other runs.
+	// NeedsDedicatedCluster reports whether a run needs a dedicated cluster, because it changes something
+	// outside its namespace.
 	NeedsDedicatedCluster func(P) bool
+	// IsHeavy reports whether a run would slow down others. It gets a dedicated cluster, and by default runs alone.
+	IsHeavy func(P) bool
 	// Releases returns the versions that the script installs one after another, without duplicates,
 	// for each component that it upgrades. A version may be a source directory, as in a drill's
 	// matrix. An empty first version means the version that the run starts with. Releases returns nil
@@ -79,9 +81,8 @@ type Definition[P any] struct {
 	ShortenTimes func(params P, in ShorteningInput) P
 }
 
-// IsTooLargeToShare reports whether a workload with any of these pod counts needs a dedicated cluster. It
-// would keep the controllers busy for seconds, which would delay other runs.
-func IsTooLargeToShare(sizes ...int) bool { return slices.Max(sizes) >= 200 }
+// IsLargeWorkload reports whether any of these pod counts keeps the controllers busy for seconds.
+func IsLargeWorkload(sizes ...int) bool { return slices.Max(sizes) >= 200 }
 
 // PerServiceSuffix ends a key of Definition.Guards that stands for one guard for each Service, such as
 // "overload/SERVICE" for "overload/checkout-preview".
@@ -145,6 +146,7 @@ func (d Definition[P]) AsScenario() Scenario {
 		Script:                func(params any, ctx context.Context, st *driver.Driver) error { return d.Script(params.(P), ctx, st) },
 		ExpectedDuration:      erase(d.ExpectedDuration),
 		MaxPods:               erase(d.MaxPods),
+		IsHeavy:               erase(d.IsHeavy),
 		NeedsDedicatedCluster: erase(d.NeedsDedicatedCluster),
 		Releases:              erase(d.Releases),
 		UsesLeaderElection:    erase(d.UsesLeaderElection),

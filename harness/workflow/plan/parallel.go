@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -20,23 +21,41 @@ const (
 // thisMachine is read once, so that the memory of running clusters does not change the answer.
 var thisMachine = sync.OnceValue(machine.Current)
 
-// ConcurrentRuns returns how many runs execute at once: Parallel, or else as many as this machine can
-// hold.
-func (p *Plan) ConcurrentRuns() int {
-	if p.Parallel > 0 {
-		return p.Parallel
-	}
-	return runsThatFit(p.Cells, thisMachine())
+// A Batch is cells that run side by side, in the order in which they start.
+type Batch struct {
+	Cells          []Cell
+	ConcurrentRuns int
 }
+
+// Batches returns the plan's cells in batches that run one after another. Unless Parallel is set, the cells
+// that need an idle machine run last and alone, and the others as many at a time as this machine can hold.
+func (p *Plan) Batches() []Batch { return p.batchesOn(thisMachine()) }
+
+func (p *Plan) batchesOn(m machine.Resources) []Batch {
+	if p.Parallel > 0 {
+		return []Batch{{GroupByCluster(p.Cells), p.Parallel}}
+	}
+	var together, alone []Cell
+	for _, c := range p.Cells {
+		if c.needsIdleMachine() {
+			alone = append(alone, c)
+		} else {
+			together = append(together, c)
+		}
+	}
+	// Long runs start first, so that the last ones end at about the same time.
+	slices.SortStableFunc(together, func(a, b Cell) int { return cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec) })
+	return []Batch{{GroupByCluster(together), runsThatFit(together, m)}, {GroupByCluster(alone), 1}}
+}
+
+// ConcurrentRuns returns the largest number of runs that execute at once.
+func (p *Plan) ConcurrentRuns() int { return p.Batches()[0].ConcurrentRuns }
 
 // runsThatFit returns the largest number of concurrent runs that fit on m, in whichever order they start.
 func runsThatFit(cells []Cell, m machine.Resources) int {
 	var runs, clusters int
 	var shared []Cell
 	for _, c := range cells {
-		if c.needsIdleMachine() {
-			return 1
-		}
 		switch runs += c.Repetitions; {
 		case !c.SharesCluster:
 			clusters += c.Repetitions
@@ -60,6 +79,6 @@ func runsThatFit(cells []Cell, m machine.Resources) int {
 // istiod's CPU time, or is itself heavy enough to disturb other runs.
 func (c Cell) needsIdleMachine() bool {
 	s, params, err := c.LoadScenario()
-	return err != nil || s.NeedsDedicatedCluster(params) || cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) ||
+	return err != nil || s.IsHeavy(params) || cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) ||
 		c.Versions[scenario.Istiod] != "" || c.Versions[scenario.Prometheus] != ""
 }

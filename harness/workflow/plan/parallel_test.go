@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"testing"
 
 	"reckon.dev/reckon/drills"
@@ -36,9 +37,29 @@ func TestRunsThatFit(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := runsThatFit(p.Cells, c.on); got != c.want {
+			if got := p.batchesOn(c.on)[0].ConcurrentRuns; got != c.want {
 				t.Errorf("got %d concurrent runs, want %d", got, c.want)
 			}
 		})
+	}
+}
+
+func TestHeavyCellsRunLastAndAlone(t *testing.T) {
+	t.Parallel()
+	d, err := drills.Load("d.yaml", []byte("apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  scenarios:\n"+
+		"  - {name: rolling-update, matrix: {replicas: [500, 1, 50]}}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := New(d, Overrides{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got string
+	for _, b := range p.batchesOn(machine.Resources{CPUs: 2}) {
+		got += fmt.Sprintln(b.ConcurrentRuns, CellNames(b.Cells))
+	}
+	if want := "2 [rolling-update[replicas=50] rolling-update[replicas=1]]\n1 [rolling-update[replicas=500]]\n"; got != want {
+		t.Errorf("got the batches\n%swant\n%s", got, want)
 	}
 }

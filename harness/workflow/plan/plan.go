@@ -21,7 +21,7 @@ import (
 // Plan lists the cells that running a drill will execute.
 type Plan struct {
 	Drill string `json:"drill"`
-	// Parallel is the number of concurrent runs that the user chose, or 0; see ConcurrentRuns. It affects
+	// Parallel is the number of concurrent runs that the user chose, or 0; see Batches. It affects
 	// only scheduling, so Hash ignores it.
 	Parallel int    `json:"-"`
 	Cells    []Cell `json:"cells"`
@@ -114,12 +114,15 @@ func (p *Plan) Hash() string {
 // ExpectedDuration estimates how long the plan takes on this machine. It is never less than
 // the longest run.
 func (p *Plan) ExpectedDuration() time.Duration {
-	var total, longest time.Duration
-	for _, c := range p.Cells {
-		total += c.ExpectedDuration() * time.Duration(c.Repetitions)
-		longest = max(longest, c.ExpectedDuration())
+	var expected time.Duration
+	for _, b := range p.Batches() {
+		var total, longest time.Duration
+		for _, c := range b.Cells {
+			total += c.ExpectedDuration() * time.Duration(c.Repetitions)
+			longest = max(longest, c.ExpectedDuration())
+		}
+		expected += max(longest, total/time.Duration(b.ConcurrentRuns))
 	}
-	expected := max(longest, total/time.Duration(p.ConcurrentRuns()))
 	if i := slices.IndexFunc(p.Cells, func(c Cell) bool { return c.SharesCluster }); i >= 0 {
 		expected += clusterOverhead(p.Cells[i].Provider)
 	}

@@ -24,7 +24,7 @@ func TestShippedDrillsGiveTheirGoldenPlans(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p, err := plan.New(d, plan.Overrides{})
+			p, err := plan.New(d, plan.Overrides{Parallel: max(d.Spec.Parallel, 1)}) // the default depends on the machine
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -547,7 +547,6 @@ func TestExpectedDurationWithParallelRuns(t *testing.T) {
 	}{
 		"nothing":                       {plan.Plan{Parallel: 4}, 0},
 		"one at a time":                 {plan.Plan{Parallel: 1, Cells: cells(10, 20, 30)}, 60 * time.Second},
-		"not said":                      {plan.Plan{Cells: cells(10, 20, 30)}, 60 * time.Second},
 		"two at a time":                 {plan.Plan{Parallel: 2, Cells: cells(10, 20, 30)}, 30 * time.Second},
 		"more at a time than there are": {plan.Plan{Parallel: 64, Cells: cells(10, 20, 30)}, 30 * time.Second},
 		"one that is longer than all":   {plan.Plan{Parallel: 3, Cells: cells(10, 20, 90)}, 90 * time.Second},

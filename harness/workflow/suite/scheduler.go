@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
 	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/ginkgo/v2/types"
+	"golang.org/x/sync/errgroup"
 
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -81,35 +83,25 @@ func (r *Scheduler) chosen() []plan.Cell {
 	return out
 }
 
-// startWorkers starts the workers that run the queued cells.
+// startWorkers runs the queued cells in the background.
 func (r *Scheduler) startWorkers() {
-	type job struct {
-		task       *task
-		repetition int
-	}
-	var queue []job
 	chosen := plan.Plan{Parallel: r.suite.Plan.Parallel, Cells: r.chosen()}
-	workers := chosen.ConcurrentRuns()
-	if chosen.Parallel == 0 && workers > 1 { // long runs first, so that the last ones end at about the same time
-		slices.SortStableFunc(chosen.Cells, func(a, b plan.Cell) int { return cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec) })
-	}
-	for _, c := range plan.GroupByCluster(chosen.Cells) {
-		for _, n := range r.suite.repetitions(c) {
-			queue = append(queue, job{r.tasks[c.Name], n})
-		}
-	}
-	jobs := make(chan job, len(queue))
-	for _, j := range queue {
-		jobs <- j
-	}
-	close(jobs)
-	for range workers {
-		r.done.Go(func() {
-			for j := range jobs {
-				r.finish(j.task, r.run(j.task, j.repetition))
+	tasks := maps.Clone(r.tasks)
+	r.done.Go(func() {
+		for _, batch := range chosen.Batches() {
+			var workers errgroup.Group
+			workers.SetLimit(batch.ConcurrentRuns)
+			for _, c := range batch.Cells {
+				for _, n := range r.suite.repetitions(c) {
+					workers.Go(func() error {
+						r.finish(tasks[c.Name], r.run(tasks[c.Name], n))
+						return nil
+					})
+				}
 			}
-		})
-	}
+			_ = workers.Wait() // errors are in the results
+		}
+	})
 }
 
 func (r *Scheduler) add(c plan.Cell) *task {

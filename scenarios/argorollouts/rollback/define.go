@@ -24,7 +24,7 @@ func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d = runner.DefineScenario(d)
 	d.RequiredCapabilities = scenario.ConstantFunc[P](cluster.Capabilities{cluster.CapabilityStartupTime, cluster.CapabilityMesh})
 	d.MaxPods = func(p P) int { return 2 * p.shared().Replicas } // both versions at full size
-	d.NeedsDedicatedCluster = func(p P) bool { return scenario.IsTooLargeToShare(p.shared().Replicas) }
+	d.IsHeavy = func(p P) bool { return scenario.IsLargeWorkload(p.shared().Replicas) }
 	d.Components, d.Guards, d.Script = components, defaultGuards.Descriptions(), runScript[P]
 	maps.Copy(d.Guards, requestGuardDescriptions)
 	return d

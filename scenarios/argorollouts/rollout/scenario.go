@@ -86,11 +86,10 @@ var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	ExpectedDuration: func(p *Params) time.Duration {
 		return runner.ExpectedDuration(p) + p.Script.shared().KEDADuration(p.UserObjects())
 	},
-	NeedsDedicatedCluster: func(p *Params) bool { // a load move registers an API for the whole cluster
-		return p.Script.shared().HasLoad() || scenario.IsTooLargeToShare(p.Replicas)
-	},
-	LoadParamFiles: (*Params).loadFiles,
-	Releases:       (*Params).releasesByComponent,
+	NeedsDedicatedCluster: func(p *Params) bool { return p.Script.shared().HasLoad() }, // it registers the metrics API
+	IsHeavy:               func(p *Params) bool { return scenario.IsLargeWorkload(p.Replicas) },
+	LoadParamFiles:        (*Params).loadFiles,
+	Releases:              (*Params).releasesByComponent,
 })
 
 // releasesByComponent returns the controller releases that the script starts, with "" for the

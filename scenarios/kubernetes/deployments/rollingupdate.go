@@ -44,16 +44,16 @@ var RollingUpdateScenario = scenario.Definition[*RollingUpdateParams]{
 	Name:    "rolling-update",
 	Summary: "update a Deployment's pod template: does the rollout respect maxSurge and maxUnavailable?",
 
-	Guards:                rollingUpdateGuardDescriptions(),
-	Defaults:              defaultRollingUpdateParams,
-	RequiredCapabilities:  (*RollingUpdateParams).needs,
-	Check:                 (*RollingUpdateParams).validate,
-	Predict:               (*RollingUpdateParams).predict,
-	Script:                (*RollingUpdateParams).runScript,
-	ExpectedDuration:      (*RollingUpdateParams).expectedDuration,
-	ShortenTimes:          workload.Shortener(defaultRollingUpdateParams),
-	MaxPods:               (*RollingUpdateParams).maxPods,
-	NeedsDedicatedCluster: (*RollingUpdateParams).isExclusive,
+	Guards:               rollingUpdateGuardDescriptions(),
+	Defaults:             defaultRollingUpdateParams,
+	RequiredCapabilities: (*RollingUpdateParams).needs,
+	Check:                (*RollingUpdateParams).validate,
+	Predict:              (*RollingUpdateParams).predict,
+	Script:               (*RollingUpdateParams).runScript,
+	ExpectedDuration:     (*RollingUpdateParams).expectedDuration,
+	ShortenTimes:         workload.Shortener(defaultRollingUpdateParams),
+	MaxPods:              (*RollingUpdateParams).maxPods,
+	IsHeavy:              func(p *RollingUpdateParams) bool { return scenario.IsLargeWorkload(p.maxReplicas()) },
 }
 
 // needs returns the required cluster capabilities. Pausing the update partway, or making pods ready
@@ -90,11 +90,6 @@ func (p *RollingUpdateParams) validate(map[string]string) error {
 			p.ChangeDuringUpdate)
 	}
 	return nil
-}
-
-// isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (p *RollingUpdateParams) isExclusive() bool {
-	return scenario.IsTooLargeToShare(p.maxReplicas())
 }
 
 // maxPods returns replicas + maxSurge, but at most twice the replicas, since only new pods surge.

@@ -29,14 +29,14 @@ var ScalingScenario = scenario.Definition[*ScalingParams]{
 	Name:    "scaling",
 	Summary: "scale a Deployment up, down or to zero: is its ReplicaSet resized once each time, without a new revision?",
 
-	Defaults:              defaultScalingParams,
-	RequiredCapabilities:  scenario.ConstantFunc[*ScalingParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:                 (*ScalingParams).validate,
-	Predict:               (*ScalingParams).predict,
-	Script:                (*ScalingParams).runScript,
-	ExpectedDuration:      (*ScalingParams).expectedDuration,
-	ShortenTimes:          workload.Shortener(defaultScalingParams),
-	NeedsDedicatedCluster: (*ScalingParams).isExclusive,
+	Defaults:             defaultScalingParams,
+	RequiredCapabilities: scenario.ConstantFunc[*ScalingParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*ScalingParams).validate,
+	Predict:              (*ScalingParams).predict,
+	Script:               (*ScalingParams).runScript,
+	ExpectedDuration:     (*ScalingParams).expectedDuration,
+	ShortenTimes:         workload.Shortener(defaultScalingParams),
+	IsHeavy:              func(p *ScalingParams) bool { return scenario.IsLargeWorkload(p.sizes()...) },
 }
 
 func defaultScalingParams() *ScalingParams {
@@ -71,11 +71,6 @@ func (p *ScalingParams) sizes() []int { return append([]int{p.Replicas}, p.Repli
 // AdaptObjects implements workload.ObjectAdapter.
 func (p *ScalingParams) AdaptObjects(set *userobjects.Set) {
 	set.AllowReplicas(slices.Min(p.sizes()), slices.Max(p.sizes()))
-}
-
-// isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (p *ScalingParams) isExclusive() bool {
-	return scenario.IsTooLargeToShare(p.sizes()...)
 }
 
 func (p *ScalingParams) expectedDuration() time.Duration {

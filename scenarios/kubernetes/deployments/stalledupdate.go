@@ -24,15 +24,15 @@ var StalledUpdateScenario = scenario.Definition[*StalledUpdateParams]{
 	Name:    "stalled-update",
 	Summary: "update a Deployment to pods that never become ready: where does it stall, and does kubectl rollout undo recover it?",
 
-	Guards:                workload.PodBoundGuardDescriptions(),
-	Defaults:              defaultStalledUpdateParams,
-	RequiredCapabilities:  scenario.ConstantFunc[*StalledUpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:                 (*StalledUpdateParams).validate,
-	Predict:               (*StalledUpdateParams).predict,
-	Script:                (*StalledUpdateParams).runScript,
-	ExpectedDuration:      (*StalledUpdateParams).expectedDuration,
-	ShortenTimes:          workload.Shortener(defaultStalledUpdateParams, timescale.ProgressDeadline),
-	NeedsDedicatedCluster: (*StalledUpdateParams).isExclusive,
+	Guards:               workload.PodBoundGuardDescriptions(),
+	Defaults:             defaultStalledUpdateParams,
+	RequiredCapabilities: scenario.ConstantFunc[*StalledUpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*StalledUpdateParams).validate,
+	Predict:              (*StalledUpdateParams).predict,
+	Script:               (*StalledUpdateParams).runScript,
+	ExpectedDuration:     (*StalledUpdateParams).expectedDuration,
+	ShortenTimes:         workload.Shortener(defaultStalledUpdateParams, timescale.ProgressDeadline),
+	IsHeavy:              func(p *StalledUpdateParams) bool { return scenario.IsLargeWorkload(p.Replicas) },
 }
 
 func defaultStalledUpdateParams() *StalledUpdateParams {
@@ -51,11 +51,6 @@ func (p *StalledUpdateParams) validate(map[string]string) error {
 			p.ReadyPodsBeforeStall, p.Replicas)
 	}
 	return p.DeploymentParams.Check()
-}
-
-// isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (p *StalledUpdateParams) isExclusive() bool {
-	return scenario.IsTooLargeToShare(p.Replicas)
 }
 
 func (p *StalledUpdateParams) expectedDuration() time.Duration {

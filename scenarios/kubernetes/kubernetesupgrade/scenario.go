@@ -44,9 +44,9 @@ var Scenario = scenario.Definition[*Params]{
 	Script:               (*Params).runScript,
 	ExpectedDuration:     (*Params).expectedDuration,
 	// Other runs cannot share a control plane that is being replaced.
-	NeedsDedicatedCluster: scenario.ConstantFunc[*Params](true),
-	Releases:              (*Params).releasesByComponent,
-	LoadParamFiles:        (*Params).loadFiles,
+	IsHeavy:        scenario.ConstantFunc[*Params](true),
+	Releases:       (*Params).releasesByComponent,
+	LoadParamFiles: (*Params).loadFiles,
 }
 
 func defaultParams() *Params {

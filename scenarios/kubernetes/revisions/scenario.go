@@ -40,14 +40,14 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "revisions",
 	Summary: "roll back or delete a Deployment, or relabel its pods: which revisions, ReplicaSets and pods remain?",
 
-	Defaults:              defaultParams,
-	RequiredCapabilities:  scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:                 (*Params).validate,
-	Predict:               (*Params).predict,
-	Script:                (*Params).runScript,
-	ExpectedDuration:      (*Params).expectedDuration,
-	ShortenTimes:          workload.Shortener(defaultParams),
-	NeedsDedicatedCluster: (*Params).isExclusive,
+	Defaults:             defaultParams,
+	RequiredCapabilities: scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*Params).validate,
+	Predict:              (*Params).predict,
+	Script:               (*Params).runScript,
+	ExpectedDuration:     (*Params).expectedDuration,
+	ShortenTimes:         workload.Shortener(defaultParams),
+	IsHeavy:              func(p *Params) bool { return scenario.IsLargeWorkload(p.Replicas) },
 }
 
 func defaultParams() *Params {
@@ -69,11 +69,6 @@ func (p *Params) validate(map[string]string) error {
 		return scenario.NewFieldError("replicas", "the operation %q needs pods; set replicas to 1 or more", p.Action)
 	}
 	return nil
-}
-
-// isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
-func (p *Params) isExclusive() bool {
-	return scenario.IsTooLargeToShare(p.Replicas)
 }
 
 func (p *Params) expectedDuration() time.Duration {

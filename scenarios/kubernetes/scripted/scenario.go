@@ -151,9 +151,8 @@ func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
 		_, _, err := simulate(p, versions)
 		return err
 	}
-	d.NeedsDedicatedCluster = func(p P) bool {
-		return p.scriptParams().Script.HasLoad() || scenario.IsTooLargeToShare(scaledSizes(p)...)
-	}
+	d.NeedsDedicatedCluster = func(p P) bool { return p.scriptParams().Script.HasLoad() }
+	d.IsHeavy = func(p P) bool { return scenario.IsLargeWorkload(scaledSizes(p)...) }
 	d.Guards, d.Script, d.ExpectedDuration = guardDescriptions(d.Defaults().Workload().Kind), runScript[P], expectedDuration[P]
 	d.Predict = func(p P, in scenario.PredictionInput) (judge.Prediction, error) {
 		return predict(p, in, obstacleOn(in.Capabilities, p))
