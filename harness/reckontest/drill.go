@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/e2e-framework/support"
@@ -153,6 +154,11 @@ func (d Drill) open(ctx context.Context, log io.Writer) (*session, error) {
 		return nil, err
 	}
 	s.engine.ProviderFor = func(plan.Cell, engine.Artifacts) (cluster.Provider, error) { return s.borrowed, nil }
+	s.engine.OnProgress = func(p engine.Progress) {
+		if !strings.HasPrefix(p.Text, "starting a cluster") && p.Text != "removing the cluster" { // neither happens
+			m.printer.PrintRunStep(p)
+		}
+	}
 	if s.plan, err = d.plan(ctx, s.borrowed.version); err != nil {
 		return nil, err
 	}
