@@ -1,6 +1,7 @@
 package reckontest
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -51,7 +52,8 @@ func (in *installation) startRollouts(ctx context.Context) error {
 		return err
 	}
 	started, err := argorollouts.Start(ctx, supervisor, argorollouts.Config{
-		Binary: binary, Version: scenario.ModelVersion(in.version), Kubeconfig: in.cluster.GetKubeconfig(), LogDir: logDir,
+		Binary: binary, Version: cmp.Or(in.artifact.Origin.BaseRelease, in.artifact.Version),
+		Kubeconfig: in.cluster.GetKubeconfig(), LogDir: logDir,
 		HealthPort: ports[0], MetricsPort: ports[1], Clock: clock.RealClock{},
 	})
 	if err != nil {

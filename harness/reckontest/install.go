@@ -24,7 +24,7 @@ import (
 )
 
 // InstallArgoRollouts returns a function that installs Argo Rollouts into a running cluster. version is
-// a release such as "v1.9.2", a source directory such as "../argo-rollouts" or
+// a release such as "v1.9.2", a source directory with the release that it is based on, such as
 // "../argo-rollouts@v1.9.2", or "" for Reckon's default. Drills that get the returned context test the
 // same version.
 //

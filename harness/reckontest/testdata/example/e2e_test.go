@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	name := envconf.RandomName("example", 16)
 	testenv.Setup(
 		envfuncs.CreateCluster(cluster, name),
-		reckontest.InstallArgoRollouts(cluster, "v1.8.2"), // or a checkout, such as "../argo-rollouts"
+		reckontest.InstallArgoRollouts(cluster, "v1.8.2"), // or a checkout: "../argo-rollouts@v1.8.2"
 	)
 	testenv.Finish(envfuncs.DestroyCluster(name))
 	os.Exit(testenv.Run(m))
