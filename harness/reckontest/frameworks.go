@@ -34,12 +34,12 @@ func (d Drill) Feature(matchers ...types.GomegaMatcher) features.Feature {
 //
 // The specs are labeled with their scenario, provider and versions, such as "argo-rollouts-v1.8.2". They
 // form an ordered container, so that they can share clusters. Their context is Ginkgo's, so set
-// Drill.Versions to test a version that you installed.
+// Drill.Versions to test a version that you installed. An invalid drill ends the suite before it starts.
 func (d Drill) Describe(matchers ...types.GomegaMatcher) bool {
 	return ginkgo.Describe(d.Name, ginkgo.Offset(1), ginkgo.Ordered, ginkgo.ContinueOnFailure, func() {
 		planned, err := d.plan(context.Background(), "")
 		if err != nil {
-			ginkgo.Fail(err.Error()) // in a container, this ends the suite whatever its filters are
+			panic(err.Error()) // Ginkgo prints it and ends the suite; a label filter would skip a failing spec
 		}
 		g := gomega.NewGomega(ginkgo.Fail)
 		var s *session

@@ -117,7 +117,7 @@ func (m *matcher) describe(actual any, selects func(Status) bool) (string, error
 func (m *matcher) Match(actual any) (bool, error) {
 	unknown, err := m.describe(actual, func(s Status) bool { return s != StatusHeld && s != StatusBroken })
 	if unknown != "" {
-		err = fmt.Errorf("too little was observed to match, negated or not:%s", unknown)
+		err = fmt.Errorf("the run neither confirms nor refutes the assertion:%s", unknown)
 	}
 	broken, _ := m.describe(actual, func(s Status) bool { return s == StatusBroken })
 	return err == nil && broken == "", err

@@ -16,9 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Scheduler executes the runs of a Suite. If the cells are selected in advance, a pool of workers runs
-// them, grouped by cluster. Otherwise, as under `go test` or the ginkgo command, each cell runs when
-// Ginkgo starts its spec.
+// Scheduler executes the selected cells of a Suite with a pool of workers, grouped by cluster.
 type Scheduler struct {
 	suite *Suite
 	ctx   context.Context
@@ -104,13 +102,12 @@ func (r *Scheduler) startWorkers() {
 	})
 }
 
-func (r *Scheduler) add(c plan.Cell) *task {
+func (r *Scheduler) add(c plan.Cell) {
 	t := &task{cell: c, left: len(r.suite.repetitions(c)), done: make(chan struct{})}
 	t.ctx, t.stop = context.WithCancelCause(r.ctx)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.tasks[c.Name], r.order = t, append(r.order, t)
-	return t
 }
 
 func (r *Scheduler) run(t *task, repetition int) Result {
@@ -143,14 +140,6 @@ func (r *Scheduler) wait(ctx context.Context, c plan.Cell) []Result {
 	r.mu.Lock()
 	t := r.tasks[c.Name]
 	r.mu.Unlock()
-	if t == nil {
-		t = r.add(c)
-		r.done.Go(func() {
-			for _, n := range r.suite.repetitions(c) {
-				r.finish(t, r.run(t, n))
-			}
-		})
-	}
 	select {
 	case <-t.done:
 	case <-ctx.Done():

@@ -24,8 +24,13 @@ func TestOnlyPendingRepetitionsRun(t *testing.T) {
 				return nil,
 					nil
 			}}
+			s.Plan = &plan.Plan{Parallel: 1, Cells: []plan.Cell{{Name: "cell", Repetitions: 2}}}
+			results, err := s.RunWithoutGinkgo(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
 			var got []int
-			for _, r := range newScheduler(t.Context(), s).wait(t.Context(), plan.Cell{Name: "cell", Repetitions: 2}) {
+			for _, r := range results {
 				got = append(got, r.Repetition)
 			}
 			if !slices.Equal(got, c.want) {
