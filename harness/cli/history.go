@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"io"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -15,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-var historyFormats = []string{"text", "json", "markdown"}
+var historyFormats = []string{"text", "json", "markdown", "html"}
 
 func newHistory(a *app) *cobra.Command {
 	var summary string
@@ -39,7 +40,7 @@ the field "changed" of -o json.
 			exit.CodePass:  "the history was written, whether or not something changed",
 			exit.CodeUsage: "invalid arguments, a PATH has no campaign, or a file cannot be used",
 		}.help(),
-		Example: examples("reckon history", "reckon history results --summary history.jsonl -o markdown=changes.md"),
+		Example: examples("reckon history", "reckon history results --summary history.jsonl -o html=history.html"),
 		RunE: func(cmd *cobra.Command, paths []string) error {
 			if len(paths) == 0 && summary == "" {
 				paths = []string{lookup.DefaultResultsDir}
@@ -61,13 +62,21 @@ func (a *app) history(ctx context.Context, paths []string, summary string, given
 	if err != nil {
 		return err
 	}
-	h := history.Analyze(records)
+	h, pageDir := history.Analyze(records), "."
+	if i := slices.IndexFunc(outputs, func(o output) bool { return o.format == "html" }); i >= 0 {
+		pageDir = filepath.Dir(outputs[i].file)
+	}
+	if pageDir, err = nightly.RealPath(pageDir); err != nil {
+		return err
+	}
 	return a.writeOutputs(outputs, func(w io.Writer, format string, o report.TextOptions) error {
 		switch format {
 		case "json":
 			return report.WriteHistoryJSON(w, h)
 		case "markdown":
 			return report.WriteHistoryMarkdown(w, h)
+		case "html":
+			return report.WriteHistoryHTML(w, h, pageDir)
 		}
 		return report.WriteHistoryText(w, h, o)
 	})

@@ -72,7 +72,7 @@ type campaignRow struct {
 	rank        int // see Headline.Rank
 }
 
-// filter is a drop-down menu on the campaign page that hides the rows with other values.
+// filter is a drop-down menu that hides the rows with other values.
 type filter struct {
 	Name    string
 	Choices []string
@@ -163,7 +163,7 @@ func (c CampaignPage) lead() lead {
 
 // choices returns the sorted options of a filter menu. It omits values that every row has, because
 // they would hide nothing.
-func choices(rows []campaignRow, of func(campaignRow) []string) []string {
+func choices[Row any](rows []Row, of func(Row) []string) []string {
 	rowsWith := map[string]int{}
 	for _, r := range rows {
 		for _, value := range of(r) {

@@ -97,6 +97,10 @@ type CellRecord struct {
 	// Measures holds an index into Record.Measures for each of Values.
 	Measures []int     `json:"measures,omitempty"`
 	Values   []float64 `json:"values,omitempty"`
+
+	// Report is the absolute path of the worst repetition's report, or of the campaign's page if the
+	// result has no single run. It is empty if that file does not exist.
+	Report string `json:"-"`
 }
 
 // Label describes the result: "safe", "unsafe, not as predicted", "unsafe, gate: less safe".

@@ -114,15 +114,15 @@ func IndexRuns(results string) (RunIndex, error) {
 	return RunIndex{out}, err
 }
 
-// Verdicts returns the stored verdict of each repetition of a campaign's cell that has one.
-func (x RunIndex) Verdicts(campaignID string, c plan.Cell) []judge.Verdict {
-	var out []judge.Verdict
+// Verdicts returns the stored verdict of each repetition of a campaign's cell that has one, and
+// the directories of those runs.
+func (x RunIndex) Verdicts(campaignID string, c plan.Cell) (verdicts []judge.Verdict, dirs []engine.RunDir) {
 	for n := 1; n <= c.Repetitions; n++ {
 		if r := selectRun(x.byCampaign[campaignID][slot{c.Name, n}]); r.verdict.Outcome != "" {
-			out = append(out, r.verdict)
+			verdicts, dirs = append(verdicts, r.verdict), append(dirs, r.dir)
 		}
 	}
-	return out
+	return verdicts, dirs
 }
 
 // RunDirsWithVerdict returns one run directory per repetition: the one with a final verdict, or else the

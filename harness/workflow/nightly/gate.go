@@ -57,8 +57,8 @@ func (b *recordBuilder) addGate() error {
 	}
 	var params, manifests []string
 	for _, side := range newSide(spec, b.manifest.Cells()) {
-		verdicts := b.runs.Verdicts(b.ID, side.Cell)
-		out, setup := b.recordCell(side.Cell, verdicts), setupOf(b.manifest, side.Cell, verdicts)
+		verdicts, dirs := b.runs.Verdicts(b.ID, side.Cell)
+		out, setup := b.recordCell(side.Cell, verdicts, dirs), setupOf(b.manifest, side.Cell, verdicts)
 		out.Name, out.Variant = side.name, strings.TrimSuffix(variant+","+withoutComponent(out.Variant, spec.Component), ",")
 		out.Gate, out.FailsJob = history.Undecided, false
 		for _, v := range verdicts {

@@ -60,13 +60,20 @@ func Load(ctx context.Context, paths []string, summary string, warn func(string)
 	return records, nil
 }
 
+// RealPath returns the absolute path of an existing file without symbolic links. The paths in records
+// have this form.
+func RealPath(path string) (string, error) {
+	abs, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(abs)
+}
+
 // findCampaigns returns the campaigns at or below dir. A directory without any is an error, because
 // the history would otherwise present the previous night as the last one.
 func findCampaigns(dir string) ([]campaign.MergeInput, error) {
-	abs, err := filepath.Abs(dir)
-	if err == nil {
-		abs, err = filepath.EvalSymlinks(abs)
-	}
+	abs, err := RealPath(dir)
 	if err != nil {
 		return nil, err
 	}

@@ -337,6 +337,30 @@ func TestBadInputIsRefused(t *testing.T) {
 	}
 }
 
+func TestPageLinksToTheWorstRunIfItsReportExists(t *testing.T) {
+	t.Parallel()
+	root := must(nightly.RealPath(t.TempDir()))
+	results, summary := filepath.Join(root, "night #1"), filepath.Join(root, "history.jsonl")
+	writeCampaign(t, results, 1, campaign.Manifest{}, recorded(noWindow, "v1.8.3")) // has no report
+	safe := recorded(noWindow, "v1.8.3")
+	safe.cell.Repetitions = 2
+	id := filepath.Base(writeCampaign(t, results, 2, campaign.Manifest{}, safe))
+	worst := must(engine.NewRunDir(results, engine.RunPlan{CampaignID: id, Repetition: 2, Cell: safe.cell}, firstNight.AddDate(0, 0, 1)))
+	err := os.WriteFile(worst.FilePath(engine.VerdictFile), must(os.ReadFile(baseline(rollback, "v1.8.3").FilePath(engine.VerdictFile))), 0o644)
+	for _, dir := range must(filepath.Glob(filepath.Join(results, "runs", "20260302*"))) {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, engine.HTMLFile), nil, 0o644))
+	}
+	load(t, summary, results) // the links must survive if the summary file has the same campaigns
+	var page strings.Builder
+	if err := errors.Join(err, report.WriteHistoryHTML(&page, load(t, summary, results), filepath.Join(root, "site"))); err != nil {
+		t.Fatal(err)
+	}
+	want := `"reports":{"1":"../night%20%231/runs/` + filepath.Base(string(worst)) + `/report.html"}`
+	if _, data, _ := strings.Cut(page.String(), `id="data"`); !strings.Contains(data, want) {
+		t.Errorf("no %s in %.1000s", want, data)
+	}
+}
+
 // BenchmarkYear loads, analyzes and renders 365 nights of 500 cells. One cell in 20 is flaky.
 func BenchmarkYear(b *testing.B) {
 	r := rand.New(rand.NewPCG(1, 2))
@@ -367,7 +391,8 @@ func BenchmarkYear(b *testing.B) {
 	}
 	for b.Loop() {
 		h := history.Analyze(must(nightly.Load(b.Context(), nil, summary, func(text string) { b.Error(text) })))
-		if err := errors.Join(report.WriteHistoryJSON(io.Discard, h), report.WriteHistoryMarkdown(io.Discard, h)); err != nil {
+		if err := errors.Join(report.WriteHistoryJSON(io.Discard, h), report.WriteHistoryMarkdown(io.Discard, h),
+			report.WriteHistoryHTML(io.Discard, h, "/")); err != nil {
 			b.Fatal(err)
 		}
 	}

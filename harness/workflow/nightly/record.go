@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -41,8 +43,8 @@ func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (*history.Rec
 		return &b.Record, b.addSweep()
 	}
 	for _, cell := range c.Cells() {
-		verdicts := runs.Verdicts(c.ID, cell)
-		b.add(b.recordCell(cell, verdicts), setupOf(c.Manifest, cell, verdicts))
+		verdicts, dirs := runs.Verdicts(c.ID, cell)
+		b.add(b.recordCell(cell, verdicts, dirs), setupOf(c.Manifest, cell, verdicts))
 	}
 	return &b.Record, nil
 }
@@ -59,6 +61,10 @@ func (b *recordBuilder) add(c history.CellRecord, s history.Setup) {
 	if text := []rune(c.Reason); len(text) > maxReasonLength {
 		c.Reason = string(text[:maxReasonLength]) + "…"
 	}
+	c.Report = cmp.Or(c.Report, filepath.Join(b.Dir, campaign.HTMLReportFile))
+	if _, err := os.Stat(c.Report); err != nil {
+		c.Report = ""
+	}
 	b.Cells = append(b.Cells, c)
 }
 
@@ -71,7 +77,7 @@ var resultOfWord = map[report.Word]history.Result{
 var resultsWorstFirst = []history.Result{history.Unsafe, history.Invalid, history.NotRun, history.Inconclusive, history.Completed, history.Safe}
 
 // recordCell combines the repetitions of a cell.
-func (b *recordBuilder) recordCell(cell plan.Cell, verdicts []judge.Verdict) history.CellRecord {
+func (b *recordBuilder) recordCell(cell plan.Cell, verdicts []judge.Verdict, dirs []engine.RunDir) history.CellRecord {
 	out := history.CellRecord{Result: history.Safe}
 	out.Name, out.Variant = splitName(cell)
 	out.Params, _ = digestParams(cell)
@@ -79,8 +85,12 @@ func (b *recordBuilder) recordCell(cell plan.Cell, verdicts []judge.Verdict) his
 		out.Result = history.NotRun
 	}
 	var labels, reasons []string
-	for _, v := range verdicts {
+	worstRank := math.MaxInt
+	for i, v := range verdicts {
 		h := report.HeadlineOf(v)
+		if h.Rank() < worstRank {
+			worstRank, out.Report = h.Rank(), dirs[i].FilePath(engine.HTMLFile)
+		}
 		result := resultOfWord[h.Word]
 		if slices.Index(resultsWorstFirst, result) < slices.Index(resultsWorstFirst, out.Result) {
 			out.Result = result
@@ -151,7 +161,8 @@ func (b *recordBuilder) addSweep() error {
 	}
 	_, out.Variant = splitName(undisturbed)
 	out.Params, _ = digestParams(undisturbed)
-	setup := setupOf(b.manifest, undisturbed, b.runs.Verdicts(b.ID, undisturbed))
+	verdicts, _ := b.runs.Verdicts(b.ID, undisturbed)
+	setup := setupOf(b.manifest, undisturbed, verdicts)
 	setup.Settings["seed"] = fmt.Sprint(spec.Seed)
 	b.add(out, setup)
 	return nil
