@@ -30,7 +30,7 @@ func TestHistoryKeepsTextAsTextAndFitsAJobSummary(t *testing.T) {
 	if markdown.Len() > 1<<20 || !strings.Contains(markdown.String(), "more rows") {
 		t.Errorf("the Markdown has %d bytes", markdown.Len())
 	}
-	if !message.Changed || len(message.Text) > 3000 || !strings.HasPrefix(message.Text, "Reckon, 2026-03-01: 3000 new failures.") {
+	if !message.Changed || len(message.Text) > 3000 || !strings.HasPrefix(message.Text, "Reckon, 2026-03-01: 3,000 new failures.") {
 		t.Errorf("got the message %+v", message)
 	}
 	for _, markup := range []string{"<!", "@here", "[a](b)", "\x1b", "\n::"} {
