@@ -154,7 +154,8 @@ func (t *trend) isStreakConfirmed(tests fisherCache) bool {
 		return false
 	}
 	wasStable := !t.isFlaky && t.unexplainedFlips == 0
-	if wasStable && (length >= nightsIfUnexplained || length >= nightsIfExplained && t.all[t.streak].isExplained) {
+	isReproduced := t.all[t.streak].isExplained && !t.all[t.last].hasNewInputs
+	if wasStable && (length >= nightsIfUnexplained || length >= nightsIfExplained && isReproduced) {
 		return true
 	}
 	from := max(0, t.streak-window)
