@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"os"
@@ -11,19 +11,19 @@ func TestHistoryWritesEveryFormat(t *testing.T) {
 	t.Parallel()
 	const first = `{"format":"reckon/history-record/v1","id":"a","began":"2026-03-01T02:00:00Z","drill":"d","setups":[{}],` +
 		`"cells":[{"name":"c","result":"safe"}]}` + "\n"
-	dir := t.TempDir()
+	dir, formats := t.TempDir(), []string{"text", "json", "markdown", "html"}
 	summary, args := filepath.Join(dir, "history.jsonl"), []string{"history"}
 	if err := os.WriteFile(summary, []byte(first+strings.NewReplacer("03-01", "03-02", "safe", "unsafe").Replace(first)), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for _, format := range historyFormats {
+	for _, format := range formats {
 		args = append(args, "-o", format+"="+filepath.Join(dir, format))
 	}
 	code, stdout, stderr := inProcess(t, append(args, "--summary", summary)...)
 	if code != 0 || !strings.HasPrefix(stdout, "CHANGED  2026-03-02: 1 new failure\n") {
 		t.Fatalf("code %d, stderr %s\n%s", code, stderr, stdout)
 	}
-	for _, format := range historyFormats {
+	for _, format := range formats {
 		if text, err := os.ReadFile(filepath.Join(dir, format)); !strings.Contains(string(text), "was safe, now unsafe (nothing recorded differs)") {
 			t.Errorf("%s does not name the change: %v\n%s", format, err, text)
 		}
