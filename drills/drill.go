@@ -345,9 +345,12 @@ func (d *Drill) unknownGuard() error {
 
 var versionForm = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$`)
 
-// CheckVersion accepts a full version ("v1.8.2") or a source directory, which contains a slash or
-// begins with a dot ("../my-fork", "../my-fork@v1.8.2").
+// CheckVersion accepts a full version ("v1.8.2"), a query ("latest", "v1.8.x") or a source directory,
+// which contains a slash or begins with a dot ("../my-fork", "../my-fork@v1.8.2").
 func CheckVersion(v string) error {
+	if scenario.IsVersionQuery(v) {
+		return nil
+	}
 	directory := strings.HasPrefix(v, ".") || strings.Contains(v, "/")
 	if _, base, ok := strings.Cut(v, "@"); directory && ok {
 		v, directory = base, false // the base must be a release
@@ -355,7 +358,7 @@ func CheckVersion(v string) error {
 	switch {
 	case versionForm.MatchString(v), directory:
 		return nil
-	case versionForm.MatchString("v" + v):
+	case versionForm.MatchString("v" + v), scenario.IsVersionQuery("v" + v):
 		return fmt.Errorf("invalid version %q, did you mean %q?", v, "v"+v)
 	}
 	return fmt.Errorf("invalid version %q, expected a release such as v1.8.2, or a source directory", v)

@@ -223,7 +223,7 @@ func TestCheckVersion(t *testing.T) {
 		"1.8.2":              `invalid version "1.8.2", did you mean "v1.8.2"?`,
 		"v1.8":               `invalid version "v1.8", expected a release such as v1.8.2, or a source directory`,
 		"":                   `invalid version "", expected a release such as v1.8.2, or a source directory`,
-		"latest":             `invalid version "latest", expected a release such as v1.8.2, or a source directory`,
+		"../fork@latest":     `invalid version "latest", expected a release such as v1.8.2, or a source directory`,
 		"v1.8.2 ":            `invalid version "v1.8.2 ", expected a release such as v1.8.2, or a source directory`,
 		"../fork@main":       `invalid version "main", expected a release such as v1.8.2, or a source directory`,
 		"../fork@1.8.2":      `invalid version "1.8.2", did you mean "v1.8.2"?`,

@@ -133,9 +133,9 @@ const (
 	durationPattern = `([0-9.]+(ns|us|µs|ms|s|m|h))+`
 	// percentPattern matches "2" or "25%". Some fields allow more than 100%.
 	percentPattern = `^[0-9]+%?$`
-	// versionPattern matches a release, or a source directory with an optional base release; see
+	// versionPattern matches a release, a query, or a source directory with an optional base release; see
 	// CheckVersion.
-	versionPattern = `^(v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?|(\.[^@]*|[^@]*/[^@]*)(@v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)?)$`
+	versionPattern = `^(latest|v[0-9]+\.[0-9]+\.x|v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?|(\.[^@]*|[^@]*/[^@]*)(@v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)?)$`
 )
 
 // setBounds sets the minimum and maximum from struct tag values. An empty value means no limit.

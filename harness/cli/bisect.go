@@ -57,6 +57,7 @@ If a change was reverted and made again, the search may find the later one. With
 
 func (a *app) bisect(ctx context.Context, drill string, f *bisectFlags) error {
 	f.Out, f.Err, f.RunPlan = a.Out, a.Err, a.planRunner(f.ResultsDir)
+	f.Resolver = a.newResolver(ctx, false)
 	f.NewBuilder = func() (*toolchain.Builder, error) { return a.builder(a.newStatus()) }
 	if f.output == "json" {
 		f.Out = io.Discard

@@ -91,20 +91,23 @@ Use --export and --import to move components to an offline machine.
 var defaultComponents = []string{"etcd", "kwok", "kubernetes", "argo-rollouts"}
 
 // buildRequests returns a request for each component that args name or that the drills need.
-func buildRequests(ctx context.Context, args, drills []string) ([]toolchain.Request, error) {
+func buildRequests(ctx context.Context, args, drills []string, resolver plan.Resolver) ([]toolchain.Request, error) {
 	if len(args)+len(drills) == 0 {
 		args = defaultComponents
 	}
 	var out []toolchain.Request
 	for _, arg := range args {
 		req, err := toolchain.ParseRequest(arg)
+		if err == nil {
+			err = resolver.Replace(req.Component, &req.Version)
+		}
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
 		out = append(out, req)
 	}
 	for _, drill := range drills {
-		p, err := lookup.PlanDrill(ctx, drill, plan.Overrides{})
+		p, err := lookup.PlanDrill(ctx, drill, plan.Overrides{Resolver: resolver})
 		if err != nil {
 			return nil, err
 		}
@@ -119,7 +122,7 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 	if err := cmp.Or(checkWritable(f.export), checkWritable(f.image)); err != nil {
 		return exit.UsageError(err)
 	}
-	requests, err := buildRequests(ctx, args, f.drills)
+	requests, err := buildRequests(ctx, args, f.drills, a.newResolver(ctx, false))
 	if err != nil {
 		return err
 	}

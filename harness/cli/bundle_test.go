@@ -14,7 +14,7 @@ import (
 // Kubernetes versions, and the default gate.
 func TestDefaultBundleHasTheKubernetesOfShippedDrills(t *testing.T) {
 	t.Parallel()
-	bundle, err := buildRequests(t.Context(), nil, nil)
+	bundle, err := buildRequests(t.Context(), nil, nil, nil)
 	if err != nil || !slices.Contains(bundle, toolchain.Request{Component: "kubernetes"}) {
 		t.Fatalf("the default bundle has %v, %v", bundle, err)
 	}

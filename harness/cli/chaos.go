@@ -109,6 +109,7 @@ func (a *app) chaos(cmd *cobra.Command, args []string, f *runFlags, o campaign.C
 		return chaos.Result{}, exit.UsageError(err)
 	}
 	if !cmd.Flags().Changed(resumeFlag) {
+		f.Resolver = a.newResolver(ctx, f.shard != "")
 		m, err := chaos.Plan(ctx, chaos.Options{Overrides: f.Overrides, ChaosOptions: o})
 		if err != nil {
 			return chaos.Result{}, err

@@ -126,6 +126,9 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
+	if err := a.newResolver(ctx, false).Replace(scenario.ArgoRollouts, &f.from, &f.version); err != nil {
+		return exit.UsageError(err)
+	}
 	r, err := check.Repository(ctx, check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from,
 		Against: f.against, BaselineFile: f.baseline, FaultSearchDuration: f.deep, FailOn: findings.Severity(f.failOn), Strict: f.strict})
 	if err != nil {
@@ -182,7 +185,7 @@ func (f *checkFlags) validateVersions() error {
 	for _, given := range []struct{ flag, version string }{{"--version", f.version}, {"--from", f.from}, {"--to", f.to}} {
 		if given.version == "" && given.flag == "--version" && f.versionGiven {
 			return errors.New("--version: the version is missing")
-		} else if given.version == "" {
+		} else if given.version == "" || scenario.IsVersionQuery(given.version) {
 			continue
 		}
 		if err := scenario.CheckRelease(given.flag, given.version); err != nil {

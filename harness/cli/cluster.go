@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -167,6 +168,10 @@ func (f *upFlags) setVersion(component, version string) error {
 }
 
 func (a *app) clusterUp(ctx context.Context, f upFlags) error {
+	resolver := a.newResolver(ctx, false)
+	if err := cmp.Or(resolver.Replace(scenario.Kubernetes, &f.version), resolver.Replace(scenario.ArgoRollouts, &f.rollouts)); err != nil {
+		return exit.UsageError(err)
+	}
 	st := a.newStatus()
 	opts := cluster.Options{Name: f.name, Nodes: f.nodes, EnableAuditLog: f.audit, Detached: true}
 	if of, _ := cluster.Describe(f.provider); of.UsesField(cluster.FieldWorkers) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -27,7 +28,8 @@ func newGate(a *app) *cobra.Command {
 	cmd.Short = "Test whether a controller upgrade is safe"
 	cmd.Long = `Run the same drill on the old and the new version of a component, compare the
 runs, and pass or fail the upgrade. OLD and NEW are releases, or source
-directories as in --version.
+directories as in --version. "latest" is the newest release, and v1.9.x is the
+newest patch of v1.9. If that is not newer than OLD, nothing runs.
 
 Each cell (one test case of the drill) gets one of these results. The name in
 parentheses is the one that -o json uses.
@@ -53,14 +55,14 @@ Use reckon plan gate to preview the runs, and --resume to continue an interrupte
 gate.
 
 ` + exitCodes{
-		exit.CodePass:         "passed: nothing became less safe or changed unexpectedly",
+		exit.CodePass:         "passed: nothing became less safe or changed unexpectedly; or up to date",
 		exit.CodeFail:         "failed: the new version is less safe, or changed unexpectedly",
 		exit.CodeInconclusive: "undecided: runs are missing or invalid, or repeated runs disagree",
 		exit.CodeRefused:      "the campaign cannot be resumed",
 		exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
 	}.help()
 	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests",
-		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines",
+		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines", "reckon gate argo-rollouts v1.9.2 latest",
 		"reckon gate kubernetes v1.33.4 v1.34.3 --fleet ./manifests", "reckon gate istio 1.29.5 1.30.2 --fleet ./manifests",
 		"reckon gate istio 1.30.2 --fleet ./manifests --against origin/main", "reckon gate --resume")
 	arguments := cmd.Args
@@ -122,9 +124,13 @@ func newGatePlan(a *app) *cobra.Command {
 		if err := f.setTarget(cmd, args); err != nil {
 			return exit.UsageError(err)
 		}
+		f.Resolver = a.newResolver(cmd.Context(), false)
 		p, err := f.Plan(cmd.Context())
 		if err != nil {
 			return err
+		}
+		if f.HasNothingNewer() {
+			return a.printUpToDate(f)
 		}
 		joined, _ := p.Combined(&f.Gate)
 		return a.outputPlan(joined, f.output)
@@ -171,9 +177,13 @@ func addBaselinesFlag(cmd *cobra.Command, dir *string, help string) {
 }
 
 func (a *app) gate(ctx context.Context, f *gateFlags) error {
+	f.Resolver = a.newResolver(ctx, false)
 	p, err := f.Plan(ctx)
 	if err != nil {
 		return err
+	}
+	if f.HasNothingNewer() {
+		return a.printUpToDate(f)
 	}
 	if f.recorded != "" {
 		sides, err := f.LoadRecordedRuns(ctx, f.recorded, p)
@@ -191,6 +201,10 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 		return exit.UsageError(err)
 	}
 	return f.Run(ctx, w, p, a.gatePrinter(f))
+}
+
+func (a *app) printUpToDate(f *gateFlags) error {
+	return a.gatePrinter(f)(report.GateResult{Decision: gate.UpToDate(f.Component, f.OldVersion, f.NewVersion)}, upgrade.GateRuns{})
 }
 
 func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,6 +17,9 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
+// envOutput is the output format that prints the resolved version queries as an environment variable.
+const envOutput = "env"
+
 func newPlan(a *app) *cobra.Command {
 	var o plan.Overrides
 	var live liveDrillFlags
@@ -25,6 +29,8 @@ func newPlan(a *app) *cobra.Command {
 		Use:   "plan DRILL|SCENARIO",
 		Short: "Show what a drill would run, without running it",
 		Long: `Show a drill's cells (test cases), versions, clusters and expected duration.
+-o env prints the variable RECKON_RESOLVED, which makes other commands, such as
+shards, use the same releases for "latest" and lines such as v1.9.x.
 
 With --context and --rollout, show each write that the drill would make to your
 Rollout, its predicted effect, and what would be left if Reckon crashed then.
@@ -32,7 +38,7 @@ This needs only read access. -o role prints the RBAC objects for the run.
 
 ` + exitCodes{
 			exit.CodePass:    "",
-			exit.CodeUsage:   "invalid arguments or input",
+			exit.CodeUsage:   "invalid arguments or input, or a version cannot be resolved",
 			exit.CodeRefused: "the cluster is not trusted, or the Rollout is not ready for a drill",
 		}.help(),
 		Example: examples("reckon plan default", "reckon plan my-drill.yaml -o json", "reckon plan default --shards 4 -o github",
@@ -44,8 +50,13 @@ This needs only read access. -o role prints the RBAC objects for the run.
 			if live.context != "" || output == roleOutput {
 				return a.planLiveDrill(cmd.Context(), args[0], live, o, output)
 			}
+			o.Resolver = a.newResolver(cmd.Context(), false)
 			p, err := lookup.PlanDrill(cmd.Context(), args[0], o)
 			if err != nil {
+				return err
+			}
+			if output == envOutput {
+				_, err := fmt.Fprintf(a.Out, "%s=%s\n", lookup.ResolvedEnvVar, lookup.FormatResolved(p.Resolved))
 				return err
 			}
 			if shards != 0 {
@@ -64,10 +75,13 @@ This needs only read access. -o role prints the RBAC objects for the run.
 	live.rbac.addControllerNamespace(cmd)
 	addAllowDriftFlag(cmd, &live.allowDrift)
 	cmd.Flags().IntVar(&shards, "shards", 0, "split the cells across this many machines; -o github or -o gitlab prints the CI matrix")
-	addOutputFlag(cmd, &output, "text", "json", "github", "gitlab", roleOutput)
+	addOutputFlag(cmd, &output, "text", "json", "github", "gitlab", envOutput, roleOutput)
 	addPreRunCheck(cmd, func(*cobra.Command) error {
 		if shards == 0 && (output == "github" || output == "gitlab") {
 			return fmt.Errorf("-o %s requires --shards", output)
+		}
+		if output == envOutput && live.context != "" {
+			return errors.New("-o env cannot be combined with --context")
 		}
 		return nil
 	})

@@ -40,6 +40,7 @@ same arguments checks it against the real controller.
 			if slices.Contains(scenarios.Names(), name) { // prefer the scenario to a drill of the same name
 				name = drills.ScenarioPrefix + name
 			}
+			o.Resolver = a.newResolver(cmd.Context(), false)
 			p, err := lookup.PlanDrill(cmd.Context(), name, o)
 			if err != nil {
 				return err

@@ -151,7 +151,8 @@ func addWorkloadFlags(cmd *cobra.Command, o *plan.Overrides) {
 		"your Deployment to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
 	cmd.Flags().StringVar(&o.StatefulSetPath, "statefulset", "",
 		"your StatefulSet to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
-	cmd.Flags().StringArrayVar(&o.Versions, "version", nil, "version of a component, as COMPONENT=VERSION or COMPONENT=SOURCE-DIR")
+	cmd.Flags().StringArrayVar(&o.Versions, "version", nil,
+		"version of a component, as COMPONENT=VERSION or COMPONENT=SOURCE-DIR; VERSION may be latest, or a line such as v1.9.x")
 	cmd.Flags().StringVar(&o.KubernetesVersion, "kubernetes", "", "short for --version kubernetes=VERSION")
 	completeBy(cmd, "set", completeSet)
 	completeBy(cmd, "version", completeVersion)
@@ -188,6 +189,7 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	if err := f.check(); err != nil {
 		return exit.UsageError(err)
 	}
+	f.Resolver = a.newResolver(ctx, f.shard != "")
 	p, err := lookup.PlanDrill(ctx, arg, f.Overrides)
 	if err != nil {
 		return err

@@ -111,7 +111,7 @@ func (f *searchFlags) check(cmd *cobra.Command) error {
 		return errors.New("search does not support --version kube-controller-manager; use --version kubernetes=VERSION")
 	}
 	for _, v := range []struct{ flag, version string }{{"--from", f.OldVersion}, {"--to", f.NewVersion}} {
-		if v.version != "" && !semver.IsValid(scenario.ModelVersion(v.version)) {
+		if v.version != "" && !scenario.IsVersionQuery(v.version) && !semver.IsValid(scenario.ModelVersion(v.version)) {
 			return fmt.Errorf("%s: %q is not a valid version; expected a release such as v1.9.2, or DIRECTORY@v1.9.2", v.flag, v.version)
 		}
 	}
@@ -124,6 +124,7 @@ func (f *searchFlags) check(cmd *cobra.Command) error {
 }
 
 func (a *app) search(ctx context.Context, f *searchFlags) error {
+	f.Resolver = a.newResolver(ctx, false)
 	s, err := search.New(ctx, &f.Options)
 	if err != nil {
 		return err

@@ -15,7 +15,9 @@ import (
 func WriteGateText(w io.Writer, g GateResult, o TextOptions) error {
 	t, lead := newTextWriter(w, o), g.lead()
 	t.printLead(lead)
-	t.rows(g.cellTable())
+	if !g.NothingNewer {
+		t.rows(g.cellTable())
+	}
 	for _, c := range g.Cells {
 		for _, detail := range c.Details {
 			t.printDetail(c.Cell, detail)
@@ -68,7 +70,7 @@ func WriteGateMarkdown(w io.Writer, g GateResult) error {
 	var b strings.Builder
 	lead := g.lead()
 	markdownLead(&b, lead)
-	if onlyMesh(g.Comparison) == nil {
+	if onlyMesh(g.Comparison) == nil && !g.NothingNewer {
 		b.WriteString("\n## Test cases\n\n")
 		markdownTable(&b, g.cellTable())
 	}

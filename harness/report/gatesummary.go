@@ -33,6 +33,10 @@ func (g GateResult) lead() lead {
 	if m := onlyMesh(g.Comparison); m != nil {
 		return g.meshLead(m)
 	}
+	if g.NothingNewer {
+		return lead{Label: "UP TO DATE", Tone: WordSafe, ExitLine: g.Exit.Line("there is no upgrade to test, so nothing ran"),
+			Sentence: fmt.Sprintf("%s %s: there is no newer release (the newest found is %s)", g.Component, g.OldVersion, g.NewVersion)}
+	}
 	out := lead{Label: "UNDECIDED", Tone: WordInconclusive}
 	of := func(n int) string { return fmt.Sprintf("%d of %s", n, count(len(g.Cells), "test case")) }
 	var why, exitReason string

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 
 	"golang.org/x/mod/semver"
@@ -44,4 +45,22 @@ func RolloutsUpgradePath(from, to string) map[string][]string {
 // IsNewerRelease reports whether version a is a later release than version b.
 func IsNewerRelease(a, b string) bool {
 	return semver.Compare(ModelVersion(a), ModelVersion(b)) > 0
+}
+
+// Latest is the version query for a component's newest release.
+const Latest = "latest"
+
+var versionQuery = regexp.MustCompile(`^(?:` + Latest + `|(v\d+\.\d+)\.x)$`)
+
+// IsVersionQuery reports whether v is Latest, or the newest patch of a minor version, such as "v1.9.x".
+// A plan replaces each query with a release, so scenarios never see one.
+func IsVersionQuery(v string) bool { return versionQuery.MatchString(v) }
+
+// QueriedLine returns the minor version that a query is limited to, such as "v1.9", or "" for Latest.
+func QueriedLine(query string) string { return versionQuery.ReplaceAllString(query, "$1") }
+
+// VersionHolder is implemented by parameters that name versions of a component.
+type VersionHolder interface {
+	// VersionFields returns the fields that may hold a version query.
+	VersionFields() (component string, fields []*string)
 }

@@ -115,6 +115,7 @@ func kubernetes() Component {
 		Release: &ReleaseLocation{
 			FileURL:      "https://dl.k8s.io/release/{version}/bin/linux/{arch}/{program}",
 			ChecksumsURL: "{file}.sha256",
+			LatestURL:    "https://dl.k8s.io/release/stable{-line}.txt",
 		},
 		CondaPackages: map[string][]string{"kubernetes-server": {"kube-apiserver", "kube-controller-manager", "kube-scheduler"}},
 		CompileTime:   40 * time.Minute,

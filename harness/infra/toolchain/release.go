@@ -29,6 +29,8 @@ type ReleaseLocation struct {
 	ModuleVersionQuery string        // the version's name in the module proxy, if different
 	Edits              []SourcePatch // binary equivalents of Component.Edits; Old and New have equal length
 
+	// LatestURL is a file that names the newest release. {-line} is empty, or a minor version such as "-1.34".
+	LatestURL string
 	// FormerImage is where the image used to be published. It is only fetched from a mirror.
 	FormerImage string
 }

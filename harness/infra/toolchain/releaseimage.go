@@ -61,10 +61,7 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 // pull makes one attempt to extract the program from the image, and returns the image's digest.
 func (f *fetcher) pull(ctx context.Context, ref name.Reference, auth authn.Authenticator, want expectedDigest,
 	program, to string) (string, error) {
-	img, err := remote.Image(ref, remote.WithContext(ctx), remote.WithTransport(f.client.Transport),
-		remote.WithAuth(auth), remote.WithPlatform(f.platform),
-		// The caller retries. Unlike the library, it also covers a layer that is cut off.
-		remote.WithRetryStatusCodes(), remote.WithRetryPredicate(func(error) bool { return false }))
+	img, err := remote.Image(ref, f.registryOptions(ctx, auth)...)
 	if err != nil {
 		return "", err
 	}
@@ -87,6 +84,13 @@ func (f *fetcher) pull(ctx context.Context, ref name.Reference, auth authn.Authe
 		return "", err
 	}
 	return id.Hex, fromLayers(img, program, to)
+}
+
+func (f *fetcher) registryOptions(ctx context.Context, auth authn.Authenticator) []remote.Option {
+	return []remote.Option{remote.WithContext(ctx), remote.WithTransport(f.client.Transport),
+		remote.WithAuth(auth), remote.WithPlatform(f.platform),
+		// The caller retries. Unlike the library, it also covers a layer that is cut off.
+		remote.WithRetryStatusCodes(), remote.WithRetryPredicate(func(error) bool { return false })}
 }
 
 // credentials returns the login in a mirror's address, else the one that `docker login` stored.

@@ -43,6 +43,8 @@ type Decision struct {
 	NewVersion string `json:"new"`
 	// Against is set if the gate compared this Git revision or directory with the working tree.
 	Against string `json:"against,omitempty"`
+	// NothingNewer is set if nothing ran, because there is no newer release than OldVersion.
+	NothingNewer bool `json:"nothingNewer,omitempty"`
 	// Outcome is pass, fail or inconclusive.
 	Outcome judge.Outcome `json:"outcome"`
 	Cells   []CellResult  `json:"cells"`
@@ -110,6 +112,13 @@ func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verd
 		d.Cells = append(d.Cells, classifyUpgrade(v))
 	}
 	d.Outcome = outcome(d.Cells)
+	return d
+}
+
+// UpToDate returns the decision of a gate that found no newer release than from.
+func UpToDate(component, from, newest string) Decision {
+	d := Decide(component, from, newest, compare.Comparison{}, nil)
+	d.NothingNewer, d.Outcome = true, judge.Pass
 	return d
 }
 

@@ -33,9 +33,10 @@ func (e *MismatchError) Error() string {
 
 // OverridesForResume returns the overrides that reproduce the campaign's plan. The campaign keeps
 // the default Kubernetes version that it began with, even if the default has changed since. It also
-// keeps real times if it began with them.
+// keeps the releases of its version queries, and real times if it began with them.
 func (m *Manifest) OverridesForResume() plan.Overrides {
 	o := m.Overrides
+	o.Resolver = plan.Resolver(nil).Prefer(m.Plan.Resolved)
 	o.RealTime = !slices.ContainsFunc(m.Plan.Cells, func(c plan.Cell) bool { return len(c.ShortenedTimes()) > 0 })
 	for _, c := range m.Plan.Cells {
 		if !c.PinsKubernetesVersion() {

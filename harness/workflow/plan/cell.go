@@ -145,6 +145,9 @@ func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictya
 			skew = at
 		}
 	}
+	if err := w.Resolver.replaceInMap(cell.Versions); err != nil {
+		return cell, err
+	}
 	if err := cmp.Or(normalizeControllerManager(cell.Versions), checkCustomControlPlane(&cell)); err != nil {
 		return cell, skew.wrap(err)
 	}
@@ -156,6 +159,9 @@ func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictya
 			}
 			from.add(key, doc.Root(), doc.Root())
 		}
+	}
+	if err := w.Resolver.replaceInParams(params); err != nil {
+		return cell, err
 	}
 	cell.Name = sc.Name
 	if len(labels) > 0 {

@@ -45,6 +45,7 @@ func newPlan(d *drills.Drill, o Overrides, skip func(drills.Scenario, error)) (*
 		return nil, fmt.Errorf("--parallel: invalid number of parallel runs %d, expected 1 to %d", o.Parallel, drills.MaxParallel)
 	}
 
+	o.Resolver = p.recordingResolver(o.Resolver)
 	overrides, err := parseOverrides(d, o)
 	if err != nil {
 		return nil, err
@@ -68,6 +69,9 @@ func newPlan(d *drills.Drill, o Overrides, skip func(drills.Scenario, error)) (*
 // of the plan that cell i came from.
 func InterleavePlans(plans ...*Plan) (joined *Plan, of []int) {
 	joined = &Plan{}
+	for _, p := range plans {
+		joined.Resolved = lists.Unique(append(joined.Resolved, p.Resolved...))
+	}
 	taken := map[string]bool{}
 	for i, more := 0, true; more; i++ {
 		more = false

@@ -96,6 +96,9 @@ func New(ctx context.Context, f *Options) (*Search, error) {
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
+	if err := f.Resolver.Replace(q.component, &f.OldVersion, &f.NewVersion); err != nil {
+		return nil, exit.UsageError(err)
+	}
 	o := f.Overrides
 	o.RealTime = true
 	o.ParamAssignments = append(slices.Clone(o.ParamAssignments), "script=["+rollout.MoveUpdate+"]")

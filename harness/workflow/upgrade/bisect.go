@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -205,6 +206,9 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 	f.Component = ComponentName(f.Component)
 	inferErr := f.inferComponent(d)
 	f.GoodVersion, f.BadVersion = canonicalVersion(f.Component, f.GoodVersion), canonicalVersion(f.Component, f.BadVersion)
+	if err := f.Resolver.Replace(f.Component, &f.GoodVersion, &f.BadVersion); err != nil {
+		return nil, exit.UsageError(cmp.Or(inferErr, err))
+	}
 	for _, v := range []struct{ flag, version string }{{"--good", f.GoodVersion}, {"--bad", f.BadVersion}} {
 		if v.version == "" {
 			return nil, exit.UsageError(fmt.Errorf("%s is required: specify a release such as v1.8.2", v.flag))

@@ -17,7 +17,8 @@ import (
 // planSweeps plans the chaos sweeps of the old and the new version. They test the user's workload with
 // the default script, because --set and --guard refer to the gate's drill.
 func (f *Gate) planSweeps(ctx context.Context) ([]campaign.Manifest, error) {
-	o := chaos.Options{ChaosOptions: *f.Chaos, Overrides: plan.Overrides{KubernetesVersion: f.KubernetesVersion, Parallel: f.Parallel}}
+	o := chaos.Options{ChaosOptions: *f.Chaos,
+		Overrides: plan.Overrides{KubernetesVersion: f.KubernetesVersion, Parallel: f.Parallel, Resolver: f.Resolver}}
 	switch f.Component {
 	case scenario.ArgoRollouts:
 		o.RolloutPath = f.RolloutPath

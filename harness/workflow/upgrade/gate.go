@@ -26,6 +26,8 @@ type Gate struct {
 	plan.Overrides
 	// Component is the component to upgrade from OldVersion to NewVersion.
 	Component, OldVersion, NewVersion string
+	// oldQuery and newQuery are the version queries that Plan replaced in OldVersion and NewVersion.
+	oldQuery, newQuery string
 	// Drill runs on both versions. Empty means the component's default drill.
 	Drill string
 	// ManifestsPath is the path of manifests that stay deployed while the component is upgraded from the
@@ -42,7 +44,7 @@ type Gate struct {
 	// Istio applies if the gate compares proxy configurations.
 	Istio campaign.IstioOptions
 
-	// notes describe what Plan left out.
+	// notes describe what Plan resolved or left out.
 	notes []string
 }
 
@@ -80,6 +82,7 @@ func (f *Gate) Decide(sides GateRuns, codes []int, more ...gate.CellResult) (rep
 func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, printResult PrintGateFunc) error {
 	joined, _ := p.Combined(f)
 	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
+		OldQuery: f.oldQuery, NewQuery: f.newQuery,
 		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts, Chaos: f.Chaos, Istio: f.Istio}
 	s := x.NewGateSuite(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
 	return f.runSuite(ctx, x, p, s, printResult)
@@ -93,7 +96,7 @@ func (f *Gate) Resume(ctx context.Context, x *executor.Executor, name string, pr
 	s, err := x.ResumeGateSuite(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
 		*f = Gate{
 			Overrides: c.OverridesForResume(), Drill: c.Drill, Component: c.Gate.Component, OldVersion: c.Gate.OldVersion,
-			NewVersion:    c.Gate.NewVersion,
+			NewVersion: c.Gate.NewVersion, oldQuery: c.Gate.OldQuery, newQuery: c.Gate.NewQuery,
 			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, MaxSearchedScripts: c.Gate.SearchCellCount,
 			Chaos: c.Gate.Chaos, Istio: c.Gate.Istio,
 		}

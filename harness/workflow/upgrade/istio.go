@@ -132,10 +132,10 @@ func (f *Gate) planIstioSides(fullProxies []string) (p GatePlan, err error) {
 		return planVersion(d, o, f.Component, version)
 	}
 	p.upgrades = &plan.Plan{}
-	if p.new, err = planSide("new", after, f.NewVersion); err != nil {
+	if p.new, err = planSide("new", after, cmp.Or(f.newQuery, f.NewVersion)); err != nil {
 		return p, err
 	}
-	p.old, err = planSide("old", before, f.OldVersion)
+	p.old, err = planSide("old", before, cmp.Or(f.oldQuery, f.OldVersion))
 	return p, err
 }
 

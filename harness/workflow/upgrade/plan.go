@@ -31,7 +31,7 @@ type GatePlan struct {
 // cell of the result it also returns which plan it came from, as an index into GateRuns.
 func (p GatePlan) Combined(f *Gate) (*plan.Plan, []int) {
 	if f.BaselinesDir != "" { // the old version is not run
-		p.old = &plan.Plan{Drill: p.old.Drill}
+		p.old = &plan.Plan{Drill: p.old.Drill, Resolved: p.old.Resolved}
 	}
 	all, from := plan.InterleavePlans(p.old, p.new, p.upgrades)
 	// The upgrade takes longest, so start it first. Otherwise it would run alone at the end.
@@ -45,11 +45,21 @@ func moveToFront[T any](all []T, i int) []T {
 	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 }
 
-// Plan returns the plans of both versions and of the upgrade between them.
+// Plan returns the plans of both versions and of the upgrade between them. It replaces version queries
+// in OldVersion and NewVersion with releases. If HasNothingNewer is true afterwards, the plan must not be used.
 func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 	return exit.CallInterruptibly(ctx, func() (GatePlan, error) {
+		if err := f.resolveVersions(); err != nil {
+			return GatePlan{}, exit.UsageError(err)
+		}
 		p, err := f.makePlan()
-		if err == nil && f.MaxSearchedScripts != 0 {
+		if err != nil || f.HasNothingNewer() {
+			return p, exit.UsageError(err)
+		}
+		for _, r := range lists.Unique(slices.Concat(p.old.Resolved, p.new.Resolved)) {
+			f.notes = append(f.notes, r.String()+".")
+		}
+		if f.MaxSearchedScripts != 0 {
 			err = f.addSearchCells(ctx, p)
 		}
 		if err == nil && f.Chaos != nil {
@@ -57,6 +67,26 @@ func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 		}
 		return p, exit.UsageError(err)
 	})
+}
+
+func (f *Gate) resolveVersions() error {
+	if scenario.IsVersionQuery(f.OldVersion) {
+		f.oldQuery = f.OldVersion
+	}
+	if scenario.IsVersionQuery(f.NewVersion) {
+		f.newQuery = f.NewVersion
+	}
+	return f.Resolver.Replace(f.Component, &f.OldVersion, &f.NewVersion)
+}
+
+// HasNothingNewer reports whether the new version is a query that found no release to upgrade to, and
+// the two sides differ in nothing else. A query for an earlier minor version is a deliberate downgrade.
+func (f *Gate) HasNothingNewer() bool {
+	if f.newQuery == "" || f.Istio.Against != "" || len(f.Istio.OldSettings)+len(f.Istio.NewSettings) > 0 {
+		return false
+	}
+	line := scenario.QueriedLine(f.newQuery)
+	return semver.Compare(f.OldVersion, f.NewVersion) >= 0 && (line == "" || line == semver.MajorMinor(f.OldVersion))
 }
 
 func (f *Gate) makePlan() (GatePlan, error) {
@@ -76,10 +106,10 @@ func (f *Gate) makePlan() (GatePlan, error) {
 	if f.Drill == "" && f.RolloutPath != "" && f.Component == scenario.ArgoRollouts {
 		planOne = f.planForUserRollout
 	}
-	if out.old, err = planOne(d, f.Overrides, f.Component, f.OldVersion); err != nil {
+	if out.old, err = planOne(d, f.Overrides, f.Component, cmp.Or(f.oldQuery, f.OldVersion)); err != nil || f.HasNothingNewer() {
 		return out, err
 	}
-	if out.new, err = planOne(d, f.Overrides, f.Component, f.NewVersion); err != nil {
+	if out.new, err = planOne(d, f.Overrides, f.Component, cmp.Or(f.newQuery, f.NewVersion)); err != nil {
 		return out, err
 	}
 	out.upgrades, err = f.planUpgrade(d)
@@ -145,7 +175,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 		ParamAssignments: []string{"from=" + f.OldVersion, "to=" + f.NewVersion},
 		Versions:         f.Versions, KubernetesVersion: f.KubernetesVersion, Provider: f.Provider, NodeImage: f.NodeImage,
 		Repetitions: f.Repetitions, Parallel: f.Parallel,
-		DefaultKubernetes: f.DefaultKubernetes, RealTime: f.RealTime,
+		DefaultKubernetes: f.DefaultKubernetes, RealTime: f.RealTime, Resolver: f.Resolver,
 	}
 	if f.Component == scenario.Kubernetes {
 		o.ParamAssignments = append(o.ParamAssignments, "through=["+strings.Join(way, ", ")+"]")
@@ -187,7 +217,7 @@ func (f *Gate) addSearchCells(ctx context.Context, p GatePlan) error {
 		return fmt.Errorf("--search needs a positive number of scripts, and works only for %s", scenario.ArgoRollouts)
 	}
 	o := plan.Overrides{RolloutPath: f.RolloutPath, KubernetesVersion: f.KubernetesVersion, Repetitions: f.Repetitions,
-		RealTime: f.RealTime}
+		RealTime: f.RealTime, Resolver: f.Resolver}
 	s, err := search.New(ctx, &search.Options{Overrides: o, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
 		MaxMoves: gateSearchMoves, MaxFaults: f.MaxSearchedScripts})
 	if err != nil {

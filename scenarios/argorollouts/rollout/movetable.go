@@ -225,7 +225,7 @@ var rolloutMoves = []*moveDefinition{
 			},
 			Format: func(d ScriptMove) string { return "controller " + d.ControllerRelease },
 			Check: func(m ScriptMove) error {
-				return moves.ErrorIf(scenario.CheckRelease("", m.ControllerRelease) != nil,
+				return moves.ErrorIf(scenario.CheckRelease("", m.ControllerRelease) != nil && !scenario.IsVersionQuery(m.ControllerRelease),
 					"controller: %q is not a valid version, expected a form such as v1.9.2 or DIRECTORY@v1.9.2", m.ControllerRelease)
 			}},
 		refusal: controllerRefusal, perform: (*performer).replaceController,

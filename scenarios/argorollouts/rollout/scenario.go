@@ -105,6 +105,14 @@ func (p *Params) releasesByComponent() map[string][]string {
 	return map[string][]string{scenario.ArgoRollouts: sets.List(releases)}
 }
 
+// VersionFields implements scenario.VersionHolder.
+func (p *Params) VersionFields() (component string, fields []*string) {
+	for i := range p.Script {
+		fields = append(fields, &p.Script[i].ControllerRelease)
+	}
+	return scenario.ArgoRollouts, fields
+}
+
 // needs requires pods whose readiness the script controls, and a service mesh if the Rollout uses
 // traffic routing.
 func (p *Params) needs() cluster.Capabilities {

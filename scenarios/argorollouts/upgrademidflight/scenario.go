@@ -84,6 +84,11 @@ func (p *Params) releasesByComponent() map[string][]string {
 	return scenario.RolloutsUpgradePath(p.FromVersion, p.ToVersion)
 }
 
+// VersionFields implements scenario.VersionHolder.
+func (p *Params) VersionFields() (component string, fields []*string) {
+	return scenario.ArgoRollouts, []*string{&p.FromVersion, &p.ToVersion}
+}
+
 func (p *Params) usesLeaderElection() bool { return p.LeaderElection }
 
 // Check validates the parameters. It rejects stopping the controller at its next write of a traffic

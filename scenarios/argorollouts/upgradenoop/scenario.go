@@ -68,6 +68,11 @@ func (p *Params) releasesByComponent() map[string][]string {
 	return scenario.RolloutsUpgradePath(p.FromVersion, p.ToVersion)
 }
 
+// VersionFields implements scenario.VersionHolder.
+func (p *Params) VersionFields() (component string, fields []*string) {
+	return scenario.ArgoRollouts, []*string{&p.FromVersion, &p.ToVersion}
+}
+
 // defaultNamespace holds objects without a namespace, and half of the generated Rollouts.
 const defaultNamespace = "drill"
 

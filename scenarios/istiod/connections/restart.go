@@ -68,6 +68,11 @@ func (p *RestartParams) releasesByComponent() map[string][]string {
 	return map[string][]string{scenario.Istiod: {"", p.ToVersion}}
 }
 
+// VersionFields implements scenario.VersionHolder.
+func (p *RestartParams) VersionFields() (component string, fields []*string) {
+	return scenario.Istiod, []*string{&p.ToVersion}
+}
+
 func (p *RestartParams) expectedDuration() time.Duration {
 	batches := (p.Replicas + p.surge() - 1) / p.surge()
 	return time.Duration(batches)*AssumedReplicaStartupTime + p.MeshParams.estimateDuration(p.settleTime())

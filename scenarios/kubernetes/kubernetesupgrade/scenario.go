@@ -63,6 +63,14 @@ func (p *Params) releasesByComponent() map[string][]string {
 	return map[string][]string{scenario.Kubernetes: p.releases()}
 }
 
+// VersionFields implements scenario.VersionHolder.
+func (p *Params) VersionFields() (component string, fields []*string) {
+	for i := range p.IntermediateVersions {
+		fields = append(fields, &p.IntermediateVersions[i])
+	}
+	return scenario.Kubernetes, append(fields, &p.FromVersion, &p.ToVersion)
+}
+
 // defaultNamespace is used for objects that specify no namespace.
 const defaultNamespace = "drill"
 
