@@ -26,7 +26,7 @@ jobs:
         cache: false
     # Runners promise 14 GB of disk, which compiling two versions of Kubernetes can fill.
     - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
-    # Caches built components by Go version, pinned digests and the drill's versions. Cluster
+    # Caches built components under a new key each night, because the gate may add a release. Cluster
     # directories contain private keys and are not cached.
     - uses: actions/cache/restore@v5
       id: cache
@@ -34,17 +34,31 @@ jobs:
         path: |
           ~/.cache/reckon/bin
           ~/.cache/reckon/pins
-        key: reckon-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.mod', 'harness/infra/toolchain/**', 'drills/nightly.yaml') }}
+        key: reckon-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ github.run_id }}
         restore-keys: reckon-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-
-    - run: make build
+    # Reckon is compiled only on the first night after a commit.
+    - uses: actions/cache/restore@v5
+      id: reckon
+      with: {path: bin/reckon, key: 'binary-${{ runner.arch }}-${{ github.sha }}'}
+    - if: steps.reckon.outputs.cache-hit != 'true'
+      run: make build
+    - uses: actions/cache/save@v5
+      if: steps.reckon.outputs.cache-hit != 'true'
+      with: {path: bin/reckon, key: 'binary-${{ runner.arch }}-${{ github.sha }}'}
+    - uses: actions/cache/restore@v5
+      with: {path: results/nightly/history.jsonl, key: 'history-${{ github.run_id }}-${{ github.run_attempt }}', restore-keys: history-}
     - run: bin/reckon doctor || true # informational only
     - run: bin/reckon plan nightly
     - name: drill
+      env: {RECKON_BUILT: 'true', WEBHOOK_URL: '${{ secrets.WEBHOOK_URL }}'}
       run: .ci/nightly results/nightly
+    - uses: actions/cache/save@v5
+      if: always()
+      with: {path: results/nightly/history.jsonl, key: 'history-${{ github.run_id }}-${{ github.run_attempt }}'}
     - name: clean
       if: always()
       run: bin/reckon clean
-    # Saves the cache even if the drill failed: if a verdict exists, all components were built.
+    # Saves the cache even if the drill failed: if a verdict exists, its components were built.
     - uses: actions/cache/save@v5
       if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' && hashFiles('results/nightly/runs/*/verdict.json') != '' }}
       with:

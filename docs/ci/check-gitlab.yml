@@ -1,10 +1,18 @@
 rollouts:
   image: golang:1.26
   rules: [{if: $CI_PIPELINE_SOURCE == "merge_request_event"}]
-  variables: {GIT_DEPTH: 0}
+  variables:
+    GIT_DEPTH: 0
+    RECKON_COMMIT: COMMIT # the full hash of the commit of Reckon to use
+  cache: {key: reckon-binary-$RECKON_COMMIT, paths: [.reckon/bin], when: always}
   script:
-  - git clone "$RECKON_GIT" /tmp/reckon && make -C /tmp/reckon install
-  - reckon check . --against "$CI_MERGE_REQUEST_DIFF_BASE_SHA" -o junit=junit.xml
+  - |
+    if [ ! -x .reckon/bin/reckon ]; then
+      git clone "$RECKON_GIT" /tmp/reckon
+      git -C /tmp/reckon checkout --detach "$RECKON_COMMIT"
+      make -C /tmp/reckon install PREFIX="$PWD/.reckon"
+    fi
+  - .reckon/bin/reckon check . --against "$CI_MERGE_REQUEST_DIFF_BASE_SHA" -o junit=junit.xml
   artifacts:
     when: always
     reports: {junit: junit.xml}

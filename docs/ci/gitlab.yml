@@ -1,12 +1,35 @@
 drill:
   image: golang:1.26
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]
-  variables: {XDG_CACHE_HOME: $CI_PROJECT_DIR/.cache} # GitLab caches only paths inside the project
-  cache: {key: reckon, paths: [.cache/reckon/bin], when: always}
+  resource_group: rollout-drill # each job continues the history of the previous one
+  variables:
+    RECKON_COMMIT: COMMIT # the full hash of the commit of Reckon to use
+    ROLLOUTS_VERSION: v1.8.3 # the version of Argo Rollouts that you run
+    MANIFESTS: manifests # the Rollouts that stay deployed during the upgrade
+    XDG_CACHE_HOME: $CI_PROJECT_DIR/.cache # GitLab caches only paths inside the project
+  cache: # "always" also saves after a failure, so that a red night stays in the history
+  - {key: reckon-binary-$RECKON_COMMIT, paths: [.reckon/bin], when: always}
+  - {key: reckon-components, paths: [.cache/reckon/bin], when: always}
+  - {key: reckon-history, paths: [reckon-history], when: always}
   script:
-  - git clone "$RECKON_GIT" /tmp/reckon && make -C /tmp/reckon install
-  - reckon run ci/drill.yaml --fail-on unsafe --junit junit.xml
+  - |
+    if [ ! -x .reckon/bin/reckon ]; then
+      checkout=$(mktemp -d)
+      git clone "$RECKON_GIT" "$checkout"
+      git -C "$checkout" checkout --detach "$RECKON_COMMIT"
+      make -C "$checkout" install PREFIX="$PWD/.reckon"
+    fi
+  - .reckon/bin/reckon run ci/drill.yaml --fail-on unsafe --junit junit.xml || code=$?
+  - .reckon/bin/reckon gate argo-rollouts "$ROLLOUTS_VERSION" latest --drill ci/drill.yaml --fleet "$MANIFESTS" -o junit > gate.xml || code=$?
+  - .reckon/bin/reckon history results --summary reckon-history/summary.jsonl -o html=results/history.html -o json=results/changes.json
+  - |
+    if [ -n "$WEBHOOK_URL" ]; then
+      command -v jq || (apt-get update -qq && apt-get install -qq jq)
+      message=$(jq --arg job "$CI_JOB_URL" 'select(.changed) | {text: "\(.text)\n\($job)"}' results/changes.json)
+      if [ -n "$message" ]; then curl -fsS --retry 3 --max-time 60 --json "$message" "$WEBHOOK_URL"; fi
+    fi
+  - exit "${code:-0}"
   artifacts:
     when: always
-    paths: [results/campaigns, results/runs]
-    reports: {junit: junit.xml}
+    paths: [reckon-history, results/history.html, results/campaigns, results/runs]
+    reports: {junit: [junit.xml, gate.xml]}
