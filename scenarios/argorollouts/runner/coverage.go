@@ -21,6 +21,8 @@ type Gap struct {
 	// EndsInLoop reports that the gap is a loop of the simulated controller after the script's last
 	// move, so the Rollout is predicted to be stuck.
 	EndsInLoop bool
+	// isRelease reports that the gap is a release outside the modelled lines.
+	isRelease bool
 }
 
 // Err returns the gap as an error, for callers that need a prediction of the whole script.
@@ -47,7 +49,7 @@ func inputGap(p DrillParams, plan *RolloutPlan, on Environment) *Gap {
 		return &Gap{Reason: "the model does not cover " + strings.Join(lists.Unique(uncovered), ", ")}
 	}
 	if reason := scenario.UnmodelledReason(scenario.ArgoRollouts, on.Version); reason != "" && on.ForRun && !plan.TestsUpgrade {
-		return &Gap{Reason: reason}
+		return &Gap{Reason: reason, isRelease: true}
 	}
 	return nil
 }

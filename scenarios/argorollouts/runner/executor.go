@@ -68,6 +68,9 @@ type Executor struct {
 	pendingDelay time.Duration
 	// hasDiverged reports that the controller missed a predicted state, so later ones are not awaited.
 	hasDiverged bool
+	// usesNearestModel reports that the release is not modelled, so the simulation of the nearest one paces the
+	// moves but predicts nothing. With another pace, the same behavior would differ from a modelled release's.
+	usesNearestModel bool
 	// skipsBackoff is set in a run with shortened times. See skipBackoff.
 	skipsBackoff bool
 	steady       *steady.Waiter
@@ -78,8 +81,12 @@ func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
 	readyExperimentPods(st)
 	on := NewEnvironment(scenario.PredictionInput{Capabilities: st.Capabilities, Versions: st.Versions, ForRun: true})
 	plan := coveredPlan(params, on)
+	usesNearestModel := plan.Gap != nil && plan.Gap.isRelease
+	if usesNearestModel {
+		plan = planOf(params, on)
+	}
 	workload := recording.Workload{Kind: recording.KindRollout, Name: plan.names().rollout}
-	return &Executor{RolloutPlan: plan, Driver: st, controllerVersion: on.Version,
+	return &Executor{RolloutPlan: plan, Driver: st, controllerVersion: on.Version, usesNearestModel: usesNearestModel,
 		Target:       &moves.Target{Driver: st, Workload: workload, Manifests: plan.Manifests, Initial: plan.ObjectsToApply()},
 		skipsBackoff: slices.ContainsFunc(scenario.ShortenedTimes(params), func(s judge.Substitution) bool { return s.Reason == wakeReason })}
 }
@@ -151,14 +158,18 @@ func (s *Executor) RunSetUp(ctx context.Context) error {
 	var steps []ScriptStep
 	for _, stops := range rollouts.SplitResultsByPhase(s.SetUpResults) {
 		steps = append(steps, ScriptStep{stops[0].PhaseTitle, func(ctx context.Context) error {
-			if s.isUnpredicted() {
+			if s.hasDiverged || s.isUnpredicted() {
 				return s.replay(ctx, stops)
 			}
 			for i := range stops {
 				if i+1 < len(stops) && raisesReadyPodsTwice(stops[i].Move, stops[i+1].Move) {
 					continue // no claim depends on the state in between
 				}
-				if err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit); err != nil {
+				err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit)
+				if s.hasDiverged = s.usesNearestModel && errors.Is(err, driver.ErrNotReached); s.hasDiverged {
+					return s.replay(ctx, stops[i+1:])
+				}
+				if err != nil {
 					return fmt.Errorf("setting up the scenario failed at %q: %v", stops[i].Move, err)
 				}
 			}
@@ -178,7 +189,7 @@ func raisesReadyPodsTwice(a, b rollouts.RolloutMove) bool {
 
 // RunPhase applies the moves of one phase. If a predicted state is not reached, it applies the
 // remaining moves without a prediction and returns driver.ErrNotReached. The claims then report what
-// happened instead.
+// happened instead. Without claims, on a release that is not modelled, the miss is not an error.
 func (s *Executor) RunPhase(ctx context.Context, phase rollouts.ScriptPhase) error {
 	if s.hasDiverged || s.isUnpredicted() {
 		return s.replay(ctx, phase.MoveResults)
@@ -186,6 +197,9 @@ func (s *Executor) RunPhase(ctx context.Context, phase rollouts.ScriptPhase) err
 	for i := range phase.MoveResults {
 		err := s.runMove(ctx, &phase.MoveResults[i], s.MoveResults, moveLimit)
 		if s.hasDiverged = errors.Is(err, driver.ErrNotReached); s.hasDiverged {
+			if s.usesNearestModel {
+				err = nil
+			}
 			return cmp.Or(s.replay(ctx, phase.MoveResults[i+1:]), err)
 		}
 		if err != nil {

@@ -60,7 +60,7 @@ func (s *Executor) runScriptedMove(ctx context.Context, i int, predicted []rollo
 		return s.Target.Run(ctx, s.waiter(), move.Shared, step, i == len(s.Script)-1)
 	}
 	missed := s.RunPhase(ctx, predicted[i])
-	if !errors.Is(missed, driver.ErrNotReached) {
+	if !s.hasDiverged || missed != nil && !errors.Is(missed, driver.ErrNotReached) {
 		return missed
 	}
 	if err := s.holdPods(ctx, move); err != nil {
