@@ -68,7 +68,7 @@ func (d Drill) run(ctx context.Context, log io.Writer) ([]Result, error) {
 
 // plan expands the drill into cells. kubernetes, if set, replaces the default version.
 func (d Drill) plan(ctx context.Context, kubernetes string) (*plan.Plan, error) {
-	o := plan.Overrides{Provider: d.Provider, DefaultKubernetes: kubernetes}
+	o := plan.Overrides{Provider: d.Provider, DefaultKubernetes: kubernetes, Resolver: newResolver(ctx)}
 	if d.Cluster != nil {
 		var err error
 		if o.Provider, err = providerName(d.Cluster); err != nil {

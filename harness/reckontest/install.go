@@ -109,6 +109,9 @@ const changeTimeout = 10 * time.Minute
 func (c *controller) install(cluster support.E2EClusterProvider, version string) env.Func {
 	return func(ctx context.Context, _ *envconf.Config) (context.Context, error) {
 		in := &installation{controller: c, cluster: cluster, version: cmp.Or(version, defaultVersion(c.name))}
+		if err := newResolver(ctx).Replace(c.name, &in.version); err != nil {
+			return ctx, err
+		}
 		if err := in.add(ctx); err != nil {
 			return ctx, errors.Join(fmt.Errorf("installing %s %s: %w", c.name, in.version, err), in.remove(ctx))
 		}

@@ -3,13 +3,18 @@ package reckontest
 import (
 	"context"
 	"io"
+	"os"
 	"path/filepath"
+	"slices"
+	"sync"
 
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
@@ -40,6 +45,29 @@ func (m *machine) build(ctx context.Context, component, version string, forPods 
 	}
 	dir, release := scenario.SplitVersion(version)
 	return m.builder.Build(ctx, toolchain.Request{Component: component, Version: release, SourceDir: dir, SkipEdits: forPods})
+}
+
+// resolved holds the releases of the version queries so far, so that all tests of a process use the same.
+var resolved struct {
+	sync.Mutex
+	all []plan.Resolution
+}
+
+// newResolver returns a resolver of version queries such as "latest".
+func newResolver(ctx context.Context) plan.Resolver {
+	return func(component, query string) (string, error) {
+		given, err := lookup.ParseResolved(os.Getenv(lookup.ResolvedEnvVar))
+		if err != nil {
+			return "", err
+		}
+		resolved.Lock()
+		defer resolved.Unlock()
+		release, err := lookup.NewResolver(ctx, &toolchain.Builder{}).Prefer(append(given, resolved.all...))(component, query)
+		if r := (plan.Resolution{Component: component, Query: query, Version: release}); err == nil && !slices.Contains(resolved.all, r) {
+			resolved.all = append(resolved.all, r)
+		}
+		return release, err
+	}
 }
 
 func defaultVersion(component string) string { return toolchain.ComponentByName(component).Default }

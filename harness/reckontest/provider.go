@@ -71,6 +71,9 @@ func (p *embeddedProvider) start(ctx context.Context) error {
 		return err
 	}
 	p.version = cmp.Or(p.version, defaultVersion(scenario.Kubernetes))
+	if err := newResolver(ctx).Replace(scenario.Kubernetes, &p.version); err != nil {
+		return err
+	}
 	parts := engine.Artifacts{}
 	for _, c := range []struct{ name, version string }{
 		{scenario.Kubernetes, p.version}, {"etcd", defaultVersion("etcd")}, {"kwok", defaultVersion("kwok")},

@@ -38,7 +38,7 @@ func ParseResolved(text string) ([]plan.Resolution, error) {
 	return out, nil
 }
 
-// NewResolver returns a Resolver that asks the builder's sources. Wrap it with ResolveOnce.
+// NewResolver returns a Resolver that asks the builder's sources on every call.
 func NewResolver(ctx context.Context, b *toolchain.Builder) plan.Resolver {
 	return func(component, query string) (string, error) {
 		release, err := b.LatestRelease(ctx, component, scenario.QueriedLine(query))

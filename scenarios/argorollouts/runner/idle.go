@@ -48,7 +48,8 @@ func (s *Executor) waitQuietPeriod(ctx context.Context) error {
 // controller could change. Autoscalers, istiod and real pods act on timers of their own.
 func (s *Executor) shouldBeIdle() bool {
 	d, end := s.Driver, s.FinalRow()
-	return s.Gap == nil && !s.hasDiverged && end.Phase == rollouts.PhaseHealthy && end.Err == "" && !s.IsHotLooping() &&
+	isPredicted := s.Gap == nil && !s.hasDiverged && !s.usesNearestModel
+	return isPredicted && end.Phase == rollouts.PhaseHealthy && end.Err == "" && !s.IsHotLooping() &&
 		s.QuietPeriod <= maxSkippedQuietPeriod && d.ProbeController != nil && d.Readiness != nil && d.APIFaults == nil &&
 		!s.HasSidecar && !s.hasExperiments() && len(d.Recorder.Objects("horizontalpodautoscalers.autoscaling", d.Namespace)) == 0
 }
