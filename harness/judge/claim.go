@@ -101,6 +101,8 @@ type Prediction struct {
 	Coverage *Coverage
 	// ComparedSeries names series that a comparison of runs reads although no claim does.
 	ComparedSeries []string
+	// UncomparedSeries names series whose values differ in every run, such as resourceVersions.
+	UncomparedSeries []string
 	// CoalescedSeries lists counts that a controller reports in batches. Which values they pass on the way
 	// down depends on the machine's load, so comparisons ignore those.
 	CoalescedSeries []string

@@ -115,6 +115,9 @@ func seriesList(r JudgedRun) []string {
 			referenced[line.Series] = true
 		}
 	}
+	for _, name := range r.Prediction.UncomparedSeries {
+		delete(referenced, name)
+	}
 	var out []string
 	for _, name := range r.SeriesSet.Names() {
 		s, err := r.SeriesSet.Get(name)

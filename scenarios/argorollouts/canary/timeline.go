@@ -85,6 +85,7 @@ func (p *Params) BuildPlan(c *Timeline, addClaims func(*runner.RolloutPlan, *jud
 	plan.Event, plan.ValidationErr, plan.Rules = c.Event, c.validationErr, c.Machine.Rules()
 	plan.AddClaims = func(out *judge.Prediction) {
 		out.Claims, out.SeriesDefinitions = commonClaims(plan), append(out.SeriesDefinitions, definitions(plan)...)
+		out.UncomparedSeries = WriteSeriesNames(plan, runner.ResourceRollouts, runner.ResourceReplicaSets)
 		if addClaims != nil {
 			addClaims(plan, out)
 		}
