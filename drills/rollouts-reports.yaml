@@ -46,7 +46,7 @@ spec:
   - name: rollout
     label: "2824 retry"
     params: {rollout: "../manifests/examples/reported.yaml#gated", script: [update, analysis fails, retry], quiet: 5s}
-    matrix: {argo-rollouts: [v1.8.2, v1.10.1]}
+    matrix: {argo-rollouts: [v1.8.2, v1.9.2, v1.10.1]}
   - name: rollout
     label: "1760 no router"
     params: {rollout: "../manifests/examples/reported.yaml#plain", script: [update, promote], quiet: 5s}

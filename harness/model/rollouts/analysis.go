@@ -176,9 +176,9 @@ func (p *reconciler) skipsAnalysis(v View) bool {
 	if p.rules.FastRollback {
 		return p.fastRollback(v)
 	}
-	// A canary reconcile that removes the deadline and also resizes the ReplicaSet writes no status, so
-	// the next one still sees the retry. Recorded on v1.8.2.
-	repeats := p.retried && v.Spec.BlueGreen == nil && p.newSize(v) != v.NewReplicaSet.SpecReplicas
+	// A reconcile that removes the deadline and also resizes the ReplicaSet writes no status, so the next
+	// one still sees the retry. Recorded on v1.8.2 for a canary, and on v1.9.2 for blue-green.
+	repeats := p.retried && p.newSize(v) != v.NewReplicaSet.SpecReplicas
 	return v.NewReplicaSet.ScaleDownDeadline != nil && !repeats || p.rules.WindowSkipsAnalysis && p.inWindow()
 }
 
