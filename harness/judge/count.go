@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
@@ -53,8 +54,8 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	points := s.Changes(in)
 	f := Finding{Status: StatusHeld, Observed: fmt.Sprint(len(points)), Values: IntsToValues(len(points)), SampleCount: len(points)}
-	required, isIdle := requiredQuietPeriod(set, in, c.MinWindowLength)
-	if c.LivenessSeries != "" && !isIdle {
+	required, _ := requiredQuietPeriod(set, in, c.MinWindowLength)
+	if c.LivenessSeries != "" {
 		seen, early, err := countLivenessPoints(set, c.LivenessSeries, c.Window)
 		if err != nil || early != nil {
 			return deref(early), err
@@ -91,8 +92,8 @@ func countLivenessPoints(set *series.Set, name string, w series.Window) (int, *F
 		return 0, early, err
 	}
 	n := len(s.Changes(in))
-	if n == 0 {
+	if n == 0 && !slices.ContainsFunc(set.Heartbeats[s.Component], in.Contains) {
 		return 0, new(noSampleInWindow(name)), nil
 	}
-	return n, nil, nil
+	return max(n, 1), nil, nil
 }

@@ -48,7 +48,7 @@ func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
 		if err != nil {
 			return Finding{}, err
 		}
-		if d := longestSilence(alive, in); d > c.MaxSilence {
+		if d := longestSilence(set, alive, in); d > c.MaxSilence {
 			return inconclusive(0, "%s showed no activity for %s, so %s may be out of date",
 				c.LivenessSeries, seconds(d), c.SeriesName), nil
 		}

@@ -66,8 +66,16 @@ func (c NoChangeCheck) Series() []string {
 
 func (c NoChangeCheck) livenessNames() []string { return []string{c.LivenessSeries} }
 
-// longestSilence returns the longest time in the interval without a point of the series.
-func longestSilence(s *series.Series, in series.Interval) time.Duration {
+// longestSilence returns the longest time in the interval without a point of the series, or without a
+// heartbeat of its component if that is shorter.
+func longestSilence(set *series.Set, s *series.Series, in series.Interval) time.Duration {
+	if beats := set.Heartbeats[s.Component]; len(beats) > 0 {
+		return min(longestTimeWithoutPoint(s, in), beats.LongestGap(in))
+	}
+	return longestTimeWithoutPoint(s, in)
+}
+
+func longestTimeWithoutPoint(s *series.Series, in series.Interval) time.Duration {
 	var longest time.Duration
 	last := time.Duration(0)
 	for _, p := range s.Points {
@@ -116,12 +124,12 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 	if why := LivenessProblem(set, in, required, c.AbsentComponent); why != "" {
 		return inconclusive(samples, "%s, so it may have been stalled instead of idle", why), nil
 	}
-	if c.LivenessSeries != "" && !isIdle {
+	if c.LivenessSeries != "" {
 		alive, err := set.Get(c.LivenessSeries)
 		if err != nil {
 			return Finding{}, err
 		}
-		if d := longestSilence(alive, in); d > c.MaxSilence {
+		if d := longestSilence(set, alive, in); d > c.MaxSilence {
 			return inconclusive(samples, "%s showed no activity for %s, so the component may have been stalled instead of idle", c.LivenessSeries, seconds(d)), nil
 		}
 	}

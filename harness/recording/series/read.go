@@ -98,6 +98,8 @@ type FromSample struct {
 	GapResource string
 	// TextLabels optionally names labels whose values, joined by spaces, become the text of each point.
 	TextLabels []string
+	// Component optionally names the component whose heartbeats come from the same scrapes.
+	Component string
 }
 
 // Derived defines a time series as a function of previously defined series, joined by Set.Join.
@@ -234,7 +236,7 @@ func newBuilder(defs []Definition) *builder {
 			}
 			b.byCall[d.Call.Resource] = append(b.byCall[d.Call.Resource], i)
 		case d.Sample != nil:
-			ref = "sample of " + d.Sample.MetricName
+			ref, s.Component = "sample of "+d.Sample.MetricName, d.Sample.Component
 			if d.Sample.GapResource != "" {
 				s.Resources = []string{d.Sample.GapResource}
 			}

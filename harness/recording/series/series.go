@@ -72,6 +72,9 @@ type Series struct {
 	// and samples.
 	Resources []string
 	Points    []Point
+	// Component, if set, names the component whose heartbeats show that the series was still sampled while
+	// its value stayed the same.
+	Component string
 	// CombinesObjects is true if the series combines values from several objects. If a watch interruption
 	// lost events, such a series may show combinations that never existed.
 	CombinesObjects bool

@@ -82,6 +82,7 @@ func (c *Timeline) RejectIf(condition bool, field, format string, args ...any) {
 func (p *Params) BuildPlan(c *Timeline, addClaims func(*runner.RolloutPlan, *judge.Prediction)) *runner.RolloutPlan {
 	plan := runner.NewPlan(c.Result(), p.QuietPeriod)
 	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards
+	plan.CountsAllWrites = true
 	plan.Event, plan.ValidationErr, plan.Rules = c.Event, c.validationErr, c.Machine.Rules()
 	plan.AddClaims = func(out *judge.Prediction) {
 		out.Claims, out.SeriesDefinitions = commonClaims(plan), append(out.SeriesDefinitions, definitions(plan)...)

@@ -233,9 +233,9 @@ func NewCondition(of string, op judge.Op, n int) judge.Cond {
 	return judge.Cond{Series: of, Op: op, Value: series.Number(float64(n))}
 }
 
-// MaxCPUSampleGap is the longest time without a new CPU sample for which the controller still counts
-// as running. CPU time is sampled every second and recorded only when it changes. An idle controller
-// leaves gaps of 2 to 4 s (see results/baselines).
+// MaxCPUSampleGap is the longest time without a heartbeat or a new CPU sample for which the controller
+// still counts as running. Recordings without heartbeats have only the CPU time, which is recorded when it
+// changes, every 2 to 4 s for an idle controller.
 const MaxCPUSampleGap = 6 * time.Second
 
 // UnchangedClaim predicts that the named time series do not change in the idle period at the end of

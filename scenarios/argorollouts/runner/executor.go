@@ -251,11 +251,14 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 	case stop.PhaseTitle == rollouts.PhaseTitlePodsBecomeReady && mv.Count == 1 && stop.FinalRow.Err != "":
 		still = firstPodReactionTime
 	case within && ahead[1].Move.Kind == rollouts.MoveAllowReadyPods:
-		still = idleBetweenPods
+		return s.Driver.WaitUnchanged(ctx, ResourceRollouts, idleBetweenPods, idleLimit)
 	case s.PodReadyInterval > 0 && (idle || stop.ReconcilesForever): // let an unexpected reaction appear within this step
 		still = settlePeriod
 	}
-	return s.Driver.WaitUnchanged(ctx, ResourceRollouts, still, idleLimit)
+	if stop.ReconcilesForever || stop.ControllerDown {
+		return s.Driver.WaitUnchanged(ctx, ResourceRollouts, still, idleLimit)
+	}
+	return s.waitForEmptyQueue(ctx, still)
 }
 
 // waitForStop waits until the cluster is in the state that is predicted after ahead[0]. It also

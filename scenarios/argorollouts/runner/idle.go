@@ -23,6 +23,22 @@ import (
 // waited for.
 const maxSkippedQuietPeriod = 10 * time.Second
 
+// waitForEmptyQueue waits until the Rollout has been unchanged for d, and no reconcile is in progress. On
+// a busy machine, one reconcile can take longer than d, and would hide the next move from the controller.
+func (s *Executor) waitForEmptyQueue(ctx context.Context, d time.Duration) error {
+	limited, cancel := context.WithTimeout(ctx, idleLimit)
+	defer cancel()
+	for ; ; d = idleBetweenPods {
+		if err := s.Driver.WaitUnchanged(ctx, ResourceRollouts, d, idleLimit); err != nil || s.Driver.ProbeController == nil {
+			return err
+		}
+		// A controller that stays silent or busy is for the claims to report.
+		if now, err := s.Driver.ProbeController(limited); err != nil || now.Queued <= 0 {
+			return context.Cause(ctx)
+		}
+	}
+}
+
 // waitQuietPeriod gives the controller time to do something unexpected after the last move.
 func (s *Executor) waitQuietPeriod(ctx context.Context) error {
 	if c := s.Driver.Controller; c != nil && s.Gap != nil && c.CheckRunning() != nil { // the script left it stopped
@@ -50,7 +66,8 @@ func (s *Executor) shouldBeIdle() bool {
 	d, end := s.Driver, s.FinalRow()
 	isPredicted := s.Gap == nil && !s.hasDiverged && !s.usesNearestModel
 	return isPredicted && end.Phase == rollouts.PhaseHealthy && end.Err == "" && !s.IsHotLooping() &&
-		s.QuietPeriod <= maxSkippedQuietPeriod && d.ProbeController != nil && d.Readiness != nil && d.APIFaults == nil &&
+		s.QuietPeriod <= maxSkippedQuietPeriod && !s.CountsAllWrites &&
+		d.ProbeController != nil && d.Readiness != nil && d.APIFaults == nil &&
 		!s.HasSidecar && !s.hasExperiments() && len(d.Recorder.Objects("horizontalpodautoscalers.autoscaling", d.Namespace)) == 0
 }
 

@@ -32,6 +32,9 @@ type RolloutPlan struct {
 	Versions []string
 	// QuietPeriod is how long the Rollout must stay unchanged after the last move.
 	QuietPeriod time.Duration
+	// CountsAllWrites reports that a claim counts every write in the quiet period, so that Reckon must not
+	// trigger a reconcile in it.
+	CountsAllWrites bool
 	// PodReadyInterval is the time between two pods becoming ready. If it is 0, the next pod becomes
 	// ready as soon as the controller is idle.
 	PodReadyInterval time.Duration

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -133,7 +134,7 @@ func (p *RolloutPlan) definitions() []series.Definition {
 			}}},
 		defineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`),
 		{Name: SeriesControllerCPU, Unit: "s", Description: "CPU time used by the controller",
-			Sample: &series.FromSample{MetricName: "process_cpu_seconds_total"}},
+			Sample: &series.FromSample{MetricName: "process_cpu_seconds_total", Component: scenario.ArgoRollouts}},
 	}
 	size := func(v *series.ObjectView) series.Value { return intValue(v.Spec.Replicas) }
 	for _, v := range p.Versions {
