@@ -79,7 +79,7 @@ RANDOM_ON ?= v1.10.1
 RANDOM_SEED ?= 1
 test-random: build
 	$(SHARED) $(GO) run ./drills/random -version $(RANDOM_ON) -seed $(RANDOM_SEED) > bin/random.yaml
-	$(RECKON) run bin/random.yaml --version argo-rollouts=$(RANDOM_ON) --parallel 5
+	$(RECKON) run bin/random.yaml --version argo-rollouts=$(RANDOM_ON)
 
 # Runs the concurrent packages with the race detector. It does not cover the programs that they
 # start.

@@ -181,7 +181,7 @@ func TestFullDiskIsInvalid(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	p := newSandbox(t)
-	if err := syscall.Mount("tmpfs", p.results, "tmpfs", 0, "size=24k"); err != nil {
+	if err := syscall.Mount("tmpfs", p.results, "tmpfs", 0, "size=48k"); err != nil {
 		t.Skipf("a small file system cannot be mounted here: %v", err)
 	}
 	t.Cleanup(func() {
@@ -427,7 +427,7 @@ func TestInterruptedCampaignResumes(t *testing.T) {
 			c.tier.SkipUnlessEnabled(t)
 			p := newSandbox(t)
 			// the filter avoids building a second release
-			first := p.run(quickDrill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--repeat", "2")
+			first := p.run(quickDrill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--repeat", "2", "--parallel", "1")
 			first.await("2 of 4  SAFE  ")
 			first.await(": deploy v1")
 			first.signal(c.signal)

@@ -18,7 +18,7 @@ import (
 
 // seriesList describes a run in text. Each line is a series with its VALUE@SECOND points, "step NAME
 // FROM..TO", "claim ID PREDICTED OBSERVED STATUS about SERIES,...", or "guard ID EXPECTED WORST
-// STATUS". A guard's limit is 1.
+// STATUS". A guard's limit is 1. "ignore series|descent|step NAME" exempts something from the comparison.
 type seriesList string
 
 // run builds the run, shifted by some seconds. The shift must not affect a comparison.
@@ -50,6 +50,10 @@ func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 			worst := number(t, words[3])
 			g.Worst = &worst
 			r.Verdict.Guards = append(r.Verdict.Guards, g)
+		case words[0] == "ignore":
+			list := map[string]*[]string{"series": &r.Prediction.UncomparedSeries, "descent": &r.Prediction.CoalescedSeries,
+				"step": &r.Prediction.WaitingSteps}[words[1]]
+			*list = append(*list, words[2])
 		case words[0] == "outcome":
 			r.Verdict.Outcome = judge.Outcome(words[1])
 		case words[0] == "step":
@@ -162,6 +166,20 @@ func TestSides(t *testing.T) {
 			a:    times(t, 4, "weight 0@0 100@2\nstep abort 3..4"),
 			b:    times(t, 4, "weight 0@0 100@5\nstep abort 3..4"),
 			want: "order weight = 100: before step abort | after step abort (runs)",
+		},
+		"a step that only waits": {
+			a: times(t, 4, "weight 0@0 100@2\nstep settle 3..4\nignore step settle"),
+			b: times(t, 4, "weight 0@0 100@5\nstep settle 3..4\nignore step settle"),
+		},
+		"a series that differs in every run": {
+			a: times(t, 4, "written 7@0 9@2\nignore series written"), b: times(t, 4, "written 3@0 4@2\nignore series written"),
+		},
+		"a count that falls in batches": {
+			a: times(t, 4, "pods 20@0 8@1 0@2\nignore descent pods"), b: times(t, 4, "pods 20@0 0@2\nignore descent pods"),
+		},
+		"a dip of a count that falls in batches": {
+			a: times(t, 4, "pods 20@0 8@1 9@2 0@3\nignore descent pods"), b: times(t, 4, "pods 20@0 0@3\nignore descent pods"),
+			want: "? transition pods: 20 → 8 → 9 → 0 | 20 → 0", enough: 4,
 		},
 		"a step's place, of which no model speaks": {
 			a:    times(t, 1, "weight 0@0 100@2\nstep abort 3..4\nclaim weights 1 1 held about weight"),

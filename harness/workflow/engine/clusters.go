@@ -103,6 +103,13 @@ func (c *clusterPool) acquire(cell plan.Cell) *sharedCluster {
 	return s
 }
 
+// hadOneUser reports whether only one run has acquired the cluster.
+func (c *clusterPool) hadOneUser(s *sharedCluster) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return s.runs == 1
+}
+
 func (c *clusterPool) release(s *sharedCluster, retire bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -263,9 +263,11 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 }
 
 // shares reports whether the run uses a cluster together with other runs. It does not if any injected
-// fault is unsafe on a shared cluster.
+// fault is unsafe on a shared cluster, or if its local controllers are kept for the user's experiments.
 func (r *run) shares() bool {
-	return r.cell.SharesCluster && !slices.ContainsFunc(r.engine.Disturbances, func(d Disturbance) bool { return !d.SafeOnSharedCluster })
+	keepsProcesses := r.engine.KeepCluster && !r.on.Has(cluster.CapabilityKubelet) && len(r.controllers()) > 0
+	return r.cell.SharesCluster && !keepsProcesses &&
+		!slices.ContainsFunc(r.engine.Disturbances, func(d Disturbance) bool { return !d.SafeOnSharedCluster })
 }
 
 // ownNamespace is the namespace for the scenario's objects if the run has a cluster to itself.
@@ -280,10 +282,10 @@ func (r *run) sharedNamespace() string {
 }
 
 // releaseCluster removes a dedicated cluster or releases a shared one. It saves the logs of a
-// shared cluster only if the run failed.
+// shared cluster only if the run failed or was its only user.
 func (r *run) releaseCluster(ctx context.Context) error {
 	var logs error
-	if r.lease == nil || r.fault != nil {
+	if r.lease == nil || r.fault != nil || r.engine.clusters.hadOneUser(r.lease) {
 		logs = r.saveLogs(ctx)
 	}
 	if r.lease != nil {

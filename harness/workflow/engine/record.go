@@ -177,7 +177,7 @@ func (r *run) faultOf(err error) (what, detail string) {
 	if host, ok := r.cluster.(cluster.ProcessHost); ok {
 		detail = strings.ReplaceAll(detail, host.LogDir(), LogDir)
 	}
-	return what, detail
+	return what, strings.ReplaceAll(detail, r.dir.FilePath(LogDir), LogDir)
 }
 
 // execute starts the components and the recorder, and runs the scenario's steps.

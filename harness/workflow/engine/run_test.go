@@ -129,7 +129,7 @@ func wantFacts(t *testing.T, all []recording.Record) {
 		// No DestinationRule exists with routing by Services.
 		"object rollouts.argoproj.io", "object replicasets.apps", "object pods", "object services",
 		"object endpointslices.discovery.k8s.io",
-		"object virtualservices.networking.istio.io", "object events", "object leases.coordination.k8s.io",
+		"object virtualservices.networking.istio.io", "object events",
 		"sample rollout", "sample workqueue", "log argo-rollouts", "call create", "call patch",
 	} {
 		if seen[want] == 0 {

@@ -103,6 +103,9 @@ func (x *Executor) RunPlan(ctx context.Context, p *plan.Plan) ([]suite.Result, [
 
 // newSuite returns a suite that runs the cells of p and reports their progress.
 func (x *Executor) newSuite(p *plan.Plan) *suite.Suite {
+	if x.flags.KeepAfterRun { // each concurrent run may keep a cluster
+		p.Parallel = max(p.Parallel, 1)
+	}
 	return &suite.Suite{
 		Plan: p,
 		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {

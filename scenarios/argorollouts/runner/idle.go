@@ -47,7 +47,7 @@ func (s *Executor) waitQuietPeriod(ctx context.Context) error {
 	if s.Fast && s.waiter().HasSettled() {
 		return s.Driver.WaitQuietPeriod(ctx, scenario.FastQuietPeriod)
 	}
-	if s.shouldBeIdle() {
+	if s.QuietPeriod <= maxSkippedQuietPeriod && !s.CountsAllWrites && s.Driver.ProbeController != nil && s.shouldBeIdle() {
 		idle, err := s.isControllerIdle(ctx)
 		if err != nil {
 			return err
@@ -65,10 +65,10 @@ func (s *Executor) waitQuietPeriod(ctx context.Context) error {
 func (s *Executor) shouldBeIdle() bool {
 	d, end := s.Driver, s.FinalRow()
 	isPredicted := s.Gap == nil && !s.hasDiverged && !s.usesNearestModel
-	return isPredicted && end.Phase == rollouts.PhaseHealthy && end.Err == "" && !s.IsHotLooping() &&
-		s.QuietPeriod <= maxSkippedQuietPeriod && !s.CountsAllWrites &&
-		d.ProbeController != nil && d.Readiness != nil && d.APIFaults == nil &&
-		!s.HasSidecar && !s.hasExperiments() && len(d.Recorder.Objects("horizontalpodautoscalers.autoscaling", d.Namespace)) == 0
+	isHealthy := end.Phase == rollouts.PhaseHealthy && end.Err == "" && !s.IsHotLooping()
+	hasOtherActors := d.Readiness == nil || d.APIFaults != nil || s.HasSidecar || s.hasExperiments() ||
+		len(d.Recorder.Objects("horizontalpodautoscalers.autoscaling", d.Namespace)) > 0
+	return isPredicted && isHealthy && !hasOtherActors
 }
 
 // isControllerIdle triggers one reconcile, and reports whether it succeeded and left neither work nor a
