@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,7 +29,16 @@ func TestHistoryWritesEveryFormat(t *testing.T) {
 			t.Errorf("%s does not name the change: %v\n%s", format, err, text)
 		}
 	}
-	if code, _, stderr := inProcess(t, "history", "--summary", summary, "-o", "json="+summary); code != 2 {
-		t.Errorf("overwriting the summary file: code %d, stderr %s", code, stderr)
+	link, linkedDir := filepath.Join(dir, "link"), filepath.Join(dir, "linked")
+	if err := errors.Join(os.Symlink(summary, link), os.Symlink(dir, linkedDir)); err != nil {
+		t.Fatal(err)
+	}
+	for input, output := range map[string]string{
+		summary: summary, link: summary, filepath.Join(linkedDir, "new.jsonl"): filepath.Join(dir, "new.jsonl"),
+	} {
+		code, _, stderr := inProcess(t, "history", "--summary", input, "-o", "json="+output)
+		if code != 2 || !strings.Contains(stderr, "already used") {
+			t.Errorf("overwriting %s as %s: code %d, stderr %s", input, output, code, stderr)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -40,7 +41,7 @@ func parseOutputs(given, formats, taken []string) ([]output, error) {
 			printed = format
 		} else if err := checkWritable(file); err != nil {
 			return nil, fmt.Errorf("--output %s: %w", one, err)
-		} else if slices.ContainsFunc(taken, func(other string) bool { return filepath.Clean(other) == filepath.Clean(file) }) {
+		} else if slices.ContainsFunc(taken, func(other string) bool { return isSameFile(other, file) }) {
 			return nil, fmt.Errorf("--output %s: %s is already used as an input or output, expected another file", one, file)
 		}
 		taken = append(taken, file)
@@ -50,6 +51,16 @@ func parseOutputs(given, formats, taken []string) ([]output, error) {
 		out = append(out, output{"text", ""})
 	}
 	return out, nil
+}
+
+// isSameFile reports whether two paths name one file, which may not exist yet.
+func isSameFile(a, b string) bool {
+	same := func(a, b string) bool {
+		infoA, errA := os.Stat(a)
+		infoB, errB := os.Stat(b)
+		return errA == nil && errB == nil && os.SameFile(infoA, infoB) && (infoA.Mode().IsRegular() || infoA.IsDir())
+	}
+	return same(a, b) || filepath.Base(a) == filepath.Base(b) && same(filepath.Dir(a), filepath.Dir(b))
 }
 
 // writeOutputs calls render for each output, and stops at the first error.
