@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"reckon.dev/reckon/harness/util/atomicfile"
@@ -31,7 +32,8 @@ const LatestAlias = "latest"
 // These are the names of the files in a campaign's directory, results/campaigns/ID.
 const (
 	campaignsDir = "campaigns"
-	manifestFile = "campaign.json"
+	// ManifestFile holds the plan and the settings.
+	ManifestFile = "campaign.json"
 	// HTMLReportFile is the HTML report of all runs.
 	HTMLReportFile = "index.html"
 	// GateFile and ChaosFile hold the JSON result of a gate and of a chaos sweep, once it is known.
@@ -195,7 +197,7 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(atomicfile.WriteJSON(filepath.Join(dir, manifestFile), m), m.writeFirstPage(dir)); err != nil {
+	if err := cmp.Or(atomicfile.WriteJSON(filepath.Join(dir, ManifestFile), m), m.writeFirstPage(dir)); err != nil {
 		c.Unlock()
 		return nil, errors.Join(fmt.Errorf("writing the campaign manifest: %w", err), os.RemoveAll(dir))
 	}
@@ -225,7 +227,7 @@ func resume(results, name, subcommand string) (*Campaign, error) {
 // ReadManifestInDir reads the manifest in the campaign directory path and returns the enclosing results
 // directory. ok is false if there is no valid manifest.
 func ReadManifestInDir(path string) (m *Manifest, results string, ok bool) {
-	m, err := read(filepath.Join(path, manifestFile))
+	m, err := read(filepath.Join(path, ManifestFile))
 	if err != nil {
 		return nil, "", false
 	}
@@ -260,7 +262,8 @@ func find(results, name string, kind func(*Manifest) bool) (*Manifest, error) {
 	return nil, fmt.Errorf("no campaign %q in %s%s; `reckon campaigns` lists them", name, results, suggest.DidYouMean(name, names))
 }
 
-// List reads the manifests of all campaigns, oldest first. It skips directories without a manifest.
+// List reads the manifests of all campaigns, oldest first. It skips directories without a manifest,
+// and files such as .DS_Store.
 func List(results string) ([]*Manifest, error) {
 	entries, err := os.ReadDir(filepath.Join(results, campaignsDir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -271,8 +274,8 @@ func List(results string) ([]*Manifest, error) {
 	}
 	var out []*Manifest
 	for _, e := range entries {
-		m, err := read(filepath.Join(results, campaignsDir, e.Name(), manifestFile))
-		if errors.Is(err, fs.ErrNotExist) {
+		m, err := read(filepath.Join(results, campaignsDir, e.Name(), ManifestFile))
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 			continue
 		}
 		if err != nil {
@@ -292,7 +295,7 @@ func read(file string) (*Manifest, error) {
 	}
 	m := &Manifest{}
 	if err := json.Unmarshal(raw, m); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote, or delete its directory", file, err)
 	}
 	if m.Format != ManifestFormat {
 		return nil, fmt.Errorf("%s has the format %q, expected %s: it was written by another version of reckon",

@@ -71,5 +71,5 @@ func (c *Campaign) Extend(results string, cells ...plan.Cell) error {
 		c.Plan.Cells, c.SelectedCells, c.Predictions[cell.Name] = append(c.Plan.Cells, cell), append(c.SelectedCells, cell.Name), key
 	}
 	c.PlanHash = c.Plan.Hash()
-	return atomicfile.WriteJSON(filepath.Join(c.Dir(results), manifestFile), c.Manifest)
+	return atomicfile.WriteJSON(filepath.Join(c.Dir(results), ManifestFile), c.Manifest)
 }

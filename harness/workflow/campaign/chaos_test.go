@@ -23,7 +23,7 @@ func TestADamagedSweepIsRejected(t *testing.T) {
 		planned + `"chaos": {"budgetNanoseconds": -1}`: "expected 0 or more",
 		`"chaos": {}`: "plan is missing; restore the file",
 	} {
-		file := filepath.Join(t.TempDir(), manifestFile)
+		file := filepath.Join(t.TempDir(), ManifestFile)
 		if err := os.WriteFile(file, fmt.Appendf(nil, `{"format": %q, %s}`, ManifestFormat, fields), 0o600); err != nil {
 			t.Fatal(err)
 		}

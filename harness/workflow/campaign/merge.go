@@ -63,7 +63,7 @@ func FindBelow(path string, keep func(*Manifest) bool) ([]MergeInput, error) {
 	if m, results, ok := ReadManifestInDir(path); ok {
 		return []MergeInput{{m, results}}, nil
 	}
-	file := filepath.Join(path, manifestFile)
+	file := filepath.Join(path, ManifestFile)
 	if _, err := os.Lstat(file); err == nil {
 		_, err := read(file)
 		return nil, err

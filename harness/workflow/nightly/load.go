@@ -7,9 +7,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/judge/history"
 	"reckon.dev/reckon/harness/util/bounded"
@@ -35,7 +37,7 @@ func Load(ctx context.Context, paths []string, summary string, warn func(string)
 		var stored []*history.Record
 		var found []campaign.MergeInput
 		if info.IsDir() {
-			found, err = findCampaigns(path)
+			found, err = findCampaigns(path, warn)
 		} else {
 			stored, _, err = readSummary(path, warn)
 		}
@@ -53,6 +55,10 @@ func Load(ctx context.Context, paths []string, summary string, warn func(string)
 		if records, err = updateSummary(ctx, summary, records, warn); err != nil {
 			return nil, fmt.Errorf("--summary: %w", err)
 		}
+	}
+	if len(records) == 0 && len(campaigns) == 0 {
+		return nil, fmt.Errorf("%s: no usable line; also pass the results directory of `reckon run`, `reckon gate` or `reckon merge`",
+			strings.TrimSuffix(strings.Join(append(slices.Clone(paths), summary), ", "), ", "))
 	}
 	if len(records) == 0 {
 		return nil, errors.New("no campaign found; pass the results directory of `reckon run`, `reckon gate` or `reckon merge`")
@@ -72,7 +78,7 @@ func RealPath(path string) (string, error) {
 
 // findCampaigns returns the campaigns at or below dir. A directory without any is an error, because
 // the history would otherwise present the previous night as the last one.
-func findCampaigns(dir string) ([]campaign.MergeInput, error) {
+func findCampaigns(dir string, warn func(string)) ([]campaign.MergeInput, error) {
 	abs, err := RealPath(dir)
 	if err != nil {
 		return nil, err
@@ -82,7 +88,23 @@ func findCampaigns(dir string) ([]campaign.MergeInput, error) {
 	if err == nil && len(found) == 0 {
 		err = fmt.Errorf("no campaign found in %s, expected the --results directory of `reckon run`, `reckon gate` or `reckon chaos`", dir)
 	}
+	for _, parent := range lists.Unique(lists.Map(found, func(c campaign.MergeInput) string { return filepath.Dir(c.Dir(c.ResultsDir)) })) {
+		if strings.HasPrefix(parent, abs) { // otherwise dir is a single campaign
+			warnOfMissingManifests(parent, warn)
+		}
+	}
 	return found, err
+}
+
+// warnOfMissingManifests names the half-deleted campaigns in dir, which the history cannot show.
+func warnOfMissingManifests(dir string, warn func(string)) {
+	entries, _ := os.ReadDir(dir) // findCampaigns has reported any error
+	for _, e := range entries {
+		manifest := filepath.Join(dir, e.Name(), campaign.ManifestFile)
+		if _, err := os.Stat(manifest); errors.Is(err, fs.ErrNotExist) {
+			warn(manifest + " is missing, so the campaign was skipped; restore the file, or delete its directory")
+		}
+	}
 }
 
 // withoutShards removes shards, whose runs would count again in the merged campaign.

@@ -317,16 +317,46 @@ func TestConcurrentAppendsAfterATornLine(t *testing.T) {
 	}
 }
 
+func TestDamagedResultsDirectory(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ file, content, want string }{
+		{file: "../.DS_Store", content: "x"},
+		{file: campaign.ManifestFile, want: "is missing, so the campaign was skipped"},
+		{file: campaign.ManifestFile, content: "{", want: "restore the file that reckon wrote, or delete its directory"},
+	} {
+		results := t.TempDir()
+		first := writeCampaign(t, results, 1, campaign.Manifest{}, recorded(noWindow, "v1.8.3"))
+		path := filepath.Join(writeCampaign(t, results, 2, campaign.Manifest{}, recorded(noWindow, "v1.8.3")), c.file)
+		err := os.WriteFile(path, []byte(c.content), 0o644)
+		if c.content == "" {
+			err = os.Remove(path)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		if _, err := nightly.Load(t.Context(), []string{results}, "", func(text string) { got += text }); err != nil {
+			got += err.Error()
+		}
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s holds %q: got %q, want %q", c.file, c.content, got, c.want)
+		}
+		load(t, "", first) // has no warning about its neighbor
+	}
+}
+
 func TestBadInputIsRefused(t *testing.T) {
 	t.Parallel()
 	results, other := t.TempDir(), filepath.Join(t.TempDir(), "drill.yaml")
 	writeCampaign(t, results, 1, campaign.Manifest{}, recorded(noWindow, "v1.8.3"))
 	const content = "kind: Drill\n"
-	if err := os.WriteFile(other, []byte(content), 0o644); err != nil {
+	empty := filepath.Join(t.TempDir(), "empty.jsonl")
+	if err := errors.Join(os.WriteFile(other, []byte(content), 0o644), os.WriteFile(empty, nil, 0o644)); err != nil {
 		t.Fatal(err)
 	}
 	for want, c := range map[string]struct{ path, summary string }{
 		"no such file": {path: other + ".missing"}, "no campaign found in": {path: t.TempDir()}, "not a summary file": {results, other},
+		"empty.jsonl: no usable line": {path: empty},
 	} {
 		if _, err := nightly.Load(t.Context(), []string{c.path}, c.summary, func(string) {}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
