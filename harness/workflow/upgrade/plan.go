@@ -76,7 +76,15 @@ func (f *Gate) resolveVersions() error {
 	if scenario.IsVersionQuery(f.NewVersion) {
 		f.newQuery = f.NewVersion
 	}
-	return f.Resolver.Replace(f.Component, &f.OldVersion, &f.NewVersion)
+	if err := f.Resolver.Replace(f.Component, &f.OldVersion, &f.NewVersion); err != nil {
+		return err
+	}
+	// Sources that do not have the release in use cannot show that there is no newer one.
+	if f.HasNothingNewer() && semver.Compare(f.OldVersion, f.NewVersion) > 0 && semver.Prerelease(f.OldVersion) == "" {
+		return fmt.Errorf("%s %s is %s, which is older than %s; correct the old version, or select up-to-date sources with RECKON_SOURCE",
+			f.Component, f.newQuery, f.NewVersion, f.OldVersion)
+	}
+	return nil
 }
 
 // HasNothingNewer reports whether the new version is a query that found no release to upgrade to, and
