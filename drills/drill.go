@@ -345,6 +345,9 @@ func (d *Drill) unknownGuard() error {
 
 var versionForm = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$`)
 
+// queryLike matches mistyped version queries, such as "LATEST", "v1.x" and "v1.9.*".
+var queryLike = regexp.MustCompile(`(?i)latest|\.[x*]$`)
+
 // CheckVersion accepts a full version ("v1.8.2"), a query ("latest", "v1.8.x") or a source directory,
 // which contains a slash or begins with a dot ("../my-fork", "../my-fork@v1.8.2").
 func CheckVersion(v string) error {
@@ -352,14 +355,19 @@ func CheckVersion(v string) error {
 		return nil
 	}
 	directory := strings.HasPrefix(v, ".") || strings.Contains(v, "/")
-	if _, base, ok := strings.Cut(v, "@"); directory && ok {
+	_, base, hasBase := strings.Cut(v, "@")
+	if hasBase = hasBase && directory; hasBase {
 		v, directory = base, false // the base must be a release
 	}
 	switch {
 	case versionForm.MatchString(v), directory:
 		return nil
-	case versionForm.MatchString("v" + v), scenario.IsVersionQuery("v" + v):
+	case versionForm.MatchString("v" + v), !hasBase && scenario.IsVersionQuery("v"+v):
 		return fmt.Errorf("invalid version %q, did you mean %q?", v, "v"+v)
+	case hasBase && scenario.IsVersionQuery(v):
+		return fmt.Errorf("invalid version %q, expected the exact release that the directory is based on, such as v1.8.2", v)
+	case !hasBase && queryLike.MatchString(v):
+		return fmt.Errorf("invalid version %q, expected latest, or the newest patch of a minor version, such as v1.9.x", v)
 	}
 	return fmt.Errorf("invalid version %q, expected a release such as v1.8.2, or a source directory", v)
 }
