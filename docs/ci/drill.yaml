@@ -1,4 +1,5 @@
 # Tests your canary steps on your current Argo Rollouts version and on the next one.
+# To follow edits of your manifests, replace each params with {rollout: ../manifests}.
 # Reckon runs every combination in a matrix.
 apiVersion: reckon/v1
 kind: Drill

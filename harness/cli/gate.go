@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -182,10 +181,10 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 	if err != nil {
 		return err
 	}
-	if f.HasNothingNewer() {
-		return a.printUpToDate(f)
-	}
 	if f.recorded != "" {
+		if f.HasNothingNewer() {
+			return a.printUpToDate(f)
+		}
 		sides, err := f.LoadRecordedRuns(ctx, f.recorded, p)
 		if err != nil {
 			return err
@@ -204,7 +203,7 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 }
 
 func (a *app) printUpToDate(f *gateFlags) error {
-	return a.gatePrinter(f)(report.GateResult{Decision: gate.UpToDate(f.Component, f.OldVersion, f.NewVersion)}, upgrade.GateRuns{})
+	return a.gatePrinter(f)(f.UpToDateResult(), upgrade.GateRuns{})
 }
 
 func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {

@@ -54,6 +54,7 @@ func withEnvironment(t *testing.T, args ...string) (code int, output string) {
 
 func TestVersionQueries(t *testing.T) {
 	_, requests := useModuleProxy(t, "v1.7.2 v1.8.3 v1.9.0 v1.9.2 v1.10.1 v1.11.0-rc1")
+	results := t.TempDir()
 	const recorded = " --recorded " + defaultBaselines
 	for line, c := range map[string]struct {
 		code     int
@@ -89,11 +90,30 @@ func TestVersionQueries(t *testing.T) {
 	} {
 		t.Run(line, func(t *testing.T) {
 			requests.Store(0)
+			if strings.HasPrefix(line, "gate") {
+				line += " --results " + results
+			}
 			code, out := withEnvironment(t, strings.Split(strings.ReplaceAll(strings.ReplaceAll(line, " ", "\n"), "\t", " "), "\n")...)
 			if code != c.code || requests.Load() != c.requests || !strings.Contains(out, c.want) {
 				t.Errorf("code %d after %d requests, want %+v:\n%s", code, requests.Load(), c, out)
 			}
 		})
+	}
+}
+
+func TestGateWithNothingNewerLeavesACampaign(t *testing.T) {
+	useModuleProxy(t, "v1.9.2")
+	results := t.TempDir()
+	for _, c := range []struct{ line, want string }{
+		{"gate argo-rollouts v1.9.2 latest --results", "UP TO DATE"},
+		{"gate --resume --results", "UP TO DATE"},
+		{"campaigns --results", "rollouts-upgrade"},
+		{"history -o json", `"changed": false`},
+		{"history -o html", "NO CHANGE"},
+	} {
+		if code, out := withEnvironment(t, append(strings.Fields(c.line), results)...); code != 0 || !strings.Contains(out, c.want) {
+			t.Errorf("%s: code %d, want 0 and %q in:\n%s", c.line, code, c.want, out)
+		}
 	}
 }
 

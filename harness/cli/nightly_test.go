@@ -24,6 +24,8 @@ import (
 
 // replayingReckon is the real Reckon, except that "run" copies a recorded campaign and starts no cluster.
 const replayingReckon = `#!/bin/sh
+# The gate's campaign would be dated today, and not in the replayed night.
+[ "$1" = gate ] && exec "$REAL_RECKON" "$@" --results "$TMPDIR/gate"
 [ "$1" = run ] || exec "$REAL_RECKON" "$@"
 mkdir -p "$RESULTS" && cp -R "$RECORDED/." "$RESULTS" && echo '# drill'
 exit "$DRILL_EXIT"

@@ -12,7 +12,7 @@ import (
 
 // changeNouns names the kinds of changes, so that they can be counted.
 var changeNouns = map[history.ChangeKind]string{
-	history.ChangeFailure: "new failure", history.ChangeNoResult: "missing result", history.ChangeMissing: "removal",
+	history.ChangeFailure: "new failure", history.ChangeNoResult: "missing result", history.ChangeMissing: "missing test",
 	history.ChangeFixed: "fixed cell", history.ChangeFlaky: "newly flaky cell", history.ChangeGuard: "changed guard value",
 	history.ChangeVersion: "changed version", history.ChangeAdded: "addition",
 }
@@ -35,7 +35,25 @@ func HistoryHeadline(h *history.History) (label, sentence string) {
 	case len(h.Nights) == 1:
 		return "NO CHANGE", tonight + " is the first night, so there is nothing to compare"
 	}
+	if problems := openProblems(h); problems != "" {
+		return "NO CHANGE", tonight + ": nothing is new, but " + problems
+	}
 	return "NO CHANGE", tonight + ": nothing new needs attention"
+}
+
+// openProblems counts the cells whose last run failed the job or had no result. It returns "" if there are none.
+func openProblems(h *history.History) string {
+	var parts []string
+	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.FailsJob }); n > 0 {
+		parts = append(parts, count(n, "cell")+" failed the job")
+	}
+	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.LacksResult }); n > 0 {
+		parts = append(parts, count(n, "cell")+" had no result")
+	}
+	if parts == nil {
+		return ""
+	}
+	return strings.Join(parts, " and ") + " in the last run"
 }
 
 // historyTotals counts cells by status: "12 cells over 30 nights: 1 regression, 1 flaky, 10 steady."
@@ -56,8 +74,8 @@ func historyTotals(h *history.History) string {
 	if parts != nil {
 		text += ": " + strings.Join(parts, ", ")
 	}
-	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.FailsJob }); n > 0 {
-		text += fmt.Sprintf("; %d failed the job in the last run", n)
+	if problems := openProblems(h); problems != "" && h.HasChanged() { // otherwise the headline has them
+		text += "; " + problems
 	}
 	return text + "."
 }
@@ -73,7 +91,7 @@ func historyTables(h *history.History, all bool) (changes, cells judge.Table) {
 	}
 	for _, status := range history.Statuses {
 		for _, c := range h.Cells {
-			if c.Status == status && (all || c.FailsJob || status != history.Steady && status != history.Removed) {
+			if c.Status == status && (all || c.FailsJob || c.LacksResult || status != history.Steady && status != history.Removed) {
 				cells.Rows = append(cells.Rows, []string{string(status), c.Drill + ": " + c.Name, c.Latest, c.Explanation})
 			}
 		}

@@ -138,7 +138,7 @@ func WriteHistoryHTML(w io.Writer, h *history.History, dir string) error {
 func (v *historyView) setHeadline(h *history.History) {
 	label, news := HistoryHeadline(h)
 	v.Badges, v.Sentence, v.Details = []badge{{label, "neutral", ""}}, news, []string{historyTotals(h)}
-	if h.HasChanged() {
+	if h.HasChanged() || openProblems(h) != "" {
 		v.Badges[0].Class = "inconclusive"
 	}
 	regressions := lists.Filter(v.Rows, func(r historyRow) bool { return r.Status == history.Regression && r.Since != nil })

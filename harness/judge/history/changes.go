@@ -17,12 +17,12 @@ func (h *History) cellChanges(c *Cell, t trend) []Change {
 	add := func(kind ChangeKind, notify bool, description string) {
 		out = append(out, Change{kind, c.Drill, c.Name, description, notify})
 	}
-	lastRun := tonight - 1 // the previous night of the drill
-	for lastRun >= 0 && !h.Nights[lastRun].ran(c.Drill) {
+	lastRun := tonight - 1 // the previous night in which the drill had cells
+	for lastRun >= 0 && !h.Nights[lastRun].hasCellsOf(c.Drill) {
 		lastRun--
 	}
 	if now.CellRecord == nil {
-		if previous == lastRun && h.Nights[tonight].ran(c.Drill) {
+		if previous == lastRun && h.Nights[tonight].hasCellsOf(c.Drill) {
 			add(ChangeMissing, true, "is no longer part of the drill")
 		}
 		return out
@@ -82,11 +82,11 @@ func resultChange(c *Cell, t trend) (kind ChangeKind, notify bool, description s
 	return direction(flip), true, description
 }
 
-// inputChanges reports changed inputs for the drill as a whole. Only versions notify, because manifests
-// may change every day.
+// inputChanges reports changed inputs for the drill as a whole. Only the versions of components notify,
+// because manifests may change every day, and Reckon is not what the drill tests.
 func inputChanges(c *Cell, differences Differences) (out []Change) {
 	for _, d := range differences {
-		change := Change{Kind: ChangeInput, Drill: c.Drill, Description: d.String(), Notify: d.IsVersion}
+		change := Change{Kind: ChangeInput, Drill: c.Drill, Description: d.String(), Notify: d.IsVersion && d.Name != ReckonComponent}
 		if d.IsVersion {
 			change.Kind = ChangeVersion
 		} else if d.Name == parametersName {
@@ -106,7 +106,7 @@ func (h *History) missingDrills() (out []Change) {
 	}
 	for _, r := range h.Nights[n-2].Campaigns {
 		if h.Nights[n-3].ran(r.Drill) && !h.Nights[n-1].ran(r.Drill) {
-			out = append(out, Change{ChangeMissing, r.Drill, "", "has no campaign in this night", true})
+			out = append(out, Change{ChangeMissing, r.Drill, "", "did not run, or failed before it started; see the job's log", true})
 		}
 	}
 	return out

@@ -193,11 +193,14 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 		}
 	}
 	last := previousPoint(c.Points, len(c.Points))
-	c.Latest, c.FailsJob = c.Points[last].Label(), c.Points[last].FailsJob
+	c.Latest, c.FailsJob, c.LacksResult = c.Points[last].Label(), c.Points[last].FailsJob, !c.Points[last].isObserved()
 	since := func(i int) *Transition { return new(h.transition(t.all[i-1], t.all[i])) }
 	switch {
 	case slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.ran(c.Drill) }):
-		c.Status, c.Explanation, c.FailsJob = Removed, "last ran on "+h.Nights[last].Label, false
+		c.Status, c.Explanation, c.FailsJob, c.LacksResult = Removed, "last ran on "+h.Nights[last].Label, false, false
+		if !slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.hasCellsOf(c.Drill) }) {
+			c.Explanation = "the gate has no newer release to test; " + c.Explanation
+		}
 		return t
 	case len(t.all) == 0:
 		c.Status, c.Explanation = NoResult, c.Points[last].describe()
@@ -218,6 +221,8 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 	}
 	if observed := t.all[t.last].night; observed != last {
 		c.Explanation += "; no conclusive result after " + h.Nights[observed].Label
+	} else if last != len(h.Nights)-1 {
+		c.Explanation += "; last ran on " + h.Nights[last].Label
 	}
 	return t
 }
@@ -264,4 +269,8 @@ func previousPoint(points []Point, night int) int {
 
 func (n Night) ran(drill string) bool {
 	return slices.ContainsFunc(n.Campaigns, func(r *Record) bool { return r.Drill == drill })
+}
+
+func (n Night) hasCellsOf(drill string) bool {
+	return slices.ContainsFunc(n.Campaigns, func(r *Record) bool { return r.Drill == drill && !r.UpToDate })
 }

@@ -62,6 +62,8 @@ type Cell struct {
 	Latest string `json:"result"`
 	// FailsJob reports that the last result failed its job, and that the cell was not removed.
 	FailsJob bool `json:"failsJob"`
+	// LacksResult reports that the last run was not conclusive, and that the cell was not removed.
+	LacksResult bool `json:"lacksResult"`
 	// Explanation gives the evidence for Status, as a clause.
 	Explanation string `json:"explanation"`
 	// Since is the change that a regression, a fix or an early result began with. Otherwise it is nil.

@@ -29,7 +29,8 @@ var cellByLetter = map[rune]history.CellRecord{
 	'n': {Result: history.NotRun}, 'g': {Result: history.Unsafe, Gate: history.Undecided},
 }
 
-// nights returns one campaign of one cell for each letter. "^" changes the version before the next night.
+// nights returns one campaign of one cell for each letter. "^" changes the version before the next night,
+// and "-" is a gate that found no newer release.
 func nights(script string) (out []*history.Record) {
 	version := 1
 	for _, letter := range script {
@@ -40,6 +41,9 @@ func nights(script string) (out []*history.Record) {
 		c := cellByLetter[letter]
 		c.Name, c.Variant = "cell", fmt.Sprint("v", version)
 		out = append(out, record("drill", time.Duration(len(out))*day, c.Variant, c))
+		if r := out[len(out)-1]; letter == '-' {
+			r.UpToDate, r.Cells, r.Setups = true, nil, nil
+		}
 	}
 	return out
 }
@@ -60,6 +64,11 @@ func TestStatusAndNotification(t *testing.T) {
 		notified string
 	}{
 		{".", history.Steady, 0, ""},
+		{"FF-", history.Removed, 0, ""},
+		{"..---", history.Removed, 0, ""},
+		{"..--^.", history.Steady, 0, "version"},
+		{"..--^F", history.TooEarly, 5, "new failure, version"},
+		{"--.", history.Steady, 0, "added"},
 		{"F", history.Steady, 0, "new failure"},
 		{"UUU", history.Steady, 0, ""},
 		{"...^.", history.Steady, 0, "version"},
@@ -104,6 +113,15 @@ func TestStatusAndNotification(t *testing.T) {
 			t.Errorf("%s: %s since %d, notified of %q; want %s since %d, %q (%s)", c.script, cell.Status, since, notified(h),
 				c.status, c.since, c.notified, cell.Explanation)
 		}
+	}
+}
+
+func TestNewVersionOfReckonIsOnlyListed(t *testing.T) {
+	t.Parallel()
+	records := nights("..")
+	records[1].Setups[0].Versions[history.ReckonComponent] = "v2"
+	if h := history.Analyze(records); h.HasChanged() || len(h.Changes) != 1 {
+		t.Errorf("got the changes %v", h.Changes)
 	}
 }
 

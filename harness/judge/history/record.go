@@ -17,6 +17,8 @@ type Record struct {
 	Drill string `json:"drill"`
 	// Progress grows with every result. Of two records of a campaign, the one with more progress counts.
 	Progress int `json:"progress"`
+	// UpToDate marks a gate that found no newer release. It has no cells.
+	UpToDate bool `json:"upToDate,omitempty"`
 	// Setups and Measures hold what many cells share. Cells refer to them by index.
 	Setups   []Setup      `json:"setups"`
 	Measures []Measure    `json:"measures,omitempty"`
@@ -26,9 +28,12 @@ type Record struct {
 	Dir string `json:"-"`
 }
 
+// ReckonComponent is the key of Reckon's own version in Setup.Versions.
+const ReckonComponent = "reckon"
+
 // Setup describes what a cell ran with.
 type Setup struct {
-	// Versions maps components, and "reckon", to resolved versions.
+	// Versions maps components, and ReckonComponent, to resolved versions.
 	Versions map[string]string `json:"versions,omitempty"`
 	// Settings holds the other inputs, such as a digest of the manifests.
 	Settings map[string]string `json:"settings,omitempty"`

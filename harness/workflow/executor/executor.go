@@ -117,12 +117,21 @@ func (x *Executor) newSuite(p *plan.Plan) *suite.Suite {
 	}
 }
 
-// begin writes the manifest of a new campaign.
-func (x *Executor) begin(m campaign.Manifest, cells []plan.Cell) error {
+// createCampaign writes the manifest of a new campaign, and locks it.
+func (x *Executor) createCampaign(m campaign.Manifest, cells []plan.Cell) (*campaign.Campaign, error) {
 	m.StartTime, m.ReckonVersion, m.Drill = x.engine.Clock.Now(), x.engine.ReckonVersion, absDrillPath(m.Drill)
 	c, err := campaign.CreateAndLock(x.flags.ResultsDir, m, cells)
 	if err != nil {
-		return &exit.Error{Code: exit.CodeInvalid, Err: err}
+		return nil, &exit.Error{Code: exit.CodeInvalid, Err: err}
+	}
+	return c, nil
+}
+
+// begin starts a new campaign.
+func (x *Executor) begin(m campaign.Manifest, cells []plan.Cell) error {
+	c, err := x.createCampaign(m, cells)
+	if err != nil {
+		return err
 	}
 	x.setCampaign(c, c.AllRuns(), m.Plan.Parallel)
 	return nil

@@ -37,6 +37,16 @@ func (x *Executor) writePage(page report.CampaignPage, all []suite.Result) strin
 	return WritePage(x.Stderr, x.campaign.Dir(x.flags.ResultsDir), page, all)
 }
 
+// StoreGateWithoutRuns stores a campaign that has only a decision.
+func (x *Executor) StoreGateWithoutRuns(m campaign.Manifest, result *report.GateResult) (err error) {
+	if x.campaign, err = x.createCampaign(m, nil); err != nil {
+		return err
+	}
+	defer x.campaign.Unlock()
+	x.WriteGatePage(nil, result, nil, nil)
+	return nil
+}
+
 // WriteGatePage writes the page of a gate's campaign and prints its path. The page starts with the
 // decision and the comparison of old and new, unless result is nil. The decision is also stored as JSON.
 func (x *Executor) WriteGatePage(all []suite.Result, result *report.GateResult, old, new []report.RunData) {

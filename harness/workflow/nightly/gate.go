@@ -17,9 +17,10 @@ import (
 
 // storedDecision is the part of a gate's JSON result that the history needs.
 type storedDecision struct {
-	Outcome    judge.Outcome
-	Cells      []gate.CellResult
-	Comparison struct {
+	Outcome      judge.Outcome
+	NothingNewer bool
+	Cells        []gate.CellResult
+	Comparison   struct {
 		Cells []struct{ B struct{ RunIDs []string } }
 	}
 }
@@ -41,6 +42,10 @@ func (b *recordBuilder) addGate() error {
 	var d storedDecision
 	if err := b.readResult(campaign.GateFile, &d); err != nil {
 		return err
+	}
+	if d.NothingNewer {
+		b.UpToDate, b.Progress = true, 1
+		return nil
 	}
 	spec := b.manifest.Gate
 	variant := cmp.Or(spec.OldQuery, spec.OldVersion) + " → " + cmp.Or(spec.NewQuery, spec.NewVersion)

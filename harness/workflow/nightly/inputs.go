@@ -112,7 +112,7 @@ const manifestsSetting = "manifests"
 
 // setupOf returns the inputs of a cell, apart from its parameters.
 func setupOf(m *campaign.Manifest, c plan.Cell, verdicts []judge.Verdict) history.Setup {
-	s := history.Setup{Versions: map[string]string{"reckon": m.ReckonVersion}, Settings: map[string]string{"provider": c.Provider}}
+	s := history.Setup{Versions: map[string]string{history.ReckonComponent: m.ReckonVersion}, Settings: map[string]string{"provider": c.Provider}}
 	for name := range c.Versions {
 		s.Versions[name] = versionOf(c, name)
 	}

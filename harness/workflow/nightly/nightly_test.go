@@ -179,6 +179,17 @@ func TestResumedAndExpiredCampaign(t *testing.T) {
 	wantCells(t, load(t, summary, results), safe)
 }
 
+func TestHeadlineKeepsNamingACellWithoutResults(t *testing.T) {
+	t.Parallel()
+	results, r := t.TempDir(), recorded(noWindow, "v1.8.3")
+	for i, night := range []run{r, {cell: r.cell}, {cell: r.cell}} {
+		writeCampaign(t, results, i+1, campaign.Manifest{}, night)
+	}
+	if _, got := report.HistoryHeadline(load(t, "", results)); got != "2026-03-03: nothing is new, but 1 cell had no result in the last run" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestChangedInputsAreNamed(t *testing.T) {
 	t.Parallel()
 	const before = `{"replicas": 4, "subject": {"place": "a.yaml:1", "notes": ["x"], "rollout": {"image": "1"}}}`

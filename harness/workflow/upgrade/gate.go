@@ -4,6 +4,7 @@ package upgrade
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -80,12 +81,27 @@ func (f *Gate) Decide(sides GateRuns, codes []int, more ...gate.CellResult) (rep
 
 // Run runs the gate's plans as a new campaign and prints the decision.
 func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, printResult PrintGateFunc) error {
+	if f.HasNothingNewer() { // without a campaign, the history could not tell this from a gate that failed to start
+		result := f.UpToDateResult()
+		if err := x.StoreGateWithoutRuns(f.manifest(&plan.Plan{Drill: p.old.Drill}), &result); err != nil {
+			return err
+		}
+		return printResult(result, GateRuns{})
+	}
 	joined, _ := p.Combined(f)
+	return f.runSuite(ctx, x, p, x.NewGateSuite(f.manifest(joined)), printResult)
+}
+
+// UpToDateResult returns the result of a gate for which HasNothingNewer is true.
+func (f *Gate) UpToDateResult() report.GateResult {
+	return report.GateResult{Decision: gate.UpToDate(f.Component, f.OldVersion, f.NewVersion)}
+}
+
+func (f *Gate) manifest(p *plan.Plan) campaign.Manifest {
 	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
 		OldQuery: f.oldQuery, NewQuery: f.newQuery,
 		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts, Chaos: f.Chaos, Istio: f.Istio}
-	s := x.NewGateSuite(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
-	return f.runSuite(ctx, x, p, s, printResult)
+	return campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: p}
 }
 
 // Resume runs what remains of a gate's campaign and prints the decision for all of its runs. It
@@ -100,6 +116,9 @@ func (f *Gate) Resume(ctx context.Context, x *executor.Executor, name string, pr
 			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, MaxSearchedScripts: c.Gate.SearchCellCount,
 			Chaos: c.Gate.Chaos, Istio: c.Gate.Istio,
 		}
+		if f.HasNothingNewer() {
+			return nil, errors.New("the gate has no runs")
+		}
 		f.addDecisionOptions(&given)
 		if p, err = f.Plan(ctx); err != nil {
 			return nil, err
@@ -107,7 +126,9 @@ func (f *Gate) Resume(ctx context.Context, x *executor.Executor, name string, pr
 		joined, _ = p.Combined(f)
 		return joined, nil
 	})
-	if err != nil {
+	if err != nil && f.HasNothingNewer() {
+		return printResult(f.UpToDateResult(), GateRuns{})
+	} else if err != nil {
 		return err
 	}
 	return f.runSuite(ctx, x, p, s, printResult)

@@ -46,7 +46,7 @@ func moveToFront[T any](all []T, i int) []T {
 }
 
 // Plan returns the plans of both versions and of the upgrade between them. It replaces version queries
-// in OldVersion and NewVersion with releases. If HasNothingNewer is true afterwards, the plan must not be used.
+// in OldVersion and NewVersion with releases. If HasNothingNewer is true afterwards, the plan is only valid for Run.
 func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 	return exit.CallInterruptibly(ctx, func() (GatePlan, error) {
 		if err := f.resolveVersions(); err != nil {
