@@ -126,7 +126,8 @@ func setupOf(m *campaign.Manifest, c plan.Cell, verdicts []judge.Verdict) histor
 	for id, limit := range c.GuardLimits {
 		s.Settings["limit of "+id] = fmt.Sprint(limit)
 	}
-	_, s.Settings[manifestsSetting] = digestParams(c)
+	_, fromManifests := digestParams(c)
+	maps.Copy(s.Settings, fromManifests)
 	if m.Gate == nil && m.Chaos == nil {
 		s.Settings["gate.claims"], s.Settings["gate.guards"] = c.Gate.Claims, c.Gate.Guards
 	}
@@ -134,19 +135,35 @@ func setupOf(m *campaign.Manifest, c plan.Cell, verdicts []judge.Verdict) histor
 	return s
 }
 
-// digestParams returns a digest of the cell's parameters and one of the user's manifests, if
-// any. Defaults are left out, so that a parameter that a later release adds
-// is not a difference.
-func digestParams(c plan.Cell) (params, manifests string) {
+// maxSettingLength is the length above which a parameter's value is replaced by its digest.
+const maxSettingLength = 100
+
+// digestParams returns a digest of the cell's parameters. Defaults are left out, so that a parameter
+// that a later release adds is not a difference. settings has a digest of the user's manifests, if any,
+// and the values of the parameters that were read from them.
+func digestParams(c plan.Cell) (params string, settings map[string]string) {
 	var fields, defaults map[string]any
 	if json.Unmarshal(c.Params, &fields) != nil {
-		return digest(string(c.Params)), ""
+		return digest(string(c.Params)), nil
 	}
 	if s, err := scenarios.Get(c.Scenario); err == nil {
 		text, _ := json.Marshal(s.Defaults()) // parameters are stored as JSON
 		_ = json.Unmarshal(text, &defaults)
 	}
-	content := map[string]any{}
+	content, settings := map[string]any{}, map[string]string{}
+	for _, key := range []string{"subject", "origin"} {
+		source, _ := fields[key].(map[string]any)
+		read, _ := source["fields"].(map[string]any)
+		for name := range read {
+			if value, ok := fields[name]; ok {
+				text, _ := json.Marshal(value) // the value came from JSON
+				if settings[name] = strings.ReplaceAll(string(text), `"`, ""); len(settings[name]) > maxSettingLength {
+					settings[name] = digest(value)
+				}
+				delete(fields, name)
+			}
+		}
+	}
 	for key, value := range fields {
 		object, _ := value.(map[string]any)
 		switch key {
@@ -167,9 +184,9 @@ func digestParams(c plan.Cell) (params, manifests string) {
 		delete(fields, key)
 	}
 	if len(content) > 0 {
-		manifests = digest(content)
+		settings[manifestsSetting] = digest(content)
 	}
-	return digest(fields), manifests
+	return digest(fields), settings
 }
 
 // digest returns a short hash of a value's JSON.

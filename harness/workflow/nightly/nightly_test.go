@@ -212,6 +212,18 @@ func TestChangedInputsAreNamed(t *testing.T) {
 	}
 }
 
+func TestEditedFieldOfAManifestIsNamed(t *testing.T) {
+	t.Parallel()
+	results, r := t.TempDir(), recorded(noWindow, "v1.8.3")
+	for i, window := range []int{0, 3} {
+		r.cell.Params = fmt.Appendf(nil, `{"rollbackWindow": %d, "subject": {"fields": {"rollbackWindow": "spec.rollbackWindow"}}}`, window)
+		writeCampaign(t, results, i+1, campaign.Manifest{}, r)
+	}
+	if h := load(t, "", results); len(h.Changes) != 1 || h.Changes[0].Description != "rollbackWindow 0 → 3" {
+		t.Errorf("got the changes %v", h.Changes)
+	}
+}
+
 func TestDifferentManifestsAreDifferentDrills(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
