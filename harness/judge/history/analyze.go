@@ -69,7 +69,9 @@ func groupNights(records []*Record) []Night {
 			}
 			return cellKey{r.Drill, c.Name, ""}
 		}
-		isRerun := func(later *Record) bool { return later.Drill == r.Drill && later.UpToDate != r.UpToDate && !sideBySide[r.Drill] }
+		isRerun := func(later *Record) bool {
+			return later.Drill == r.Drill && later.UpToDate != r.UpToDate && !sideBySide[r.Drill]
+		}
 		if nights == nil || end.Sub(r.Began) > nightLength || slices.ContainsFunc(nights[len(nights)-1].Campaigns, isRerun) ||
 			slices.ContainsFunc(r.Cells, func(c CellRecord) bool { return seen[keyOf(c)] }) {
 			nights, end = append(nights, Night{}), r.Began
