@@ -130,9 +130,10 @@ func TestUnreachableSourceIsOneError(t *testing.T) {
 func TestResolvedVariableReplacesTheSources(t *testing.T) {
 	_, requests := useModuleProxy(t, "v1.10.1")
 	for value, want := range map[string]string{
-		"kubernetes@latest=v1.34.3,argo-rollouts@v1.9.x=v1.9.0": "argo-rollouts v1.9.x is v1.9.0",
-		"argo-rollouts@v1.9.x=v1.8.3":                           "RECKON_RESOLVED: invalid entry",
-		"v1.9.0":                                                "RECKON_RESOLVED: invalid entry",
+		"kubernetes@latest=v1.34.3,argo-rollouts@v1.9.x=v1.9.0":   "argo-rollouts v1.9.x is v1.9.0",
+		"argo-rollouts@v1.9.x=v1.8.3":                             "RECKON_RESOLVED: invalid entry",
+		"v1.9.0":                                                  "RECKON_RESOLVED: invalid entry",
+		"argo-rollouts@v1.9.x=v1.9.0,argo-rollouts@v1.9.x=v1.9.1": "two different releases",
 	} {
 		t.Setenv("RECKON_RESOLVED", value)
 		// The wrong hash ends the command after planning.

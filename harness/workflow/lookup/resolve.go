@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/semver"
@@ -32,6 +33,9 @@ func ParseResolved(text string) ([]plan.Resolution, error) {
 		if m == nil || m[2] != scenario.Latest && m[2] != semver.MajorMinor(m[3])+".x" {
 			return nil, fmt.Errorf("%s: invalid entry %q, expected COMPONENT@QUERY=RELEASE, such as argo-rollouts@v1.9.x=v1.9.2",
 				ResolvedEnvVar, entry)
+		}
+		if slices.ContainsFunc(out, func(r plan.Resolution) bool { return r.Component == m[1] && r.Query == m[2] && r.Version != m[3] }) {
+			return nil, fmt.Errorf("%s: %s@%s has two different releases; remove one of them", ResolvedEnvVar, m[1], m[2])
 		}
 		out = append(out, plan.Resolution{Component: m[1], Query: m[2], Version: m[3]})
 	}

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -23,7 +24,7 @@ func (s *Search) PrintResult(page *report.Printer, out Result, status report.Com
 	page.PrintParagraph("  ", s.describeInput())
 	if runs := out.confirmations(); len(runs) > 0 {
 		confirmed := lists.Count(runs, func(c FaultConfirmation) bool { return c.Outcome == judge.Pass })
-		page.PrintParagraph("  ", fmt.Sprintf("The real controller confirmed the prediction in %d of %s.", confirmed, pluralize(len(runs), "run")))
+		page.PrintParagraph("  ", fmt.Sprintf("The real controller confirmed the prediction in %d of %s.", confirmed, plural.Count(len(runs), "run")))
 	}
 	for _, note := range out.Notes {
 		page.PrintParagraph("  Note: ", note)
@@ -52,7 +53,7 @@ func (f Result) headline() (word, sentence, exitReason string) {
 			word = "DIFFERENT"
 		}
 		return word, fmt.Sprintf("with the script [%s], %s", strings.Join(first.Moves, ", "), first.Descriptions[0]),
-			"the search found " + pluralize(len(f.Faults)+f.OmittedFaultCount, "script") + " with a problem"
+			"the search found " + plural.Count(len(f.Faults)+f.OmittedFaultCount, "script") + " with a problem"
 	}
 	none := "no problem"
 	if len(f.Information) > 0 {
@@ -99,7 +100,7 @@ func (s *Search) describeInput() string {
 
 func (s *Search) printFault(page *report.Printer, n int, w HarmfulScript) {
 	page.PrintParagraph(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", problemTitles(w.Problems),
-		pluralize(w.moves, "move"), strings.Join(w.Moves, ", ")))
+		plural.Count(w.moves, "move"), strings.Join(w.Moves, ", ")))
 	field := func(name string, texts ...string) {
 		for _, text := range texts {
 			page.PrintParagraph(fmt.Sprintf("   %-11s", name+":"), text)
@@ -136,13 +137,6 @@ func problemTitles(ids []string) string {
 		}
 		return title + " (" + id + ")"
 	}), ", ")
-}
-
-func pluralize(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // describeReleases lists the releases that have the fault.
@@ -188,14 +182,14 @@ func (f Result) searchedScripts() string {
 	if f.AllStatesExplored {
 		return "scripts of any length"
 	}
-	return "scripts of up to " + pluralize(f.SearchedDepth, "move")
+	return "scripts of up to " + plural.Count(f.SearchedDepth, "move")
 }
 
 // summary describes how deep the search went and which problems it did not find.
 func (f Result) summary() string {
 	out := []string{fmt.Sprintf("Simulated all %s (%d states).", f.searchedScripts(), f.StatesReached)}
 	if f.OmittedFaultCount > 0 {
-		out = append(out, fmt.Sprintf("Not shown: %s with a problem; --most 0 lists all.", pluralize(f.OmittedFaultCount, "more script")))
+		out = append(out, fmt.Sprintf("Not shown: %s with a problem; --most 0 lists all.", plural.Count(f.OmittedFaultCount, "more script")))
 	}
 	if len(f.UnmodeledVersions) > 0 {
 		out = append(out, fmt.Sprintf("Reckon has no model of %s, so it simulated the nearest modeled release.",
