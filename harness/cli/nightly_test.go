@@ -204,8 +204,9 @@ func TestNightlyJobsNotifyOnlyOfChanges(t *testing.T) {
 		return string(text)
 	}
 	source := t.TempDir()
+	script := regexp.MustCompile(`tested=v\S+`).ReplaceAllString(read(".ci/nightly"), "tested=v1.8.3") // the proxy's latest release
 	if err := writeTree(source, map[string]string{"reckon.sh": replayingReckon, "Makefile": replayingMakefile,
-		"ci/drill.yaml": read("docs/ci/drill.yaml"), ".ci/nightly": read(".ci/nightly")}); err != nil {
+		"ci/drill.yaml": read("docs/ci/drill.yaml"), ".ci/nightly": script}); err != nil {
 		t.Fatal(err)
 	}
 	(&ciJob{t: t, dir: source}).run("chmod +x .ci/nightly; git init -q; git add .; "+

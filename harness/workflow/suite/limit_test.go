@@ -131,7 +131,7 @@ func runSuite(root string) error {
 		},
 	}
 	results, err := s.RunWithGinkgo(context.Background(), suite.Options{})
-	if err != nil {
+	if err := errors.Join(err, e.Close(context.Background())); err != nil {
 		return err
 	}
 	for _, r := range results {
