@@ -108,7 +108,7 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 	has := map[string]string{} // cell name to the input that has it
 	for _, p := range inputs {
 		if p.PlanHash != first.PlanHash {
-			wrong = append(wrong, fmt.Sprintf("%s has plan hash %s, but %s has %s", first.name(), first.PlanHash, p.name(), p.PlanHash))
+			wrong = append(wrong, describePlanMismatch(first, p))
 			continue
 		}
 		if p.shardCount() != first.shardCount() || !slices.Equal(p.allCells(), first.allCells()) {
@@ -131,6 +131,20 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 		return nil, nil
 	}
 	return first.missing(inputs, absent), nil
+}
+
+// describePlanMismatch explains why two inputs have different plans. A release can appear between
+// the starts of two shards.
+func describePlanMismatch(a, b MergeInput) string {
+	for _, ra := range a.Plan.Resolved {
+		for _, rb := range b.Plan.Resolved {
+			if ra.Component == rb.Component && ra.Query == rb.Query && ra.Version != rb.Version {
+				return fmt.Sprintf("%s in %s, but %s in %s; run all shards with the variable that `reckon plan -o env` prints",
+					ra, a.name(), rb.Version, b.name())
+			}
+		}
+	}
+	return fmt.Sprintf("%s has plan hash %s, but %s has %s", a.name(), a.PlanHash, b.name(), b.PlanHash)
 }
 
 // missing returns the names of the shards that are not among inputs. If all shards are present, it

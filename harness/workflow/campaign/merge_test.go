@@ -152,6 +152,21 @@ func TestIncompatibleShardsAreReported(t *testing.T) {
 	}
 }
 
+func TestShardsWithDifferentLatestReleasesAreReported(t *testing.T) {
+	t.Parallel()
+	var inputs []campaign.MergeInput
+	for _, release := range []string{"v1.9.2", "v1.10.1"} {
+		p := &plan.Plan{Resolved: []plan.Resolution{{Component: "argo-rollouts", Query: "latest", Version: release}}}
+		inputs = append(inputs, campaign.MergeInput{Manifest: &campaign.Manifest{Plan: p, PlanHash: p.Hash()}})
+	}
+	_, err := campaign.FindMissingShardsOrCells(inputs)
+	for _, want := range []string{"argo-rollouts latest is v1.9.2 in ", ", but v1.10.1 in ", "reckon plan -o env"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}
+
 func firstRun(t *testing.T, results string) engine.RunDir {
 	t.Helper()
 	runs, err := filepath.Glob(filepath.Join(results, engine.RunsDir, "*"))
