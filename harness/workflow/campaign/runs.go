@@ -125,6 +125,18 @@ func (x RunIndex) Verdicts(campaignID string, c plan.Cell) (verdicts []judge.Ver
 	return verdicts, dirs
 }
 
+// VerdictError returns the error of the first verdict of a campaign's cell that exists but cannot be read.
+func (x RunIndex) VerdictError(campaignID string, c plan.Cell) error {
+	for n := 1; n <= c.Repetitions; n++ {
+		for _, dir := range x.byCampaign[campaignID][slot{c.Name, n}] {
+			if _, err := readVerdict(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return fmt.Errorf("cannot read %s of run %s: %w", engine.VerdictFile, filepath.Base(string(dir)), err)
+			}
+		}
+	}
+	return nil
+}
+
 // RunDirsWithVerdict returns one run directory per repetition: the one with a final verdict, or else the
 // last one with any verdict.
 func (m *Manifest) RunDirsWithVerdict(results string) ([]engine.RunDir, error) {

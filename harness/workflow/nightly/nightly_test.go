@@ -368,6 +368,18 @@ func TestDamagedResultsDirectory(t *testing.T) {
 	}
 }
 
+func TestTruncatedVerdictIsNamed(t *testing.T) {
+	t.Parallel()
+	results := t.TempDir()
+	writeCampaign(t, results, 1, campaign.Manifest{}, recorded(noWindow, "v1.8.3"))
+	path := must(filepath.Glob(filepath.Join(results, engine.RunsDir, "*", engine.VerdictFile)))[0]
+	if err := os.Truncate(path, 100); err != nil {
+		t.Fatal(err)
+	}
+	wantCells(t, load(t, "", results), "rollback-window[no window]: no result: not run: cannot read verdict.json of run "+
+		filepath.Base(filepath.Dir(path))+": unexpected end of JSON input")
+}
+
 func TestBadInputIsRefused(t *testing.T) {
 	t.Parallel()
 	results, other := t.TempDir(), filepath.Join(t.TempDir(), "drill.yaml")

@@ -81,10 +81,13 @@ func (b *recordBuilder) recordCell(cell plan.Cell, verdicts []judge.Verdict, dir
 	out := history.CellRecord{Result: history.Safe}
 	out.Name, out.Variant = splitName(cell)
 	out.Params, _ = digestParams(cell)
+	var labels, reasons []string
 	if len(verdicts) < max(cell.Repetitions, 1) {
 		out.Result = history.NotRun
+		if err := b.runs.VerdictError(b.ID, cell); err != nil {
+			reasons = append(reasons, err.Error())
+		}
 	}
-	var labels, reasons []string
 	worstRank := math.MaxInt
 	for i, v := range verdicts {
 		h := report.HeadlineOf(v)
