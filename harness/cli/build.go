@@ -148,6 +148,9 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 			progress.PrintError(a.Err, fmt.Sprintf("warning: %s %s was downloaded, so it only runs where the address ::1 exists; "+
 				"compile it with --source module to make it run anywhere", artifact.Component, artifact.Version))
 		}
+		if len(artifact.Images)+len(artifact.Binaries) == 0 {
+			fmt.Fprintf(a.Out, "%s %s  %s\n", artifact.Component, artifact.Version, artifact.AssetsDir)
+		}
 		for _, img := range artifact.Images {
 			fmt.Fprintf(a.Out, "%s %s  %s  %s@%s\n", artifact.Component, artifact.Version, img.Path, img.Ref, img.Digest)
 		}
