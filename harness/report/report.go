@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // RunData holds everything that a report shows about one run. Text and Markdown reports need only
@@ -54,12 +55,12 @@ func number(v float64) string { return series.Number(v).String() }
 // formatSeconds formats seconds, which the judge has already rounded to milliseconds.
 func formatSeconds(s float64) string { return strconv.FormatFloat(s, 'f', -1, 64) + " s" }
 
-// count formats a number with a noun in the singular or plural: "1 claim", "7 claims".
+// count is like plural.Count, but groups thousands: "1,200 claims".
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
-	return groupThousands(int64(n)) + " " + noun + "s"
+	return groupThousands(int64(n)) + " " + plural.Of(noun)
 }
 
 // groupThousands formats an integer with commas between thousands.
