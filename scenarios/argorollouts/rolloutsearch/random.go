@@ -16,9 +16,10 @@ func (r *SearchTarget) RandomScript(random *rand.Rand, opening rollout.Script, n
 		var move rollout.ScriptMove
 		if len(steps) < len(opening) {
 			move = opening[len(steps)]
-		} else {
-			all := g.moves(at)
+		} else if all := g.moves(at); len(all) > 0 {
 			move = all[random.IntN(len(all))]
+		} else {
+			break
 		}
 		stops := g.apply(at, move, noneKnown).stops
 		if len(stops) == 0 {
