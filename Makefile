@@ -74,7 +74,7 @@ test-recordings: TIER = wide
 test-recordings:
 	$(SHARED) $(TEST) -short ./scenarios/... ./harness/workflow/importer
 
-# 200 random scripts on a real controller, which takes 45 minutes on two cores.
+# Runs 200 random scripts on a real controller.
 RANDOM_ON ?= v1.10.1
 RANDOM_SEED ?= 1
 test-random: build
