@@ -39,6 +39,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/util/testutil/await"
 	"reckon.dev/reckon/harness/workflow/engine"
 )
@@ -114,7 +115,7 @@ spec:
   template:
     metadata: {labels: {app: checkout}}
     spec:
-      readinessGates: [{conditionType: shop/started}]
+      readinessGates: [{conditionType: ` + cluster.ReadinessGate + `}]
       containers: [{name: app, image: "shop/checkout:1", env: [{name: TOKEN, value: hidden}]}]
   strategy:
     canary:
@@ -329,7 +330,7 @@ func (s *shop) startPods(ctx context.Context) {
 				continue
 			}
 			before := pod.DeepCopy()
-			pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: "shop/started", Status: corev1.ConditionTrue})
+			pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: cluster.ReadinessGate, Status: corev1.ConditionTrue})
 			_ = s.client.Status().Patch(ctx, &pod, client.StrategicMergeFrom(before)) // the pod may have been deleted
 			s.awaitStartedPodsInStatus(ctx)
 			break
@@ -364,7 +365,7 @@ func (s *shop) awaitStartedPodsInStatus(ctx context.Context) {
 }
 
 func isStarted(pod corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == "shop/started" })
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == cluster.ReadinessGate })
 }
 
 // writes returns the ServiceAccount's writes according to the audit log.
