@@ -133,15 +133,13 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 	return first.missing(inputs, absent), nil
 }
 
-// describePlanMismatch explains why two inputs have different plans. A release can appear between
-// the starts of two shards.
+// describePlanMismatch explains why two inputs have different plans. Two shards resolve "latest"
+// differently if a release is published between their starts.
 func describePlanMismatch(a, b MergeInput) string {
-	for _, ra := range a.Plan.Resolved {
-		for _, rb := range b.Plan.Resolved {
-			if ra.Component == rb.Component && ra.Query == rb.Query && ra.Version != rb.Version {
-				return fmt.Sprintf("%s in %s, but %s in %s; run all shards with the variable that `reckon plan -o env` prints",
-					ra, a.name(), rb.Version, b.name())
-			}
+	for _, r := range a.Plan.Resolved {
+		if i := slices.IndexFunc(b.Plan.Resolved, r.ConflictsWith); i >= 0 {
+			return fmt.Sprintf("%s in %s, but %s in %s; run all shards with the variable that `reckon plan -o env` prints",
+				r, a.name(), b.Plan.Resolved[i].Version, b.name())
 		}
 	}
 	return fmt.Sprintf("%s has plan hash %s, but %s has %s", a.name(), a.PlanHash, b.name(), b.PlanHash)

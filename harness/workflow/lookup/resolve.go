@@ -34,10 +34,11 @@ func ParseResolved(text string) ([]plan.Resolution, error) {
 			return nil, fmt.Errorf("%s: invalid entry %q, expected COMPONENT@QUERY=RELEASE, such as argo-rollouts@v1.9.x=v1.9.2",
 				ResolvedEnvVar, entry)
 		}
-		if slices.ContainsFunc(out, func(r plan.Resolution) bool { return r.Component == m[1] && r.Query == m[2] && r.Version != m[3] }) {
-			return nil, fmt.Errorf("%s: %s@%s has two different releases; remove one of them", ResolvedEnvVar, m[1], m[2])
+		r := plan.Resolution{Component: m[1], Query: m[2], Version: m[3]}
+		if slices.ContainsFunc(out, r.ConflictsWith) {
+			return nil, fmt.Errorf("%s: %s@%s has two different releases; remove one of them", ResolvedEnvVar, r.Component, r.Query)
 		}
-		out = append(out, plan.Resolution{Component: m[1], Query: m[2], Version: m[3]})
+		out = append(out, r)
 	}
 	return out, nil
 }

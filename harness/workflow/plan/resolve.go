@@ -18,6 +18,11 @@ type Resolution struct {
 
 func (r Resolution) String() string { return r.Component + " " + r.Query + " is " + r.Version }
 
+// ConflictsWith reports whether other has a different release for the same component and query.
+func (r Resolution) ConflictsWith(other Resolution) bool {
+	return r.Component == other.Component && r.Query == other.Query && r.Version != other.Version
+}
+
 // A Resolver returns the release for a version query. It must return the same one on every call.
 type Resolver func(component, query string) (string, error)
 
