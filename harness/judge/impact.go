@@ -43,7 +43,7 @@ type Peak struct {
 
 // IsPredictedUnsafe reports whether the model predicts a value above the guard's limit.
 func (g Guard) IsPredictedUnsafe() bool {
-	return g.PredictedWorst != nil && *g.PredictedWorst > g.Limit
+	return g.PredictedWorst != nil && Exceeds(*g.PredictedWorst, g.Limit)
 }
 
 // PredictedImpact returns the words after "would" for a guard that is predicted to be unsafe: "send

@@ -2,9 +2,20 @@ package judge
 
 import (
 	"fmt"
+	"math"
 
 	"reckon.dev/reckon/harness/recording/series"
 )
+
+// roundingTolerance is the relative error that floating-point arithmetic may add to a value. It is far
+// below the effect of one pod or one request.
+const roundingTolerance = 1e-9
+
+// Exceeds reports whether a value is above a limit by more than a rounding error. Every comparison with a
+// safety limit uses it: the load on 6 of 9 pods can be computed as 1.5000000000000002, and is within 1.5.
+func Exceeds(value, limit float64) bool {
+	return value-limit > roundingTolerance*max(1, math.Abs(limit))
+}
 
 // GuardLimit returns the drill's limit for a guard, or the fallback if it sets none.
 func GuardLimit(limits map[string]float64, id string, fallback float64) float64 {

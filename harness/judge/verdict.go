@@ -337,7 +337,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	value := worst.Points[0].Value.Num
 	r.Worst, r.SecondsAboveLimit, r.Samples = &value, round(tooLong), len(states)
 	r.AtSec, r.Objects = roundPtr(&worst.Since), distinctRefs(worst.Points)
-	if value <= g.Limit {
+	if !Exceeds(value, g.Limit) {
 		f := checkGaps(set, in, false, Finding{Status: StatusHeld}, g.Series)
 		r.Status, r.Why = f.Status, f.Reason
 		return r, nil
@@ -368,7 +368,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 func above(states []series.JointState, limit float64) []series.Point {
 	var out []series.Point
 	for _, st := range states {
-		if p := st.Points[0]; p.Value.Num > limit {
+		if p := st.Points[0]; Exceeds(p.Value.Num, limit) {
 			out = append(out, p)
 		}
 	}
@@ -382,7 +382,7 @@ func worstOf(states []series.JointState, limit float64) (worst series.JointState
 		if i == 0 || value > worst.Points[0].Value.Num {
 			worst = st
 		}
-		if value > limit {
+		if Exceeds(value, limit) {
 			above += st.Until - st.Since
 		}
 	}

@@ -77,7 +77,7 @@ func claimWord(c judge.ClaimResult, gate judge.Gate) string {
 func guardWord(g judge.GuardResult) string {
 	known := g.PredictedWorst != nil && g.Worst != nil
 	switch {
-	case g.Status == judge.StatusHeld && known && *g.PredictedWorst > g.Limit:
+	case g.Status == judge.StatusHeld && known && judge.Exceeds(*g.PredictedWorst, g.Limit):
 		return labelOK + " (predicted unsafe)"
 	case g.Status == judge.StatusHeld:
 		return labelOK
@@ -89,7 +89,7 @@ func guardWord(g judge.GuardResult) string {
 		return labelExceeded + " (as predicted)"
 	case brokeUnexpectedly(g):
 		return labelExceeded + " (predicted safe)"
-	case *g.Worst > *g.PredictedWorst:
+	case judge.Exceeds(*g.Worst, *g.PredictedWorst):
 		return labelExceeded + " (worse than predicted)"
 	}
 	return labelExceeded + " (milder than predicted)"
@@ -139,7 +139,7 @@ func matchesPrediction(v judge.Verdict) bool {
 
 // brokeUnexpectedly reports whether g broke although the model predicted a value within its limit.
 func brokeUnexpectedly(g judge.GuardResult) bool {
-	return g.Status == judge.StatusBroken && g.PredictedWorst != nil && *g.PredictedWorst <= g.Limit
+	return g.Status == judge.StatusBroken && g.PredictedWorst != nil && !judge.Exceeds(*g.PredictedWorst, g.Limit)
 }
 
 // isSurprising reports whether the run contradicts the model, by a wrong claim or by an exceeded

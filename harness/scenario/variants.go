@@ -60,7 +60,7 @@ func (v Variant) flippedGuards(now, then []judge.Guard) []judge.DecisiveParam {
 			continue
 		}
 		worst := *then[i].PredictedWorst
-		if safe := worst <= then[i].Limit; safe != (*g.PredictedWorst <= g.Limit) {
+		if safe := !then[i].IsPredictedUnsafe(); safe == g.IsPredictedUnsafe() {
 			out = append(out, judge.DecisiveParam{Guard: g.ID, Param: v.Name, Current: v.OldValue,
 				Alternative: v.NewValue, Worst: worst, SafeWithAlternative: safe})
 		}

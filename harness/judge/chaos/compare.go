@@ -198,7 +198,7 @@ func compareGuards(undisturbed []Run, v judge.Verdict) (worse []Difference, unkn
 		if g.Unit == judge.UnitSeconds {
 			threshold *= slowFactor
 		}
-		if g.Status != judge.StatusBroken || *g.Worst <= threshold {
+		if g.Status != judge.StatusBroken || !judge.Exceeds(*g.Worst, threshold) {
 			continue
 		}
 		if !known {

@@ -330,7 +330,7 @@ func withinPrediction(rs []judge.GuardResult) bool {
 		if r.PredictedWorst == nil || r.Worst == nil || r.Status == judge.Inconclusive {
 			return true
 		}
-		return (*r.PredictedWorst > r.Limit) != (r.Status == judge.StatusBroken) ||
+		return judge.Exceeds(*r.PredictedWorst, r.Limit) != (r.Status == judge.StatusBroken) ||
 			*r.Worst > *r.PredictedWorst && number(*r.Worst) != number(*r.PredictedWorst)
 	})
 }

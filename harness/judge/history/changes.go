@@ -162,7 +162,7 @@ func valueChanges(c *Cell, all []observation) (out []Change) {
 // isNoise reports whether value lies within the range of the earlier values, within their prediction
 // interval, or close to their mean. A guard's first value above its limit is never noise.
 func isNoise(value float64, earlier []float64, m Measure) bool {
-	if m.Kind == Guard && value > m.Limit && slices.Max(earlier) <= m.Limit {
+	if m.Kind == Guard && judge.Exceeds(value, m.Limit) && !judge.Exceeds(slices.Max(earlier), m.Limit) {
 		return false
 	}
 	n, mean, squares := float64(len(earlier)), 0.0, 0.0

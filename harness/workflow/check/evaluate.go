@@ -36,7 +36,7 @@ type evaluation struct {
 func (a evaluation) worseThan(than evaluation) bool {
 	return slices.ContainsFunc(a.violations, func(h findings.Violation) bool {
 		return !slices.ContainsFunc(than.violations, func(other findings.Violation) bool {
-			return other.Guard == h.Guard && other.BadOutcome == h.BadOutcome && other.Worst >= h.Worst
+			return other.Guard == h.Guard && other.BadOutcome == h.BadOutcome && !judge.Exceeds(h.Worst, other.Worst)
 		})
 	})
 }

@@ -36,7 +36,9 @@ func setsFullWeight(step v1alpha1.CanaryStep) bool {
 
 // isOutage reports whether no traffic at all reaches a ready pod.
 func isOutage(violations []findings.Violation) bool {
-	return slices.ContainsFunc(violations, func(v findings.Violation) bool { return v.Guard == runner.GuardNoReadyPodTraffic && v.Worst >= 100 })
+	return slices.ContainsFunc(violations, func(v findings.Violation) bool {
+		return v.Guard == runner.GuardNoReadyPodTraffic && !judge.Exceeds(100, v.Worst)
+	})
 }
 
 // emulatesRecreate reports whether a canary is configured like a Deployment's Recreate strategy,

@@ -77,7 +77,7 @@ func printPredictedGuards(page *report.Printer, k CellResult, show Details) {
 		result := "ok"
 		if g.Expected == nil {
 			result = "not predicted"
-		} else if *g.Expected > g.Limit {
+		} else if judge.Exceeds(*g.Expected, g.Limit) {
 			result = "EXCEEDED"
 		}
 		rows = append(rows, []string{show.name(g.Title, g.ID), report.FormatOptional(g.Expected, g.Unit),

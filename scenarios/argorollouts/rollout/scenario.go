@@ -278,7 +278,7 @@ func (p *Params) productionNotes(version string, limits map[string]float64) []st
 			continue
 		}
 		text := strings.ToLower(g.Title) + " " + judge.FormatValue(*g.PredictedWorst, prediction.GuardUnit(g))
-		if *g.PredictedWorst > g.Limit {
+		if g.IsPredictedUnsafe() {
 			text += " (unsafe)"
 		}
 		out = append(out, text)

@@ -3,6 +3,7 @@ package rolloutsearch
 import (
 	"slices"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
@@ -103,7 +104,7 @@ func (r *SearchTarget) monitor(s *state) *guardMonitor {
 
 func (w *guardMonitor) observe(at *rollouts.World) {
 	for id, value := range w.meter.Measure(at, w.of.replicas, w.of.effectiveReady).All() {
-		if w.isEnabled(id) && value > w.ViolationLimits[id] && !containsViolation(w.broken, id) {
+		if w.isEnabled(id) && judge.Exceeds(value, w.ViolationLimits[id]) && !containsViolation(w.broken, id) {
 			w.broken = append(w.broken, ruleViolation{id: id, rules: w.of.machine().DecidingRules()})
 		}
 	}
@@ -176,7 +177,7 @@ func (r *SearchTarget) collectViolations(s *state, w *guardMonitor, annotate fun
 	here := s.machine().DecidingRules()
 	if f, include := annotate(ruleViolation{id: runner.GuardNoReadyPodTraffic, rules: here}); include && r.isEnabled(runner.GuardNoReadyPodTraffic) &&
 		!containsViolation(w.broken, runner.GuardNoReadyPodTraffic) &&
-		r.strandedTraffic(s) > r.ViolationLimits[runner.GuardNoReadyPodTraffic] {
+		judge.Exceeds(r.strandedTraffic(s), r.ViolationLimits[runner.GuardNoReadyPodTraffic]) {
 		out = append(out, f)
 	}
 	if f, include := annotate(ruleViolation{id: ViolationStuck, rules: here}); include && r.isEnabled(ViolationStuck) &&

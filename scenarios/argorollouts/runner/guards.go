@@ -111,7 +111,7 @@ func (p *RolloutPlan) PredictGuards(limits map[string]float64) (out []judge.Guar
 		for i, value := range values {
 			if v := value(l); v > *out[i].PredictedWorst {
 				*out[i].PredictedWorst = v
-				if v > out[i].Limit {
+				if judge.Exceeds(v, out[i].Limit) {
 					peaks[i].copyFrom(l)
 				}
 			}

@@ -250,7 +250,7 @@ func (m *sidecarMeter) points(in series.Interval, limit float64) (out []series.P
 			}
 			point.Value = series.Value{Num: p.percent, Text: text}
 		}
-		out, isExceeded = append(out, point), isExceeded || p.percent > limit && until > in.From
+		out, isExceeded = append(out, point), isExceeded || judge.Exceeds(p.percent, limit) && until > in.From
 	}
 	return out, isExceeded
 }

@@ -344,7 +344,7 @@ func steadyState(p *rollout.Params, left rollout.InterruptedState) SteadyState {
 	out := SteadyState{StableHash: name(left.StableVersion), DesiredHash: name(left.DesiredVersion),
 		CanaryWeight: left.CanaryWeight, Aborted: left.Aborted}
 	for _, g := range left.Guards {
-		if *g.PredictedWorst > g.Limit {
+		if g.IsPredictedUnsafe() {
 			out.ExceededGuards = append(out.ExceededGuards, fmt.Sprintf("%s %g", g.ID, *g.PredictedWorst))
 		}
 	}

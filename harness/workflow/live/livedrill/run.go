@@ -261,7 +261,7 @@ func (w *supervisor) check(now *infer.RolloutState, r *infer.MoveDetector) error
 		return nil
 	}
 	for _, g := range now.Params.GuardsBeforeFirstMove(now.Rules, w.drill.GuardLimits) {
-		if *g.PredictedWorst > g.Limit {
+		if g.IsPredictedUnsafe() {
 			return stopped("guard %s exceeded its limit: %g, limit %g", g.ID, *g.PredictedWorst, g.Limit)
 		}
 	}

@@ -75,7 +75,7 @@ func surprising(g judge.GuardResult) bool {
 	if g.PredictedWorst == nil || g.Worst == nil {
 		return false
 	}
-	foreseen, broken := *g.PredictedWorst > g.Limit, g.Status == judge.StatusBroken
+	foreseen, broken := judge.Exceeds(*g.PredictedWorst, g.Limit), g.Status == judge.StatusBroken
 	worse := *g.Worst > *g.PredictedWorst && number(*g.Worst) != number(*g.PredictedWorst) // ratios carry rounding errors
 	return foreseen != broken || broken && worse
 }
@@ -129,7 +129,7 @@ func (s cellResult) describePrediction(id string) string {
 func (s cellResult) unsafe() []string {
 	var out []string
 	for _, g := range s.representative.Verdict.Guards {
-		if worst := s.worst(g); worst != nil && *worst > g.Limit {
+		if worst := s.worst(g); worst != nil && judge.Exceeds(*worst, g.Limit) {
 			out = append(out, g.ID)
 		}
 	}
