@@ -214,7 +214,7 @@ func (x *expansion) generateMerge(g *combination, outer parameters, depth int) (
 		for _, set := range sets {
 			key := mergeKey(set.values, g.MergeKeys)
 			if seen[key] {
-				return nil, fmt.Errorf("two parameter sets have the same merge keys %s", key)
+				return nil, fmt.Errorf("two parameter sets have the same merge keys %s%s", key, x.nestedKeyHint(set.values, g.MergeKeys))
 			}
 			seen[key] = true
 			if i == 0 {
@@ -230,15 +230,24 @@ func (x *expansion) generateMerge(g *combination, outer parameters, depth int) (
 	return out, nil
 }
 
+// mergeKey identifies a parameter set. Like Argo CD, it does not look into nested parameters.
 func mergeKey(values parameters, keys []string) string {
 	picked := parameters{}
 	for _, key := range keys {
-		if picked[key] = values[key]; picked[key] == nil {
-			picked[key] = flatten(values)[key]
-		}
+		picked[key] = values[key]
 	}
 	text, _ := json.Marshal(picked) // parameters come from JSON
 	return string(text)
+}
+
+// nestedKeyHint explains why a merge key has no value, if it is the path of a nested parameter.
+func (x *expansion) nestedKeyHint(values parameters, keys []string) string {
+	for _, key := range keys {
+		if x.GoTemplate && values[key] == nil && flatten(values)[key] != nil {
+			return fmt.Sprintf("; with goTemplate, Argo CD cannot merge on a nested key such as %s", key)
+		}
+	}
+	return ""
 }
 
 // addValues renders the values field of a generator and adds it to the generator's parameters.

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/appset"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -28,8 +30,9 @@ var (
 		"Check out that revision and check it there."}
 	causeAssumedRevision = cause{manifest.RiskNone, "rendered from this checkout, but the Application deploys another Git revision",
 		"Check out that revision to check what is deployed now."}
-	causeNoSource     = cause{manifest.RiskNone, "the Application names no source", "Add the source, unless the object is a patch."}
-	causeUnknownField = cause{manifest.RiskNone, "the Application's source has an unknown field", "Correct or remove the field."}
+	causeUncheckedRollout = cause{manifest.RiskNone, "the chart's Rollout is not checked, because no Application of the chart is rendered", ""}
+	causeNoSource         = cause{manifest.RiskNone, "the Application names no source", "Add the source, unless the object is a patch."}
+	causeUnknownField     = cause{manifest.RiskNone, "the Application's source has an unknown field", "Correct or remove the field."}
 )
 
 // argoState is what the planner knows about Argo CD's objects.
@@ -55,6 +58,9 @@ type argoState struct {
 	claimed map[string]bool
 	// fileNames maps the absolute paths of the manifests that were found to their names.
 	fileNames map[string]string
+	// templates are the sources that have placeholders, and failedCharts the charts of invalid sources.
+	templates    []templateSource
+	failedCharts []*loadedChart
 	// deployedSize and deployedEntries count what the Applications of plain manifests have read.
 	deployedSize    bounded.Size
 	deployedEntries int
@@ -118,6 +124,10 @@ type application struct {
 	reload func(replacedFiles) (manifest.Object, error)
 	// assumesCluster is set if it was generated for a cluster that Argo CD may not have in this form.
 	assumesCluster bool
+	// set is the ApplicationSet that generated it, and createdBy the release whose output has it or
+	// that set. Both may be nil.
+	set       *manifest.Object
+	createdBy *rendering
 
 	label string
 	// missing describes a source that is not rendered, or is empty.
@@ -133,7 +143,7 @@ func isArgo(o manifest.Object, kind string) bool {
 // the charts and manifests that the Application deploys.
 func (p *planner) addObjects(objects []manifest.Object) {
 	var all []manifest.Object
-	for _, o := range objects {
+	for _, o := range p.withoutBootstrapReleases(objects) {
 		p.observe(o)
 		switch {
 		case isArgo(o, "Application"):
@@ -153,6 +163,7 @@ func (p *planner) addObjects(objects []manifest.Object) {
 // observe collects what an object tells about clusters and about the controller's version.
 func (p *planner) observe(o manifest.Object) {
 	p.findPinInObject(o)
+	p.flux.observeInstallation(o)
 	if c, ok := appset.ClusterOf(o.Unstructured); ok {
 		others := slices.DeleteFunc(p.argo.clusters, func(known appset.Cluster) bool { return known.Name == c.Name })
 		p.argo.clusters = append(others, c) // an overlay comes after its base
@@ -164,6 +175,7 @@ func (p *planner) planApplication(app *application) {
 	if !p.argo.isNew(app.Object) {
 		return
 	}
+	app.createdBy = p.releases[app.RenderingID]
 	sources, err := decodeSources(app, app.Object)
 	if err != nil {
 		p.addUnrendered(app.Object, causeInvalidSource, oneLine(err), "spec")
@@ -186,7 +198,9 @@ func (p *planner) planApplication(app *application) {
 			continue // this source only provides values files
 		}
 		if err := p.planSource(d); err != nil {
-			if !p.addIstioSource(d, err) {
+			if t, ok := p.asTemplate(d, err); ok {
+				p.argo.templates = append(p.argo.templates, t)
+			} else if !p.addIstioSource(d, err) {
 				p.reportSource(d, err)
 			}
 		} else if p.argo.sources[d.identity(p).name] = d; d.deploysOtherRevision() {
@@ -209,8 +223,12 @@ func (p *planner) reportMissingSource(app *application, detail string, field ...
 // still rendered, because Argo CD deploys it without them.
 func (p *planner) noteUnknownFields(d *appSource, layer sourceLayer) {
 	for _, w := range manifest.UnknownFields(layer.content, reflect.TypeFor[source](), nil) {
-		at := sourcePosition{layer.file, layer.find(yamlpos.SplitPath(w.Field)...)}
-		p.report(causeUnknownField.at(at.String(), d.String(), w.Text))
+		field := yamlpos.SplitPath(w.Field)
+		at := sourcePosition{layer.file, layer.find(field...)}.String()
+		if layer.file == d.File && d.app.createdBy != nil {
+			at = d.location(field...)
+		}
+		p.report(causeUnknownField.at(at, d.String(), w.Text))
 	}
 }
 
@@ -236,7 +254,8 @@ func (p *planner) reportSource(d *appSource, err error) {
 // planSource queues the chart, kustomization or manifests of one source.
 func (p *planner) planSource(d *appSource) error {
 	if err := p.locateSource(d); err != nil {
-		return err
+		_, conflict := d.explicitType() // Argo CD refuses it wherever the source is
+		return cmp.Or(conflict, err)
 	}
 	if err := d.applyOverrides(p.charts.repo, nil); err != nil {
 		return err
@@ -244,15 +263,14 @@ func (p *planner) planSource(d *appSource) error {
 	for _, override := range d.layers[1:] {
 		p.noteUnknownFields(d, override)
 	}
-	if d.Plugin != nil {
+	switch selected, err := p.typeOf(d); {
+	case err != nil:
+		return err
+	case selected == typePlugin:
 		return &sourceError{causePlugin, "it uses a config management plugin, which Reckon does not run", []string{"plugin"}}
-	}
-	isChart := p.charts.isChart(d.dir)
-	switch {
-	case d.Directory.Include != "" || d.Directory.Exclude != "":
-	case p.isKustomization(d.dir) && (!isChart || d.layers[0].content["helm"] == nil):
+	case selected == typeKustomize:
 		return p.planAppKustomization(d)
-	case isChart:
+	case selected == typeHelm:
 		return p.planAppChart(d)
 	}
 	return p.planDirectory(d)
@@ -311,12 +329,35 @@ func (d *appSource) identity(p *planner) identity {
 		application: &d.app.Object, namespace: cmp.Or(d.destinationNamespace, p.Namespace)}
 }
 
-// planAppChart queues the Helm release of a source.
+// planAppChart queues the Helm release of a source. An invalid source also keeps the chart from being
+// checked with its defaults, unless the source is only a template or the result of guessed values.
 func (p *planner) planAppChart(d *appSource) error {
 	l := p.charts.load(d.dir)
-	if !p.lacksParentValues(d) { // otherwise only a valid source claims the chart
-		p.claimChart(d.dir)
+	err := p.planAppRelease(d, l)
+	if _, isTemplate := p.asTemplate(d, err); isTemplate || err != nil && p.lacksParentValues(d) {
+		return err
 	}
+	p.claimChart(d.dir)
+	if err != nil && l.err == nil {
+		p.argo.failedCharts = append(p.argo.failedCharts, l)
+	}
+	return err
+}
+
+// reportUncheckedRollouts notes the Rollouts of the charts that only sources with an error deploy.
+func (p *planner) reportUncheckedRollouts() {
+	for _, l := range lists.Unique(p.argo.failedCharts) {
+		for _, f := range allTemplates(l.chart) {
+			if at := rolloutKind.FindIndex(f.Data); at != nil && !l.rendered.Load() {
+				location := fmt.Sprintf("%s:%d", p.charts.files[f].name, 1+bytes.Count(f.Data[:at[0]], []byte("\n")))
+				p.report(causeUncheckedRollout.at(location, l.title(), ""))
+				break
+			}
+		}
+	}
+}
+
+func (p *planner) planAppRelease(d *appSource, l *loadedChart) error {
 	if l.err != nil {
 		return atField(fmt.Errorf("the chart cannot be loaded: %w", l.err), "path")
 	}
@@ -325,7 +366,7 @@ func (p *planner) planAppChart(d *appSource) error {
 	}
 	id := d.identity(p)
 	r := &rendering{
-		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Location(),
+		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Location(), declaredBy: d,
 		name: id.name, deployedAs: id.deployedAs, application: id.application,
 		release: cmp.Or(d.Helm.ReleaseName, d.GetName()), namespace: cmp.Or(d.Helm.Namespace, id.namespace),
 		lacksParentValues: p.lacksParentValues(d),
@@ -337,7 +378,6 @@ func (p *planner) planAppChart(d *appSource) error {
 	if err := p.addAppValues(d, r); err != nil {
 		return err
 	}
-	p.claimChart(d.dir)
 	p.noteHelm3Difference(d, l)
 	p.add(r)
 	return nil
@@ -347,6 +387,8 @@ func (p *planner) planAppChart(d *appSource) error {
 // Application deploys, and objects that a later source of the same Application defines again
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/multiple_sources/).
 func (p *planner) finishApplications() {
+	p.reportTemplates()
+	p.reportUncheckedRollouts()
 	type objectKey struct {
 		app         *application
 		group, name string

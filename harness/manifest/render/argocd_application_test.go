@@ -146,6 +146,7 @@ func TestApplicationsAreRendered(t *testing.T) {
 				"argocd/d.yaml:35: Application argocd/f: values file https://example.com/values.yaml is a URL, and Reckon does not download files",
 				"argocd/d.yaml:45: Application argocd/g: it uses a config management plugin, which Reckon does not run",
 				"argocd/set.yaml:4: ApplicationSet all: its generators match nothing in this checkout",
+				"base/templates/rollout.yaml:2: chart base: " + causeUncheckedRollout.text,
 			},
 		},
 	} {
@@ -226,17 +227,19 @@ func TestMistakesInApplicationsAreReported(t *testing.T) {
 			detail: `unknown field helm.valuesFiles is ignored, did you mean "valueFiles"?`, rollout: "shop 2 Application argocd/web"},
 		"key in the wrong case": {app: app("web", "path: web\nhelm: {valuesobject: {size: 9}}"),
 			why: causeUnknownField, location: "app.yaml:9", detail: `"valuesObject"`, rollout: "shop 2 Application argocd/web"},
-		"key of kustomize": {app: app("web", "path: m\nkustomize: {replicas: [{name: web, cont: 1}]}"),
+		"key of kustomize": {app: app("web", "path: k\nkustomize: {replicas: [{name: web, cont: 1}]}"),
 			why: causeUnknownField, location: "app.yaml:9", detail: "kustomize.replicas[0].cont"},
 		"key in an override file": {app: app("web", "path: web"), override: "helm: {parameter: []}\n",
 			why: causeUnknownField, location: "web/.argocd-source.yaml:1", detail: `"parameters"`},
 		"valid keys that Reckon does not use": {app: app("web", "path: web\nname: web\ntargetRevision: HEAD\n"+
-			"helm: {version: v3, skipCrds: true, valuesObject: {any: 1}}\ndirectory: {jsonnet: {libs: []}}\n"+
-			"kustomize: {version: v5, patches: [{target: {group: a, kind: B, name: c, labelSelector: d}, patch: e}]}")},
+			"helm: {version: v3, skipCrds: true, valuesObject: {any: 1}}\ndirectory: {jsonnet: {libs: []}}")},
+		"valid keys of kustomize": {app: app("web", "path: k\nkustomize: {version: v5, patches: [{patch: '- {op: remove, path: /a}', "+
+			"target: {group: a, kind: B, name: c, labelSelector: d}}]}")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			files := mergeFiles(sizedChart("{{ .Values.size }}"), map[string]string{"app.yaml": c.app, "m/web.yaml": sizedRollout("3")})
+			files := mergeFiles(sizedChart("{{ .Values.size }}"), map[string]string{"app.yaml": c.app, "m/web.yaml": sizedRollout("3"),
+				"k/kustomization.yaml": "resources: [web.yaml]\n", "k/web.yaml": "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\n"})
 			if c.override != "" {
 				files["web/.argocd-source.yaml"] = c.override
 			}

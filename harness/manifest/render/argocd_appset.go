@@ -88,7 +88,8 @@ func (p *planner) generateApplications(set manifest.Object, in appset.Inputs) ([
 			return nil, nil, err
 		}
 		content.SetNamespace(cmp.Or(set.GetNamespace(), content.GetNamespace()))
-		out = append(out, &application{Object: set.GeneratedFrom(content, "spec", "template"), assumesCluster: one.AssumesCluster})
+		out = append(out, &application{Object: set.GeneratedFrom(content, "spec", "template"), assumesCluster: one.AssumesCluster,
+			set: &set})
 	}
 	return out, result.Failures, nil
 }

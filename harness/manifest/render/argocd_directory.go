@@ -89,11 +89,14 @@ func (p *planner) planDirectory(d *appSource) error {
 	case d.deploysOtherRevision() && len(u.files) == 0 && jsonnet == nil:
 		return atField(fmt.Errorf("%s has no manifests", d.Path), "path")
 	}
+	if err := p.checkIgnoredChart(d, u.files); err != nil {
+		return err
+	}
 	for _, file := range u.files {
 		p.argo.claimed[p.charts.repo.AbsPath(file)] = true
 	}
 	p.planned = append(p.planned, u)
-	if err := cmp.Or(d.Directory.validate(), jsonnet); err != nil {
+	if err := cmp.Or(d.Directory.validate(), p.noteIgnoredKustomization(d, u.files), jsonnet); err != nil {
 		p.reportSource(d, err)
 	}
 	return nil

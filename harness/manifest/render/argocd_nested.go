@@ -68,6 +68,42 @@ func unmentioned(charts []*loadedChart, name func(*loadedChart) string) []*loade
 	return out
 }
 
+// withoutBootstrapReleases plans the Applications with which charts deploy themselves, and returns the
+// objects without those of the releases that these replace. Such a chart is installed by hand once,
+// and from then on has the values of its Application.
+func (p *planner) withoutBootstrapReleases(objects []manifest.Object) []manifest.Object {
+	replaced := map[string]bool{}
+	for _, o := range objects {
+		r := p.releases[o.RenderingID]
+		isGuess := r != nil && r.application == nil && p.flux.units[r.name] == nil && len(p.ValuesFiles) == 0
+		if !isGuess || !isArgo(o, "Application") || !p.deploysChart(o, r.chart) {
+			continue
+		}
+		queued := len(p.planned)
+		p.planApplication(&application{Object: o, reload: p.reloader(o)})
+		if slices.ContainsFunc(p.planned[queued:], func(u unit) bool { return isReleaseOf(u, r.chart) }) {
+			replaced[r.name] = true
+			p.found.Unrendered = slices.DeleteFunc(p.found.Unrendered, func(u manifest.UnrenderedSource) bool {
+				return slices.Contains(r.reported, u)
+			})
+		}
+	}
+	return slices.DeleteFunc(objects, func(o manifest.Object) bool { return replaced[o.RenderingID] })
+}
+
+// deploysChart reports whether a source of an Application is the directory of a chart.
+func (p *planner) deploysChart(app manifest.Object, l *loadedChart) bool {
+	sources, _ := decodeSources(nil, app) // planning reports the error
+	return slices.ContainsFunc(sources, func(d *appSource) bool {
+		return d.Path != "" && p.locateSource(d) == nil && p.charts.repo.RealPath(d.dir) == p.charts.repo.RealPath(l.dir)
+	})
+}
+
+func isReleaseOf(u unit, l *loadedChart) bool {
+	r, ok := u.(*rendering)
+	return ok && r.chart == l
+}
+
 // gapInPath matches what an unset value leaves in a path, as in "values-.yaml".
 var gapInPath = regexp.MustCompile(`[-_/](\.ya?ml$|/)|[-_]$`)
 
@@ -149,7 +185,7 @@ func (s *Result) originInParent(r *rendering, at Origin) Origin {
 		}
 	}
 	if search.bestScore == 0 || search.tied {
-		return at
+		return r.originInTemplate(at, search.field)
 	}
 	return s.originInParent(parent, out)
 }

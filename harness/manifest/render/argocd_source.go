@@ -215,6 +215,11 @@ func (d *appSource) layerOf(field ...string) sourceLayer {
 // location returns the file and line of a field of the source.
 func (d *appSource) location(field ...string) string {
 	layer := d.layerOf(field...)
+	if layer.file == d.File { // not an override file
+		if at, ok := d.app.templateOrigin(slices.Concat(d.at, field)); ok {
+			return fmt.Sprintf("%s:%d", at.File, at.Line)
+		}
+	}
 	return fmt.Sprintf("%s:%d", layer.file, layer.find(field...).Line)
 }
 

@@ -22,6 +22,12 @@ import (
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/helm/#helm-value-precedence).
 func (p *planner) addAppValues(d *appSource, r *rendering) error {
 	for i, entry := range d.Helm.ValueFiles {
+		if ref, ok := parseSecretsURL(entry); ok {
+			if v := p.secretValues(d, ref); v != nil {
+				r.values = append(r.values, v)
+			}
+			continue
+		}
 		files, err := p.valueFiles(d, entry)
 		for _, file := range files {
 			var v *values
@@ -136,18 +142,22 @@ func (d *appSource) parameter(list string, i int, name string, set func(into map
 // fileParameter returns the values for entry i of fileParameters, which sets a value to a file's text.
 func (p *planner) fileParameter(d *appSource, i int) (*values, error) {
 	one := d.Helm.FileParameters[i]
-	name, err := p.valueFile(d, one.Path)
-	if err != nil {
-		return nil, err
-	}
-	text, err := p.charts.repo.ReadFile(name, maxValuesSize)
-	if err != nil {
-		return nil, fileError(name, err)
+	text, encrypted := []byte(unsetMarker), "the encrypted value of "+one.Name
+	if !secretsURL.MatchString(one.Path) {
+		name, err := p.valueFile(d, one.Path)
+		if err != nil {
+			return nil, err
+		}
+		if text, err = p.charts.repo.ReadFile(name, maxValuesSize); err != nil {
+			return nil, fileError(name, err)
+		}
+		encrypted = ""
 	}
 	v, err := d.parameter("fileParameters", i, one.Name, func(into map[string]any) error {
 		return strvals.ParseIntoFile(one.Name+"=file", into, func([]rune) (any, error) { return string(text), nil })
 	})
 	if err == nil {
+		v.encrypted = encrypted
 		v.reread = func(replacedFiles) (*values, error) { return v, nil } // fixes do not edit it
 	}
 	return v, err

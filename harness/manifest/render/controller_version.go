@@ -25,6 +25,9 @@ type ControllerPin struct {
 	// UnknownChart is the version of a Helm chart that is newer than those that Reckon knows. Version is
 	// then the release of the newest known chart.
 	UnknownChart string
+	// HasDigest is set if a digest selects the image instead of a tag. Version is then what the image's
+	// former tag or a label says, and may be empty.
+	HasDigest bool
 }
 
 // controllerName is the name of the controller's image, Helm chart and Git repository.
@@ -45,8 +48,9 @@ const newestKnownChart = "2.41.0"
 var (
 	// releaseTag matches a release. A release candidate or a vendor's build counts as its release.
 	releaseTag = regexp.MustCompile(`^v?(\d+\.\d+\.\d+)(?:$|[-+@_])`)
-	// controllerImage and controllerURL capture the tag in an image and in a URL of the manifests.
-	controllerImage = regexp.MustCompile(`(?:^|/)argo-rollouts:(.+)`)
+	// controllerImage and controllerURL capture the tag in an image, and its digest, and the tag in a URL
+	// of the manifests.
+	controllerImage = regexp.MustCompile(`(?:^|/)argo-rollouts(?::([^@]+))?(@.+)?$`)
 	controllerURL   = regexp.MustCompile(`argoproj/argo-rollouts\b.*?(?:/|ref=)(v\d+\.\d+\.\d+)`)
 	lowerBound      = regexp.MustCompile(`\d+(\.\d+){0,2}`)
 )
@@ -91,21 +95,51 @@ func (p *planner) findPinInObject(o manifest.Object) {
 		containers, _ := manifest.MapAt(o.Object, "spec", "template", "spec")["containers"].([]any)
 		for i, c := range containers {
 			fields, _ := c.(map[string]any)
-			if found := controllerImage.FindStringSubmatch(manifest.StringAt(fields, "image")); found != nil {
-				p.pinRelease(found[1], o.FieldLocation("spec", "template", "spec", "containers", fmt.Sprint(i), "image"))
+			if image := manifest.StringAt(fields, "image"); controllerImage.MatchString(image) {
+				p.pinImage(o, image, []string{"spec", "template", "spec", "containers", fmt.Sprint(i), "image"})
 			}
 		}
 	case "HelmRelease":
 		if chart := manifest.MapAt(o.Object, "spec", "chart", "spec"); chart["chart"] == controllerName {
 			p.pinChart(manifest.StringAt(chart, "version"), manifest.MapAt(o.Object, "spec", "values"),
-				o.FieldLocation("spec", "chart", "spec", "version"))
+				p.fieldLocation(o, "spec", "chart", "spec", "version"))
 		}
 	case "OCIRepository":
 		ref := manifest.MapAt(o.Object, "spec", "ref")
 		if strings.HasSuffix(manifest.StringAt(o.Object, "spec", "url"), "argo-helm/"+controllerName) {
-			p.pinChart(cmp.Or(manifest.StringAt(ref, "semver"), manifest.StringAt(ref, "tag")), nil, o.FieldLocation("spec", "ref"))
+			p.pinChart(cmp.Or(manifest.StringAt(ref, "semver"), manifest.StringAt(ref, "tag")), nil, p.fieldLocation(o, "spec", "ref"))
 		}
 	}
+}
+
+// pinImage records the controller's image in a field of its Deployment.
+func (p *planner) pinImage(o manifest.Object, image string, field []string) {
+	found, location := controllerImage.FindStringSubmatch(image), p.fieldLocation(o, field...)
+	if p.pinRelease(found[1], location) || found[2] == "" {
+		return
+	}
+	pin := ControllerPin{Location: location, HasDigest: true}
+	for _, tag := range []string{p.writtenTag(o, field), o.GetLabels()["app.kubernetes.io/version"]} {
+		if release := releaseTag.FindStringSubmatch(tag); release != nil {
+			pin.Version = cmp.Or(pin.Version, "v"+release[1])
+		}
+	}
+	p.pins = append(p.pins, pin)
+}
+
+// writtenTag returns the tag that the controller's image had before Kustomize changed it, or "".
+func (p *planner) writtenTag(built manifest.Object, field []string) string {
+	in := p.kustomize.inputs[p.charts.repo.AbsPath(built.File)]
+	if in == nil {
+		return ""
+	}
+	for _, base := range in.objects() {
+		image, _ := valueAt(base.Object, field)
+		if found := controllerImage.FindStringSubmatch(scalarText(image)); found != nil && base.Line == built.Line {
+			return found[1]
+		}
+	}
+	return ""
 }
 
 // findPinInSource looks at a source of an Application.
@@ -164,9 +198,17 @@ func (p *planner) findPinInKustomization(file string) {
 	at := func(list string, i int, field ...string) string {
 		return fmt.Sprintf("%s:%d", file, find(append([]string{list, fmt.Sprint(i)}, field...)...).Line)
 	}
+	hasDigest, before := false, len(p.pins)
 	for i, image := range k.Images {
-		if path.Base(image.Name) == controllerName && p.pinRelease(image.NewTag, at("images", i, "newTag")) {
+		if path.Base(image.Name) != controllerName {
+			continue
+		}
+		if p.pinRelease(image.NewTag, at("images", i, "newTag")) {
 			return // it overrides the resources and charts
+		}
+		if image.Digest != "" {
+			hasDigest = true
+			p.pins = append(p.pins, ControllerPin{Location: at("images", i, "digest")})
 		}
 	}
 	for i, resource := range k.Resources {
@@ -185,9 +227,13 @@ func (p *planner) findPinInKustomization(file string) {
 		merged, _ := mergeValues(all) // only parameters can fail
 		p.pinChart(chart.Version, merged, at("helmCharts", i, "version"))
 	}
+	for i := before; i < len(p.pins); i++ {
+		p.pins[i].HasDigest = hasDigest
+	}
 }
 
-// sortedPins returns the pins from the oldest release to the newest, without repetitions.
+// sortedPins returns the pins from the oldest release to the newest, without repetitions. Those without
+// a version come first.
 func (p *planner) sortedPins() []ControllerPin {
 	slices.SortFunc(p.pins, func(a, b ControllerPin) int {
 		return cmp.Or(semver.Compare(a.Version, b.Version), cmp.Compare(a.Location, b.Location))

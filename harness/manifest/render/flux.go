@@ -34,7 +34,8 @@ type fluxState struct {
 	// referable indexes sources, ConfigMaps and Secrets by kind and name.
 	referable map[string][]manifest.Object
 	// builds are the Kustomize builds so far, by name.
-	builds map[string]*overlay
+	builds     map[string]*overlay
+	strictness strictness
 }
 
 func newFluxState() fluxState {
@@ -259,5 +260,5 @@ func (p *planner) reportFlux(o manifest.Object, failed *sourceError) {
 		return
 	}
 	label, _ := p.fluxLabel(o)
-	p.report(failed.at(o.FieldLocation(failed.field...), label, failed.detail, o.Object["spec"]))
+	p.report(failed.at(p.fieldLocation(o, failed.field...), label, failed.detail, o.Object["spec"]))
 }

@@ -3,19 +3,12 @@ package render
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"io/fs"
-	"maps"
 	"path"
-	"regexp"
-	"slices"
-	"strings"
-	"sync"
 
 	"sigs.k8s.io/kustomize/api/types"
 
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/manifest/envsubst"
 )
 
 // fluxKustomization holds the fields of a Flux Kustomization that select what it deploys
@@ -33,8 +26,9 @@ type fluxKustomization struct {
 		Labels map[string]string `json:"labels"`
 	} `json:"commonMetadata"`
 	PostBuild struct {
-		Substitute     map[string]any    `json:"substitute"`
-		SubstituteFrom []valuesReference `json:"substituteFrom"`
+		Substitute         map[string]any    `json:"substitute"`
+		SubstituteFrom     []valuesReference `json:"substituteFrom"`
+		SubstituteStrategy string            `json:"substituteStrategy"`
 	} `json:"postBuild"`
 }
 
@@ -96,7 +90,7 @@ func (p *planner) planFluxKustomization(o manifest.Object) *sourceError {
 		}
 	}
 	req.identity = p.fluxIdentity(o, cmp.Or(spec.TargetNamespace, p.Namespace))
-	if s := p.substitutionOf(o, spec); len(s.variables)+len(s.missing) > 0 {
+	if s := p.substitutionOf(o, spec); len(s.variables)+len(s.missing) > 0 || spec.PostBuild.SubstituteStrategy == "Always" {
 		req.postBuild, p.flux.substitutions[req.name] = s.apply, s
 	}
 	p.planKustomization(req)
@@ -127,98 +121,4 @@ func (p *planner) generatedResources(root, below string) []string {
 
 func mayHoldManifests(entry fs.DirEntry) bool {
 	return entry.IsDir() || path.Ext(entry.Name()) == ".yaml" || path.Ext(entry.Name()) == ".yml"
-}
-
-// substitution is the post-build step of a Flux Kustomization.
-type substitution struct {
-	kustomization manifest.Object
-	variables     map[string]string
-	// missing names the sources of variables that are not in the repository or are encrypted.
-	missing []string
-
-	mu sync.Mutex
-	// skipped names the objects that were left out, because a variable without a value decides how
-	// they behave.
-	skipped []string
-}
-
-func (p *planner) substitutionOf(o manifest.Object, spec fluxKustomization) *substitution {
-	s := &substitution{kustomization: o, variables: map[string]string{}}
-	for _, ref := range spec.PostBuild.SubstituteFrom {
-		source, data := p.fluxData(o, ref.fluxReference)
-		if maps.Copy(s.variables, data); data == nil && (source != nil || !ref.Optional) {
-			s.missing = append(s.missing, ref.String())
-		}
-	}
-	for name, value := range spec.PostBuild.Substitute {
-		if s.variables[name] = ""; value != nil {
-			s.variables[name] = scalarText(value)
-		}
-	}
-	for name, value := range s.variables {
-		s.variables[name] = strings.ReplaceAll(value, "\n", "")
-	}
-	return s
-}
-
-// unsetMarker stands for a value that only the cluster knows. It is valid in most names.
-const unsetMarker = "reckon-unset"
-
-var (
-	decisiveKey = regexp.MustCompile(`(?i:replicas?|weight|seconds|duration|surge|available|revisions|steps|strategy|enabled)$|` +
-		`(^count|Count|^port|Port)$`)
-	// unsetField captures a key whose value starts with unsetMarker.
-	unsetField = regexp.MustCompile(`(?m)^[ -]*(\w+): +["']?` + unsetMarker)
-	// substitutionOff matches the label or annotation that exempts an object.
-	substitutionOff = regexp.MustCompile(`(?m)^    kustomize\.toolkit\.fluxcd\.io/substitute: ["']?disabled`)
-)
-
-// isDecisiveKey reports whether a key names a number or a switch, for which no placeholder can stand.
-func isDecisiveKey(name string) bool { return decisiveKey.MatchString(name) }
-
-// apply substitutes the variables in the text of one object.
-func (s *substitution) apply(object []byte) ([]byte, error) {
-	if substitutionOff.Match(object) {
-		return object, nil
-	}
-	out, err := envsubst.Expand(string(object), s.variables, func(string) string {
-		if len(s.missing) > 0 {
-			return unsetMarker
-		}
-		return ""
-	})
-	if err != nil && !manifest.MentionsWorkload(object) { // such as a script or a dashboard
-		return object, nil
-	} else if err != nil {
-		return nil, err
-	}
-	isDecisive := func(field []string) bool { return isDecisiveKey(field[1]) }
-	if !manifest.MentionsWorkload(object) || !slices.ContainsFunc(unsetField.FindAllStringSubmatch(out, -1), isDecisive) {
-		return []byte(out), nil
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, o := range manifest.Parse("", []byte(out)).Objects {
-		s.skipped = append(s.skipped, o.String())
-	}
-	return nil, nil
-}
-
-// reportSkippedObjects reports the objects that substitutions left out, and marks the others of the
-// same build as incomplete.
-func (p *planner) reportSkippedObjects() {
-	for _, name := range slices.Sorted(maps.Keys(p.flux.substitutions)) {
-		s := p.flux.substitutions[name]
-		if len(s.skipped) == 0 {
-			continue
-		}
-		slices.Sort(s.skipped)
-		detail := fmt.Sprintf("%s not checked without %s", strings.Join(slices.Compact(s.skipped), ", "), strings.Join(s.missing, " and "))
-		p.reportFlux(s.kustomization, causeFluxVariables.errorAt("spec.postBuild.substituteFrom", "%s", detail))
-		for i, o := range p.found.Objects {
-			if o.RenderingID == name {
-				p.found.Objects[i].PartialReason = cmp.Or(o.PartialReason, s.skipped[0])
-			}
-		}
-	}
 }

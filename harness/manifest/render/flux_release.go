@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"helm.sh/helm/v4/pkg/strvals"
-
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -49,6 +47,7 @@ type valuesReference struct {
 	ValuesKey  string `json:"valuesKey"`
 	TargetPath string `json:"targetPath"`
 	Optional   bool   `json:"optional"`
+	Literal    bool   `json:"literal"`
 }
 
 // planHelmRelease queues the release that a HelmRelease deploys.
@@ -171,11 +170,10 @@ func (p *planner) locateFluxChart(from manifest.Object, want fluxChart, field st
 	return dir, dir, nil
 }
 
-// addFluxValues adds a HelmRelease's values to a rendering: valuesFrom, then values, then the entries
-// of valuesFrom that have a targetPath. A missing Secret is reported, but the release is still
-// rendered, because Secrets hold credentials and seldom a workload's strategy.
+// addFluxValues adds a HelmRelease's values to a rendering. A missing Secret is reported, but the
+// release is still rendered, because Secrets hold credentials and seldom a workload's strategy.
 func (p *planner) addFluxValues(o manifest.Object, spec helmRelease, r *rendering) *sourceError {
-	var targeted []*values
+	var referenced []referencedValues
 	for i, ref := range spec.ValuesFrom {
 		field, key := fmt.Sprint("spec.valuesFrom.", i), cmp.Or(ref.ValuesKey, valuesFile)
 		source, data := p.fluxData(o, ref.fluxReference)
@@ -196,14 +194,14 @@ func (p *planner) addFluxValues(o manifest.Object, spec helmRelease, r *renderin
 			}
 		}
 		if ref.TargetPath != "" {
-			targeted = append(targeted, targetPathValues(o, field, ref.TargetPath, text))
+			referenced = append(referenced, referencedValues{targetPathValues(o, field, ref, text), field, ref.TargetPath})
 			continue
 		}
 		v, err := readEmbeddedValues(source.File, source.FieldPosition("data", key), text)
 		if err != nil { // the parser's message may quote a secret
 			return causeInvalidValues.errorAt(field, "the key %s of %s is not a YAML mapping", key, ref)
 		}
-		r.values = append(r.values, v)
+		referenced = append(referenced, referencedValues{values: v})
 	}
 	inline, err := helmReleaseValues(o)
 	if err != nil {
@@ -212,7 +210,7 @@ func (p *planner) addFluxValues(o manifest.Object, spec helmRelease, r *renderin
 	if build := p.flux.builds[o.RenderingID]; build != nil {
 		inline.partOf, inline.reread = &o, func(files replacedFiles) (*values, error) { return rebuiltValues(build, o, files) }
 	}
-	r.values = slices.Concat(r.values, []*values{inline}, targeted)
+	r.values = append(r.values, p.orderFluxValues(o, referenced, inline)...)
 	return nil
 }
 
@@ -227,21 +225,6 @@ func rebuiltValues(build *overlay, release manifest.Object, files replacedFiles)
 		return nil, fmt.Errorf("the build no longer has %s", release)
 	}
 	return helmReleaseValues(objects[i])
-}
-
-// targetPathValues returns values that set one path, as helm --set does.
-func targetPathValues(o manifest.Object, field, target, text string) *values {
-	parse := strvals.ParseInto
-	if len(text) > 1 && strings.ContainsAny(text[:1], `"'`) && text[0] == text[len(text)-1] {
-		parse, text = strvals.ParseIntoString, text[1:len(text)-1]
-	}
-	return &values{from: &file{name: o.File}, find: parameterFinder(target, o.FieldPosition(strings.Split(field, ".")...).Line),
-		set: func(into map[string]any) error {
-			if parse(target+"="+text, into) != nil { // the parser's message may quote a secret
-				return fmt.Errorf("the value for the targetPath %s cannot be set", target)
-			}
-			return nil
-		}}
 }
 
 // helmReleaseValues returns the spec.values of a HelmRelease.

@@ -35,7 +35,10 @@ func (r fluxReference) String() string { return r.Kind + " " + r.Name }
 func (p *planner) sourceRoot(from manifest.Object, ref fluxReference, field string) (dir string, certain bool, failed *sourceError) {
 	source := p.fluxLookup(from, ref)
 	if source == nil {
-		if ref.Kind == "GitRepository" { // flux bootstrap may have created it in the cluster
+		// flux bootstrap creates a GitRepository in the cluster. The Flux Operator creates a source of any
+		// kind, and names it after its namespace.
+		isOperators := isFlux(from, "Kustomization") && (ref.Name == "flux-system" || ref.Name == cmp.Or(ref.Namespace, from.GetNamespace()))
+		if ref.Kind == "GitRepository" || isOperators {
 			return p.charts.repositoryOf(from.File).root, false, nil
 		}
 		return "", false, causeFluxUndefined.errorAt(field, "%s is not defined", ref)

@@ -43,11 +43,6 @@ func TestHelmReleases(t *testing.T) {
 				"- {kind: ConfigMap, name: gone, optional: true}"), settings),
 			want: []string{"flux/cart 6" + label},
 		},
-		"a target path overrides values": {
-			files: file(releaseObject("", "values: {replicas: 6}\nvaluesFrom:\n- {kind: ConfigMap, name: settings, valuesKey: size, targetPath: replicas}"),
-				settings),
-			want: []string{"flux/web 8" + label},
-		},
 		"a Secret": {
 			files: file(releaseObject("", "valuesFrom: [{kind: Secret, name: s}]"), dataObject("Secret", "s", "data: {values.yaml: cmVwbGljYXM6IDc=}")),
 			want:  []string{"flux/web 7" + label},

@@ -27,6 +27,12 @@ type rendering struct {
 	application *manifest.Object
 	// lacksParentValues is the result of planner.lacksParentValues for its source.
 	lacksParentValues bool
+	// declaredBy is the source of the Application that deploys the release, or nil.
+	declaredBy *appSource
+	// objectLines caches mapObjects. It is set for planned releases.
+	objectLines func() templateLines
+	// reported holds the last result of unrendered.
+	reported []manifest.UnrenderedSource
 
 	charts             *chartCache
 	chart              *loadedChart

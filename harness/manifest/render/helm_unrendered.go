@@ -29,6 +29,10 @@ func (r *rendering) unrendered(made []output, err error) []manifest.UnrenderedSo
 			out[i].Risk, out[i].Cause, out[i].Remedy = causeDeprecatedChart.risk, causeDeprecatedChart.text, causeDeprecatedChart.remedy
 		}
 	}
+	if err == nil {
+		out = append(out, r.encryptedParts()...)
+	}
+	r.reported = out
 	return out
 }
 
@@ -68,12 +72,17 @@ func needsDependency(err *templateError) bool {
 func (r *rendering) failure(err error) manifest.UnrenderedSource {
 	location, detail := path.Join(r.chart.dir, chartFile), oneLine(err)
 	why := causeRenderFailed
+	if known, ok := errors.AsType[*sourceError](err); ok {
+		why = known.cause
+	}
 	if failed, ok := errors.AsType[*templateError](err); ok {
 		switch location, detail = failed.place, failed.text; {
 		case !r.mayDeployWorkload():
 			why = causeUnrelatedChart
 		case r.failureCause != nil:
 			why = *r.failureCause
+		case len(r.encryptedParts()) > 0 && errors.As(err, new(missingValueError)):
+			why = causeNeedsEncrypted
 		case r.hasOnlyDefaults && errors.As(err, new(missingValueError)):
 			if why = causeNeedsValues; hasRolloutTemplate(r.chart.chart) {
 				why = causeRolloutNeedsValues

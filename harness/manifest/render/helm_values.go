@@ -22,6 +22,8 @@ type values struct {
 	partOf *manifest.Object
 	// isWholeFile is set if the file holds nothing but these values.
 	isWholeFile bool
+	// encrypted describes the part of the values that is encrypted, or is empty.
+	encrypted string
 	// reread, if not nil, returns the values after their file was replaced.
 	reread func(replacedFiles) (*values, error)
 }
@@ -33,7 +35,9 @@ func readValues(from *file, text []byte, line int) (*values, error) {
 	if err != nil {
 		return nil, fileError(from.name, explainValuesError(err, text, line))
 	}
-	return &values{from: from, content: content, find: textFinder(text, line)}, nil
+	v := &values{from: from, content: content, find: textFinder(text, line)}
+	v.maskEncrypted()
+	return v, nil
 }
 
 // readEmbeddedValues parses values that are the text of a field in a manifest.
@@ -76,7 +80,12 @@ func (p *planner) values(name string) (*values, error) {
 		return nil, fmt.Errorf("values file %s", oneLine(err))
 	}
 	v.isWholeFile = true
-	v.reread = func(files replacedFiles) (*values, error) { return readValues(v.from, files[name], 1) }
+	v.reread = func(files replacedFiles) (*values, error) {
+		if v.encrypted != "" {
+			return nil, fmt.Errorf("%s is encrypted, so a diff would damage it", name)
+		}
+		return readValues(v.from, files[name], 1)
+	}
 	p.files[real] = v
 	return v, nil
 }

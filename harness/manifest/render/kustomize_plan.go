@@ -180,8 +180,9 @@ func (p *planner) planRoot(k *kustomization) {
 	if label == "." {
 		label = k.file
 	}
-	p.planKustomization(kustomizeRequest{dir: k.path,
-		identity: identity{name: "kustomization " + k.dir, deployedAs: label, namespace: p.Namespace}})
+	req := kustomizeRequest{dir: k.path, identity: identity{name: "kustomization " + k.dir, deployedAs: label, namespace: p.Namespace}}
+	p.assumeDefaults(&req, k)
+	p.planKustomization(req)
 }
 
 // finishKustomizations runs after all units are rendered. It reports what was not built, and drops the

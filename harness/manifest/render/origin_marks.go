@@ -44,13 +44,7 @@ func (t *trace) mapLines(c *chart.Chart) (lineMap, bool) {
 		return out, false
 	}
 	text := files[t.template]
-	for line := range strings.SplitSeq(text, "\n") {
-		var from Origin
-		if found := mark.FindStringSubmatch(line); found != nil {
-			from = t.charts.markOrigin(found[1], found[2])
-		}
-		out.lines = append(out.lines, from)
-	}
+	out.lines = t.charts.markedLines(text)
 	found := manifest.Parse(t.template, []byte(mark.ReplaceAllString(text, "")))
 	if len(found.Objects) <= t.item {
 		return out, false

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
@@ -24,7 +25,8 @@ type planner struct {
 	files     map[string]*values
 	taken     map[string]bool
 	planned   []unit
-	names     map[string]bool // of all planned renderings
+	names     map[string]bool       // of all planned renderings
+	releases  map[string]*rendering // the planned Helm releases, by name
 	rounds    int
 	argo      argoState
 	flux      fluxState
@@ -37,7 +39,7 @@ type planner struct {
 
 func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner {
 	p := &planner{Options: o, charts: c, found: found, files: map[string]*values{}, taken: map[string]bool{},
-		names: map[string]bool{}, argo: newArgoState(found, c.repo), flux: newFluxState()}
+		names: map[string]bool{}, releases: map[string]*rendering{}, argo: newArgoState(found, c.repo), flux: newFluxState()}
 	p.stages = []func() error{
 		func() error {
 			p.findPinsInFiles()
@@ -219,7 +221,8 @@ func (p *planner) add(r *rendering) {
 	if p.names[r.name] {
 		return
 	}
-	p.names[r.name] = true
+	p.names[r.name], p.releases[r.name] = true, r
+	r.objectLines = sync.OnceValue(r.mapObjects)
 	p.argo.withDefaults[r.name] = r.application == nil && len(r.values) == 0 || r.lacksParentValues
 	r.countAsReader()
 	p.planned = append(p.planned, r)

@@ -58,7 +58,7 @@ func (p *planner) report(u manifest.UnrenderedSource) {
 
 // addUnrendered records that what an object deploys is not rendered, at the line of a field.
 func (p *planner) addUnrendered(o manifest.Object, why cause, detail string, field ...string) {
-	p.report(why.at(o.FieldLocation(field...), o.String(), detail, o.Object["spec"]))
+	p.report(why.at(p.fieldLocation(o, field...), o.String(), detail, o.Object["spec"]))
 }
 
 // A sourceError is the reason why a source of an Application or a Flux object is not rendered.

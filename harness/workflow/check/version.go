@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // versionChoice is the Argo Rollouts version of a check.
@@ -22,10 +23,19 @@ func (v *revision) selectVersion(given string) versionChoice {
 	switch {
 	case given != "":
 		return versionChoice{version: given, source: "the command line"}
-	case v.source == nil || len(v.source.ControllerPins) == 0:
+	case v.source == nil:
 		return versionChoice{version: toolchain.ComponentByName(scenario.ArgoRollouts).Default}
 	}
-	return pinnedVersion(v.source.ControllerPins)
+	pins := v.source.ControllerPins
+	out := versionChoice{version: toolchain.ComponentByName(scenario.ArgoRollouts).Default}
+	if known := lists.Filter(pins, func(p render.ControllerPin) bool { return p.Version != "" }); len(known) > 0 {
+		out = pinnedVersion(known)
+	}
+	if i := slices.IndexFunc(pins, func(p render.ControllerPin) bool { return p.HasDigest }); i >= 0 {
+		out.caveats = append(out.caveats, fmt.Sprintf("%s selects the image of Argo Rollouts by digest; if that is not %s, "+
+			"pass its version as --version", pins[i].Location, out.version))
+	}
+	return out
 }
 
 // pinnedVersion chooses the oldest of the pinned versions, which tends to have the most faults. It does

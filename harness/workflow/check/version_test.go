@@ -20,6 +20,9 @@ func TestSelectVersion(t *testing.T) {
 		"several": {pins: pins{{Version: "v1.8.3", Location: "a:1"}, {Version: "v1.9.0"}}, version: "v1.8.3", source: "a:1", caveats: 1},
 		"too old": {pins: pins{{Version: "v1.6.6", Location: "a:1"}}, version: "v1.7.1", caveats: 1,
 			source: "a:1, which pins the unsupported v1.6.6"},
+		"only a digest": {pins: pins{{Location: "a:1", HasDigest: true}}, version: "v1.8.2", caveats: 1},
+		"digest over a tag": {pins: pins{{Location: "a:1", HasDigest: true}, {Version: "v1.9.1", Location: "b:1", HasDigest: true}},
+			version: "v1.9.1", source: "b:1", caveats: 1},
 		"unknown chart": {pins: pins{{Version: "v1.9.0", Location: "a:1", UnknownChart: "9.0.0"}}, version: "v1.9.0", source: "a:1", caveats: 1},
 	} {
 		got := (&revision{source: &render.Result{ControllerPins: c.pins}}).selectVersion(c.given)
