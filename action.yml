@@ -8,7 +8,7 @@ inputs:
   against:
     description: >-
       Fail only on findings that are new since this Git revision. "auto" is the base of a pull request, and no
-      revision for other events. An empty value reports all findings.
+      revision for other events. A commit given by its full hash is fetched if necessary. An empty value reports all findings.
     default: auto
   args:
     description: Further arguments of reckon check, one per line, such as --version=v1.9.2.
@@ -32,12 +32,17 @@ runs:
       path: ${{ runner.temp }}/reckon-action/bin
       key: reckon-${{ runner.os }}-${{ runner.arch }}-${{ steps.source.outputs.digest }}
   - uses: actions/setup-go@v7
+    id: go
     if: steps.cache.outputs.cache-hit != 'true'
     with: {go-version: 1.26.x, cache: false}
   - name: Build Reckon
     if: steps.cache.outputs.cache-hit != 'true'
     shell: bash
     run: bash "$GITHUB_ACTION_PATH/.ci/action" build
+  - name: Restore the job's Go settings
+    if: always() && steps.go.outcome != 'skipped'
+    shell: bash
+    run: bash "$GITHUB_ACTION_PATH/.ci/action" restore
   # Saved before the check, because a failed job would not save it afterwards.
   - uses: actions/cache/save@v5
     if: steps.cache.outputs.cache-hit != 'true'

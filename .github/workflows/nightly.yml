@@ -49,8 +49,9 @@ jobs:
       with: {path: results/nightly/history.jsonl, key: 'history-${{ github.run_id }}-${{ github.run_attempt }}', restore-keys: history-}
     - run: bin/reckon doctor || true # informational only
     - run: bin/reckon plan nightly
+      env: {GOTOOLCHAIN: auto} # setup-go forbids the newer Go that a component may need
     - name: drill
-      env: {RECKON_BUILT: 'true', WEBHOOK_URL: '${{ secrets.WEBHOOK_URL }}'}
+      env: {GOTOOLCHAIN: auto, RECKON_BUILT: 'true', WEBHOOK_URL: '${{ secrets.WEBHOOK_URL }}'}
       run: .ci/nightly results/nightly
     - uses: actions/cache/save@v5
       if: always()

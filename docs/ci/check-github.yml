@@ -9,3 +9,5 @@ jobs:
     steps:
     - uses: actions/checkout@v7
     - uses: OWNER/reckon@COMMIT # the repository that you clone Reckon from, and the commit to pin
+      with: # a push fails only on the findings that it adds
+        against: ${{ github.event_name == 'push' && github.event.before || 'auto' }}

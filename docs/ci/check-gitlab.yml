@@ -12,7 +12,8 @@ rollouts:
       git -C /tmp/reckon checkout --detach "$RECKON_COMMIT"
       make -C /tmp/reckon install PREFIX="$PWD/.reckon"
     fi
-  - .reckon/bin/reckon check . --against "$CI_MERGE_REQUEST_DIFF_BASE_SHA" -o junit=junit.xml
+  # Merged results pipelines and merge trains build on the target's tip. Other pipelines leave that variable empty.
+  - .reckon/bin/reckon check . --against "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}" -o junit=junit.xml
   artifacts:
     when: always
     reports: {junit: junit.xml}

@@ -21,6 +21,7 @@ jobs:
         git -C "$RUNNER_TEMP/reckon" checkout --detach "$RECKON_COMMIT"
         make -C "$RUNNER_TEMP/reckon" install PREFIX="$HOME/.local"
     - id: plan
+      env: {GOTOOLCHAIN: auto} # setup-go forbids the newer Go that a component may need
       run: ~/.local/bin/reckon plan ci/drill.yaml -o env >> "$GITHUB_OUTPUT"
   drill:
     needs: plan
@@ -36,6 +37,7 @@ jobs:
     - uses: actions/cache@v5
       with: {path: ~/.cache/reckon/bin, key: 'reckon-${{ matrix.shard }}-${{ hashFiles(''ci/drill.yaml'') }}'}
     - run: ~/.local/bin/reckon run ci/drill.yaml --fail-on unsafe --shard "${{ matrix.shard }}" || test $? = 1 # the merge job reports failed runs
+      env: {GOTOOLCHAIN: auto}
     - uses: actions/upload-artifact@v7
       if: always()
       with: {name: 'shard-${{ strategy.job-index }}', path: results}

@@ -32,9 +32,11 @@ jobs:
       with: {path: reckon-history, key: 'reckon-history-${{ github.run_id }}-${{ github.run_attempt }}', restore-keys: reckon-history-}
 
     - name: Run the drill
+      env: {GOTOOLCHAIN: auto} # setup-go forbids the newer Go that a component may need
       run: ~/.local/bin/reckon run ci/drill.yaml --fail-on unsafe -o markdown >> "$GITHUB_STEP_SUMMARY"
     - name: Gate the latest release
       if: ${{ !cancelled() }}
+      env: {GOTOOLCHAIN: auto}
       run: ~/.local/bin/reckon gate argo-rollouts "$ROLLOUTS_VERSION" latest --drill ci/drill.yaml --fleet "$MANIFESTS" -o markdown >> "$GITHUB_STEP_SUMMARY"
     - name: Compare with earlier nights
       if: ${{ !cancelled() }}

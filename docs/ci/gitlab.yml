@@ -6,6 +6,7 @@ drill:
     RECKON_COMMIT: COMMIT # the full hash of the commit of Reckon to use
     ROLLOUTS_VERSION: v1.8.3 # the version of Argo Rollouts that you run
     MANIFESTS: manifests # the Rollouts that stay deployed during the upgrade
+    GOTOOLCHAIN: auto # the image forbids the newer Go that a component may need
     XDG_CACHE_HOME: $CI_PROJECT_DIR/.cache # GitLab caches only paths inside the project
   cache: # "always" also saves after a failure, so that a red night stays in the history
   - {key: reckon-binary-$RECKON_COMMIT, paths: [.reckon/bin], when: always}

@@ -30,6 +30,7 @@ func TestActionScriptsHaveNoExpressions(t *testing.T) {
 
 // stubReckon prints its arguments, writes its output files and fails.
 const stubReckon = `#!/bin/sh
+git cat-file -e "${STUB_NEEDS:-HEAD}" || exit 2
 printf '<%s>' "$@" "$RECKON_RULES_URL"
 echo '::error::stub' >"${2#--output=github=}"
 echo '# stub' >"${3#--output=markdown=}"
@@ -64,10 +65,12 @@ func TestActionCheckStep(t *testing.T) {
 		env  []string
 		want string
 	}{
-		"a push":                 {nil, "summary.md><--><.><>"},
-		"a shallow pull request": {[]string{"PULL_REQUEST_BASE=" + staleBase, "PULL_REQUEST_HEAD=" + head}, "<--against=" + base + "><-->"},
-		"no merge commit":        {[]string{"PULL_REQUEST_BASE=" + staleBase, "PULL_REQUEST_HEAD=0"}, "<--against=" + staleBase + "><-->"},
-		"all findings":           {[]string{"PULL_REQUEST_BASE=" + base, "CHECK_AGAINST="}, "summary.md><-->"},
+		"a push":                        {nil, "summary.md><--><.><>"},
+		"a shallow pull request":        {[]string{"PULL_REQUEST_BASE=" + staleBase, "PULL_REQUEST_HEAD=" + head}, "<--against=" + base + "><-->"},
+		"no merge commit":               {[]string{"PULL_REQUEST_BASE=" + staleBase, "PULL_REQUEST_HEAD=0"}, "<--against=" + staleBase + "><-->"},
+		"a push with a previous commit": {[]string{"CHECK_AGAINST=" + base, "STUB_NEEDS=" + base}, "<--against=" + base + "><-->"},
+		"the first push":                {[]string{"CHECK_AGAINST=" + strings.Repeat("0", 40)}, "summary.md><-->"},
+		"all findings":                  {[]string{"PULL_REQUEST_BASE=" + base, "CHECK_AGAINST="}, "summary.md><-->"},
 		"shell syntax stays text": {
 			[]string{"CHECK_AGAINST=$(echo a)", "CHECK_SARIF_FILE=a; b", "CHECK_ARGS=--values=*\n\n  --strict\n", "CHECK_PATHS=a b\n-v\n`echo c`"},
 			"<--against=$(echo a)><--output=sarif=a; b><--values=*><--strict><--><a b><-v><`echo c`>"},

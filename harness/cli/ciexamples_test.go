@@ -1,0 +1,130 @@
+package cli_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+)
+
+type workflowStep struct {
+	Uses, Run string
+	Env       map[string]string
+	With      struct{ Against string }
+}
+
+type githubWorkflow struct {
+	Jobs map[string]struct{ Steps []workflowStep }
+}
+
+type gitlabPipeline map[string]struct {
+	Variables struct{ GOTOOLCHAIN string }
+	Script    []string
+}
+
+func readCIFile[T any](t *testing.T, path string) (file T) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("../..", path))
+	if err == nil {
+		err = yaml.Unmarshal(text, &file)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+func runCIScript(t *testing.T, script string, env ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "bash", "-ec", script)
+	cmd.Env = env
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v: %s", script, err, out)
+	}
+	return string(out)
+}
+
+func TestGitLabCheckComparesWithTheCommitThatThePipelineBuildsOn(t *testing.T) {
+	t.Parallel()
+	script := readCIFile[gitlabPipeline](t, "docs/ci/check-gitlab.yml")["rollouts"].Script
+	check := strings.Replace(script[len(script)-1], ".reckon/bin/reckon", "echo", 1)
+	for targetTip, want := range map[string]string{"": "--against base ", "tip": "--against tip "} {
+		got := runCIScript(t, check, "CI_MERGE_REQUEST_DIFF_BASE_SHA=base", "CI_MERGE_REQUEST_TARGET_BRANCH_SHA="+targetTip)
+		if !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// Without a revision, one old finding fails every push. Pull request events have a field "before" too.
+func TestGitHubCheckComparesAPushWithThePreviousCommit(t *testing.T) {
+	t.Parallel()
+	steps := readCIFile[githubWorkflow](t, "docs/ci/check-github.yml").Jobs["check"].Steps
+	if got := steps[len(steps)-1].With.Against; !strings.Contains(got, "github.event_name == 'push' && github.event.before") {
+		t.Errorf("against is %q", got)
+	}
+}
+
+func TestActionRestoresWhatSetupGoChanges(t *testing.T) {
+	t.Parallel()
+	steps := readCIFile[struct {
+		Runs struct{ Steps []workflowStep }
+	}](t, "action.yml").Runs.Steps
+	index := func(text string) int {
+		return slices.IndexFunc(steps, func(s workflowStep) bool { return strings.Contains(s.Uses+s.Run, text) })
+	}
+	order := []int{0, index(`action" identify`), index("setup-go"), index(`action" build`), index(`action" restore`)}
+	if !slices.IsSorted(order) {
+		t.Fatalf("the steps are missing or out of order: %v", order)
+	}
+	script, err := filepath.Abs("../../.ci/action")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, toolchain := range []string{"", "go1.25.1+auto"} {
+		temp, path := t.TempDir(), os.Getenv("PATH")
+		got := runCIScript(t, `bash "$SCRIPT" identify; PATH=/new/go:$PATH GOTOOLCHAIN=local bash "$SCRIPT" restore; cat "$GITHUB_PATH" "$GITHUB_ENV"`,
+			"SCRIPT="+script, "PATH="+path, "GOTOOLCHAIN="+toolchain, "RUNNER_TEMP="+temp, "GITHUB_ACTION_PATH="+filepath.Dir(script),
+			"GITHUB_OUTPUT="+temp+"/output", "GITHUB_PATH="+temp+"/path", "GITHUB_ENV="+temp+"/env")
+		if want := path + "\nGOTOOLCHAIN=" + toolchain + "\n"; !strings.HasSuffix(got, want) || strings.Contains(got, "/new/go") {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// setup-go and the golang image set GOTOOLCHAIN=local, with which the latest release may not compile.
+func TestNightlyJobsMayDownloadANewerGo(t *testing.T) {
+	t.Parallel()
+	compiles := regexp.MustCompile(`reckon (run|gate|plan) |\.ci/nightly`)
+	commands := 0
+	check := func(file, script, toolchain string) {
+		if !compiles.MatchString(script) {
+			return
+		}
+		commands++
+		if toolchain != "auto" {
+			t.Errorf("%s: GOTOOLCHAIN is %q for %s", file, toolchain, script)
+		}
+	}
+	for _, file := range []string{"docs/ci/github.yml", "docs/ci/github-shards.yml", ".github/workflows/nightly.yml"} {
+		for _, job := range readCIFile[githubWorkflow](t, file).Jobs {
+			for _, step := range job.Steps {
+				check(file, step.Run, step.Env["GOTOOLCHAIN"])
+			}
+		}
+	}
+	for _, file := range []string{"docs/ci/gitlab.yml", "docs/ci/gitlab-shards.yml"} {
+		for _, job := range readCIFile[gitlabPipeline](t, file) {
+			check(file, strings.Join(job.Script, "\n"), job.Variables.GOTOOLCHAIN)
+		}
+	}
+	if commands < 9 {
+		t.Errorf("found only %d commands", commands)
+	}
+}
