@@ -52,10 +52,7 @@ func (s *releaseSource) moduleAssets(ctx context.Context, f *fetcher, dir, work 
 	if len(s.component.Assets) == 0 {
 		return "", nil
 	}
-	query := s.version
-	if r := s.component.Release; r != nil && r.ModuleVersionQuery != "" {
-		query = s.fill(r.ModuleVersionQuery, "")
-	}
+	query := s.component.moduleQuery(s.version)
 	archive, sum, err := s.moduleByGo(ctx, query, work)
 	if errors.Is(err, ErrNoGo) {
 		archive, sum, err = s.moduleByProxy(ctx, f, query, work)

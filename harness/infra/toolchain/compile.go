@@ -80,7 +80,7 @@ func (c *compilation) compile(ctx context.Context, dir string, packages, flags [
 }
 
 // download is the output of `go mod download -json`.
-type download struct{ Dir, GoMod, Zip, Sum, Error string }
+type download struct{ Version, Dir, GoMod, Zip, Sum, Error string }
 
 // fetch downloads and verifies a module with the go command. A registry error is returned in
 // m.Error, not as err.

@@ -97,6 +97,15 @@ func (c Component) ModuleVersion(release string) string {
 	return c.ModuleVersions.toModule(release)
 }
 
+// moduleQuery returns the name by which a module proxy knows a version. For a tag that is not a valid
+// module version, such as Istio's 1.30.2, the proxy answers with a pseudo-version.
+func (c Component) moduleQuery(version string) string {
+	if c.Release.hasVersion(version) && c.Release.ModuleVersionQuery != "" {
+		return strings.ReplaceAll(c.Release.ModuleVersionQuery, "{number}", strings.TrimPrefix(version, "v"))
+	}
+	return c.ModuleVersion(version)
+}
+
 // packages returns the import paths of the component's main packages.
 func (c Component) packages() []string {
 	if c.Recipe == recipeEmbedded && c.Sources == nil {

@@ -203,8 +203,8 @@ func argoRollouts() Component {
 	}
 }
 
-// istiod describes Istio's control plane. It uses pseudo-versions, because Istio's tags are not
-// valid Go module versions. The listed commits precede Istio 1.31.
+// istiod describes Istio's control plane. Istio's tags are not valid Go module versions, so a release
+// is compiled from the pseudo-version that its tag resolves to. The listed commits precede Istio 1.31.
 func istiod() Component {
 	const v = "istio.io/istio/pkg/version."
 	return Component{

@@ -32,8 +32,6 @@ func (s *moduleSource) Identify() (sourceIdentity, error) {
 	return id, err
 }
 
-func (s *moduleSource) moduleVersion() string { return s.component.ModuleVersion(s.version) }
-
 func (s *moduleSource) pinned() bool {
 	return s.version == s.component.Default && s.component.Pin != ""
 }
@@ -65,7 +63,7 @@ func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, erro
 			return Origin{}, err
 		}
 	}
-	sum := p.moduleSum(s.component.Module, s.moduleVersion())
+	sum := p.moduleSum(s.component.Module, p.requiredVersion(s.component.Module))
 	ldflags := s.component.ldflags(s.version, cmp.Or(sum, "module"))
 	if err := s.compile(ctx, build, s.component.packages(), []string{"-ldflags=" + ldflags}, dir, work); err != nil {
 		return Origin{}, s.withVersions(ctx, err)
@@ -140,11 +138,11 @@ func (s *moduleSource) resolve(ctx context.Context, dir string) error {
 	if err := (pin{mod: []byte("module reckon.build/resolve\n")}).write(dir); err != nil {
 		return err
 	}
-	own, err := s.fetchModFile(ctx, dir)
+	version, own, err := s.fetchModFile(ctx, dir)
 	if err != nil {
 		return err
 	}
-	mod, err := buildModule(s.component.Name, s.component.Module, s.moduleVersion(), own)
+	mod, err := buildModule(s.component.Name, s.component.Module, version, own)
 	if err != nil {
 		return err
 	}
@@ -154,7 +152,7 @@ func (s *moduleSource) resolve(ctx context.Context, dir string) error {
 	for _, p := range s.component.packages() {
 		// Add one program at a time. A tool directive keeps only that package's dependencies in
 		// go.mod and go.sum.
-		args := []string{"get", "-tool", p + "@" + s.moduleVersion()}
+		args := []string{"get", "-tool", p + "@" + version}
 		env := []string{"GOFLAGS=" + strings.Replace(lookup(s.gocmd.env, "GOFLAGS"), "-mod=readonly", "-mod=mod", 1)}
 		if _, err := s.runOnline(ctx, goRun{dir: dir, env: env, args: args}); err != nil {
 			return s.explain(err)
@@ -163,31 +161,31 @@ func (s *moduleSource) resolve(ctx context.Context, dir string) error {
 	return nil
 }
 
-// fetchModFile downloads the module and returns its go.mod. It returns a *VersionError if the
-// version is unavailable or needs a newer Go.
-func (s *moduleSource) fetchModFile(ctx context.Context, dir string) ([]byte, error) {
-	at := s.component.Module + "@" + s.moduleVersion()
+// fetchModFile downloads the module and returns its module version and its go.mod. It returns a
+// *VersionError if the version is unavailable or needs a newer Go.
+func (s *moduleSource) fetchModFile(ctx context.Context, dir string) (version string, mod []byte, err error) {
+	at := s.component.Module + "@" + s.component.moduleQuery(s.version)
 	s.meter.send(PhaseDownload, 0, 0, at)
 	m, err := s.fetch(ctx, dir, at)
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
 	own, readErr := os.ReadFile(m.GoMod)
 	if readErr == nil {
 		if err := s.requireGo(ctx, own); err != nil {
-			return nil, err
+			return "", nil, err
 		}
 	}
 	if m.Error == "" || readErr == nil && classify(m.Error) == ErrGoTooOld { // requireGo has fixed that
-		return own, readErr
+		return m.Version, own, readErr
 	}
 	switch kind := classify(m.Error); kind {
 	case nil:
-		return nil, s.versionError(ErrVersionUnavailable, "the Go module proxy returned: "+oneLine(m.Error))
+		return "", nil, s.versionError(ErrVersionUnavailable, "the Go module proxy returned: "+oneLine(m.Error))
 	case ErrGoTooOld:
-		return nil, s.versionError(kind, oneLine(m.Error))
+		return "", nil, s.versionError(kind, oneLine(m.Error))
 	default:
-		return nil, fmt.Errorf("fetching %s %s: %w: %s", s.component.Name, s.version, kind, oneLine(m.Error))
+		return "", nil, fmt.Errorf("fetching %s %s: %w: %s", s.component.Name, s.version, kind, oneLine(m.Error))
 	}
 }
 

@@ -51,6 +51,20 @@ func (p pin) write(dir string) error {
 	return os.WriteFile(filepath.Join(dir, "go.sum"), p.sum, 0o644)
 }
 
+// requiredVersion returns the version at which go.mod requires a module, or "" if it does not.
+func (p pin) requiredVersion(module string) string {
+	mod, err := modfile.ParseLax("go.mod", p.mod, nil)
+	if err != nil {
+		return ""
+	}
+	for _, r := range mod.Require {
+		if r.Mod.Path == module {
+			return r.Mod.Version
+		}
+	}
+	return ""
+}
+
 // moduleSum returns a module's checksum ("h1:...") from go.sum, or "" if it is not listed.
 func (p pin) moduleSum(module, version string) string {
 	want := module + " " + version + " "

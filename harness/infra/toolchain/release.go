@@ -26,7 +26,7 @@ type ReleaseLocation struct {
 	Image              string        // reference of an image that contains the binary
 	ProgramPath        string        // the program's path in the archive or image
 	ChecksumsURL       string        // URL of the SHA-256 or a sha256sum list; may contain {file}; empty if unpublished
-	ModuleVersionQuery string        // the version's name in the module proxy, if different
+	ModuleVersionQuery string        // the version's name in the module proxy, if different; may hold {number}
 	Edits              []SourcePatch // binary equivalents of Component.Edits; Old and New have equal length
 
 	// LatestURL is a file that names the newest release. {-line} is empty, or a minor version such as "-1.34".
