@@ -54,13 +54,41 @@ func (t *Target) loseNodes(ctx context.Context, m Move) error {
 				fault.RecordEffect("node %s is unreachable, with %d of the pods", node.Name, n)
 			}
 		}
-		// The controller evicts nothing if it has lost all nodes (handleDisruption in
-		// pkg/controller/nodelifecycle/node_lifecycle_controller.go, v1.34.5).
-		evicts := slices.ContainsFunc(all.Items, isNodeReady)
-		return len(noticed) == len(nodes) && !slices.ContainsFunc(podsOn(pods, nodes), func(p corev1.Pod) bool {
-			return cluster.IsPodReady(p) || evicts && p.DeletionTimestamp == nil && isEvictedSoon(p)
-		}), nil
+		// The loss of a zone's last node resumes the evictions from the nodes that it lost earlier.
+		awaitsEviction := slices.ContainsFunc(podsOn(pods, evictingNodes(all.Items)), func(p corev1.Pod) bool {
+			return p.DeletionTimestamp == nil && isEvictedSoon(p)
+		})
+		return len(noticed) == len(nodes) && !awaitsEviction && !slices.ContainsFunc(podsOn(pods, nodes), cluster.IsPodReady), nil
 	})
+}
+
+// evictingNodes returns the unready nodes whose pods Kubernetes evicts. It evicts nothing if it has lost all
+// nodes, and taints no further node of a small zone that it has mostly, but not wholly, lost
+// (handleDisruption, ComputeZoneState and ReducedQPSFunc in
+// pkg/controller/nodelifecycle/node_lifecycle_controller.go, v1.37.2).
+func evictingNodes(all []corev1.Node) []string {
+	const (
+		unhealthyZoneThreshold = 0.55 // --unhealthy-zone-threshold
+		largeZoneSize          = 50   // --large-cluster-size-threshold
+	)
+	if !slices.ContainsFunc(all, isNodeReady) {
+		return nil
+	}
+	var out []string
+	for _, zone := range lists.GroupBy(all, func(n corev1.Node) string { return n.Labels[corev1.LabelTopologyZone] }) {
+		lost := lists.Filter(zone, func(n corev1.Node) bool { return !isNodeReady(n) })
+		isHalted := len(zone) <= largeZoneSize && len(lost) > 2 && len(lost) < len(zone) &&
+			float32(len(lost))/float32(len(zone)) >= unhealthyZoneThreshold
+		for _, node := range lost {
+			isTainted := slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool {
+				return t.Key == corev1.TaintNodeUnreachable && t.Effect == corev1.TaintEffectNoExecute
+			})
+			if isTainted || !isHalted {
+				out = append(out, node.Name)
+			}
+		}
+	}
+	return out
 }
 
 // isEvictedSoon reports whether the pod tolerates an unreachable node for at most maxAwaitedToleration.
