@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"strings"
 
 	core "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -64,6 +65,7 @@ func (in *injector) proxyConfig(p recording.XDSProxy) (config, env map[string]an
 	if err := yaml.Unmarshal([]byte(p.Annotations["proxy.istio.io/config"]), &annotated); err != nil {
 		return nil, nil, fmt.Errorf("invalid annotation proxy.istio.io/config: %w", err)
 	}
+	annotated = withJSONNames(annotated)
 	addEnv(in.mesh.DefaultConfig["proxyMetadata"])
 	addResource(in.mesh.RootNamespace, false)
 	addResource(p.Namespace, false)
@@ -73,8 +75,41 @@ func (in *injector) proxyConfig(p recording.XDSProxy) (config, env map[string]an
 	maps.Copy(config, in.mesh.DefaultConfig)
 	maps.Copy(config, annotated)
 	config["proxyMetadata"] = env
+	if own, ok := annotated["proxyHeaders"].(map[string]any); ok {
+		inMesh, _ := in.mesh.DefaultConfig["proxyHeaders"].(map[string]any)
+		config["proxyHeaders"] = mergeProxyHeaders(inMesh, withJSONNames(own))
+	}
 	return config, env, nil
 }
+
+// inheritedHeaders are the fields of the mesh's proxyHeaders that a pod's own block keeps unless it sets
+// them. It discards the others (correctProxyHeaders, pkg/config/mesh/mesh.go:158, 1.30.2).
+var inheritedHeaders = []string{"forwardedClientCert", "requestId", "attemptCount", "server", "envoyDebugHeaders"}
+
+func mergeProxyHeaders(inMesh, own map[string]any) map[string]any {
+	merged := maps.Clone(own)
+	for _, field := range inheritedHeaders {
+		isUnset := own[field] == nil || own[field] == "UNDEFINED" // the zero value of forwardedClientCert
+		if isUnset && inMesh[field] != nil {
+			merged[field] = inMesh[field]
+		}
+	}
+	return merged
+}
+
+// withJSONNames returns the fields of a protobuf message that are set, named as istiod prints them. Users
+// may also write proxy_headers for proxyHeaders.
+func withJSONNames(message map[string]any) map[string]any {
+	out := map[string]any{}
+	for name, value := range message {
+		if value != nil {
+			out[wordStart.ReplaceAllStringFunc(name, func(s string) string { return strings.ToUpper(s[1:]) })] = value
+		}
+	}
+	return out
+}
+
+var wordStart = regexp.MustCompile(`_[a-z]`)
 
 // node returns the proxy's xDS node.
 func (in *injector) node(p recording.XDSProxy) (*core.Node, error) {

@@ -62,6 +62,29 @@ func TestNodeMergesProxyConfig(t *testing.T) {
 	}
 }
 
+func TestNodeMergesProxyHeaders(t *testing.T) {
+	t.Parallel()
+	const inMesh = `{"forwardedClientCert":"SANITIZE","preserveHttp1HeaderCase":true,"server":{"value":"mesh"}}`
+	in := injector{}
+	if err := json.Unmarshal([]byte(`{"defaultConfig": {"proxyHeaders": `+inMesh+`}}`), &in.mesh); err != nil {
+		t.Fatal(err)
+	}
+	const withoutID = `{"forwardedClientCert":"SANITIZE","requestId":{"disabled":true},"server":{"value":"mesh"}}`
+	for annotation, want := range map[string]string{
+		"":                   inMesh,
+		"proxyHeaders: null": inMesh,
+		"proxyHeaders: {requestId: {disabled: true}}":                                 withoutID,
+		"proxy_headers: {request_id: {disabled: true}}":                               withoutID,
+		"proxyHeaders: {requestId: {disabled: true}, forwardedClientCert: UNDEFINED}": withoutID,
+		"proxyHeaders: {server: {disabled: true}, forwardedClientCert: FORWARD_ONLY}": `{"forwardedClientCert":"FORWARD_ONLY","server":{"disabled":true}}`,
+	} {
+		config, _, err := in.proxyConfig(recording.XDSProxy{Annotations: map[string]string{"proxy.istio.io/config": annotation}})
+		if got, _ := json.Marshal(config["proxyHeaders"]); err != nil || string(got) != want || len(config) != 2 {
+			t.Errorf("%q: got %v, %v; want the headers %s", annotation, config, err, want)
+		}
+	}
+}
+
 func TestRejections(t *testing.T) {
 	t.Parallel()
 	objects, err := incluster.DecodeManifests(strings.NewReader(`
