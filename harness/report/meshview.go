@@ -132,7 +132,7 @@ type remarkList struct {
 // Remarks returns the lists that are not empty.
 func (m meshView) Remarks() []remarkList {
 	return lists.Filter([]remarkList{
-		{"Not compared", m.Missing, false}, {"Notes", m.Notes, false},
+		{"Not compared", m.Missing, false}, {"Patches not compared", m.UncomparedPatches, false}, {"Notes", m.Notes, false},
 		{"Problems on both sides", m.Existing, true}, {"Assumptions", m.Assumptions, true},
 	}, func(l remarkList) bool { return len(l.Items) > 0 })
 }

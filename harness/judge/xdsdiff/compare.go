@@ -63,22 +63,24 @@ type resourceID struct {
 	name string
 }
 
+func idOf(r *Resource) resourceID { return resourceID{r.Kind, untranslatedName(r.Name)} }
+
 // changedResources pairs resources by kind and name, and omits the pairs with equal bytes.
 func changedResources(before, after []*Resource) []resourcePair {
 	unpaired := make(map[resourceID]*Resource, len(after))
 	for _, r := range after {
-		unpaired[resourceID{r.Kind, r.Name}] = r
+		unpaired[idOf(r)] = r
 	}
 	var pairs []resourcePair
 	for _, r := range before {
-		id := resourceID{r.Kind, r.Name}
+		id := idOf(r)
 		if other := unpaired[id]; other == nil || !bytes.Equal(r.Data, other.Data) {
 			pairs = append(pairs, resourcePair{r, other})
 		}
 		delete(unpaired, id)
 	}
 	for _, r := range after {
-		if unpaired[resourceID{r.Kind, r.Name}] != nil {
+		if unpaired[idOf(r)] != nil {
 			pairs = append(pairs, resourcePair{nil, r})
 		}
 	}

@@ -29,6 +29,9 @@ func equalScalars(p position, before, after any) bool {
 	if p.parent == "istio" && p.field == "config" {
 		return apiVersion.ReplaceAllString(text(before), "$1") == apiVersion.ReplaceAllString(text(after), "$1")
 	}
+	if p.field == "name" && p.path != "name" { // a WasmPlugin's new name is reported once, for its configuration
+		return untranslatedName(text(before)) == untranslatedName(text(after))
+	}
 	return before == after
 }
 

@@ -24,6 +24,8 @@ type keyFunc func(item any) string
 
 func byName(item any) string { return byField("name")(item) }
 
+func byUntranslatedName(item any) string { return untranslatedName(byName(item)) }
+
 // The items that summaries count, in addition to whole resources.
 const (
 	nounVirtualHost = "virtual host"
@@ -36,7 +38,7 @@ const (
 var listRules map[string]listRule
 
 func init() {
-	filters := listRule{keys: []keyFunc{byName, byField("typed_config", typeKey)}, isFilter: true}
+	filters := listRule{keys: []keyFunc{byName, byUntranslatedName, byField("typed_config", typeKey)}, isFilter: true}
 	headers := listRule{keys: []keyFunc{byField("header", "key")}}
 	listRules = map[string]listRule{
 		"virtual_hosts":            {unordered: true, noun: nounVirtualHost, keys: []keyFunc{byName, byField("domains")}},

@@ -125,9 +125,8 @@ func (t *tracer) traceItem(f *finding, field string, v any) []Source {
 	sources := t.fromMetadata(v)
 	switch field {
 	case "":
-		if f.kind == Extension { // a WasmPlugin's ends in "namespace.name"
-			namespace, name, _ := strings.Cut(typeName(f.resource), ".")
-			return t.existing(namespace, name, "WasmPlugin")
+		if f.kind == Extension {
+			return t.extension(f.resource)
 		}
 		services := t.services(hostOf(f.resource))
 		for _, service := range itemsOf(get(v, "metadata", "filter_metadata", "istio", "services")) {
@@ -140,6 +139,8 @@ func (t *tracer) traceItem(f *finding, field string, v any) []Source {
 			return append(services, sources...) // a DestinationRule alone creates no cluster
 		}
 		return append(sources, services...)
+	case "http_filters", "filters":
+		return append(sources, t.extension(byName(v))...)
 	case "routes":
 		if f.kind == Listener { // an inbound route's operation is "host:port/*"
 			host, _, _ := strings.Cut(text(get(v, "decorator", "operation")), ":")

@@ -52,6 +52,7 @@ var wordings = []wording{
 	{pattern: istioMeta + `external$`, topic: TopicOther, phrase: flag("count as external to the mesh")},
 	{pattern: istioMeta + `workload$`, topic: TopicTelemetry, label: "the workload labels for metrics", ignoresValues: true},
 	{pattern: `(virtual_hosts|routes|filter_chains)\.name$`, topic: TopicLabels, label: "the name", ignoresValues: true},
+	{pattern: `^name$`, topic: TopicLabels, ignoresValues: true, phrase: fixed("are renamed")},
 	{pattern: `(stat_prefix|alt_stat_name|decorator(\.operation)?)$`, topic: TopicTelemetry, ignoresValues: true},
 	{pattern: `(^|typed_config\.)(access_log|tracing)|routes\.tracing`, topic: TopicTelemetry},
 	{pattern: `\[(istio\.stats|istio\.stackdriver|[^\]]*grpc_stats)\]|track_cluster_stats`, topic: TopicTelemetry},

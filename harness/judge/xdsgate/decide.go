@@ -129,6 +129,7 @@ func (c *comparison) run(opts Options) error {
 		return slices.Index(Classes(), a.Class) - slices.Index(Classes(), b.Class)
 	})
 	r.Existing = lists.Unique(r.Existing)
+	r.UncomparedPatches = c.uncomparedPatches()
 	return nil
 }
 
@@ -179,8 +180,12 @@ func (c *comparison) compareConfig(config xdsdiff.Config) ([]Finding, error) {
 	}
 	findings := slices.Concat(c.lostPatches(config), c.newProblems(config), c.growth(config))
 	for _, change := range changes {
-		findings = append(findings, Finding{ID: newID(string(change.Topic), change.Signature), Class: classify(change),
-			Check: CheckConfig, Summary: change.Summary, Proxies: change.Proxies, Sources: change.Sources, Change: &change})
+		f := Finding{ID: newID(string(change.Topic), change.Signature), Class: classify(change),
+			Check: CheckConfig, Summary: change.Summary, Proxies: change.Proxies, Sources: change.Sources, Change: &change}
+		if stale := c.staleReferences(&change); len(stale) > 0 {
+			f.Class, f.Details = Breaking, stale
+		}
+		findings = append(findings, f)
 	}
 	return findings, nil
 }

@@ -1,6 +1,7 @@
 package xdsgate
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -18,6 +19,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"reckon.dev/reckon/harness/judge/xdsdiff"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // istiod reports only whether any patch of an EnvoyFilter applied. Whether a single patch applies is
@@ -63,20 +66,29 @@ type patchSpec struct {
 	}
 }
 
-// parsePatches returns the patches that leave a value in the configuration. It skips those that
-// cannot be parsed, because istiod's validation reports them.
+// patchSpecs returns the patches of an EnvoyFilter. It returns nil for another kind, and for a filter that
+// cannot be parsed, which istiod's validation reports.
+func patchSpecs(o xdsdiff.Object) []patchSpec {
+	var spec struct{ ConfigPatches []patchSpec }
+	if o.Kind != "EnvoyFilter" || json.Unmarshal(o.Spec, &spec) != nil {
+		return nil
+	}
+	return spec.ConfigPatches
+}
+
+func (p patchSpec) action() string { return p.Patch.Operation + " " + p.ApplyTo }
+
+// title names the patch at an index of configPatches.
+func (p patchSpec) title(index int) string { return fmt.Sprintf("patch %d (%s)", index+1, p.action()) }
+
+// parsePatches returns the patches that leave a value in the configuration.
 func parsePatches(objects []xdsdiff.Object) []*patch {
 	var out []*patch
 	for _, o := range objects {
-		var spec struct{ ConfigPatches []patchSpec }
-		if o.Kind != "EnvoyFilter" || json.Unmarshal(o.Spec, &spec) != nil {
-			continue
-		}
-		for i, p := range spec.ConfigPatches {
+		for i, p := range patchSpecs(o) {
 			if value := p.expectedValue(); value != nil {
-				action := p.Patch.Operation + " " + p.ApplyTo
-				out = append(out, &patch{source: o.Source, title: fmt.Sprintf("patch %d (%s)", i+1, action),
-					key: fmt.Sprintln(o.Source, action, string(p.Patch.Value)), value: value})
+				out = append(out, &patch{source: o.Source, title: p.title(i),
+					key: fmt.Sprintln(o.Source, p.action(), string(p.Patch.Value)), value: value})
 			}
 		}
 	}
@@ -154,4 +166,58 @@ func (c *comparison) lostPatches(config xdsdiff.Config) []Finding {
 		}
 	}
 	return out
+}
+
+// uncomparedPatches returns a sentence for each EnvoyFilter with patches that have no effect on any
+// proxy of either side, and one for each with patches of the bootstrap, which istiod does not send.
+func (c *comparison) uncomparedPatches() []string {
+	before, after := c.appliedPatches(c.before.Config, c.patchesBefore), c.appliedPatches(c.after.Config, c.patchesAfter)
+	var out []string
+	report := func(source xdsdiff.Source, titles []string, reason string) {
+		if len(titles) > 0 {
+			out = append(out, fmt.Sprintf("%s, %s: %s", source, strings.Join(titles, ", "), reason))
+		}
+	}
+	for _, o := range c.after.Objects {
+		unapplied := lists.Filter(c.patchesAfter, func(p *patch) bool {
+			return p.source == o.Source && len(before[p.key]) == 0 && len(after[p.key]) == 0
+		})
+		report(o.Source, lists.Map(unapplied, func(p *patch) string { return p.title }), "no effect on any proxy of either side")
+		if len(unapplied) == 0 {
+			out = append(out, c.unappliedInMetrics(o.ID())...)
+		}
+		var bootstrap []string
+		for i, p := range patchSpecs(o) {
+			if p.ApplyTo == "BOOTSTRAP" {
+				bootstrap = append(bootstrap, p.title(i))
+			}
+		}
+		report(o.Source, bootstrap, "a proxy's bootstrap is not recorded")
+	}
+	return out
+}
+
+// unappliedInMetrics returns the kinds of patches of an EnvoyFilter that both istiods did not count as
+// applied. That also covers patches without a value, such as removals.
+func (c *comparison) unappliedInMetrics(filter xdsdiff.Source) []string {
+	return lists.Map(lists.Filter(c.after.Rejections, func(r recording.XDSRejection) bool {
+		return isUnappliedFilter(r) && sourceOf(r) == filter && slices.Contains(c.before.Rejections, r)
+	}), DescribeRejection)
+}
+
+// staleReferences returns a sentence for each EnvoyFilter that knows a renamed extension only by its old
+// name. Such a patch can still apply and yet lose its effect, as when it disables the filter for a route.
+func (c *comparison) staleReferences(change *xdsdiff.Change) []string {
+	if !renamedExtension.matches(change) {
+		return nil
+	}
+	var out []string
+	for _, o := range c.after.Objects {
+		for _, rename := range change.Occurrences {
+			if o.Kind == "EnvoyFilter" && bytes.Contains(o.Spec, rename.Before) && !bytes.Contains(o.Spec, rename.After) {
+				out = append(out, fmt.Sprintf("%s refers to the old name %s", o.Source, rename.Before))
+			}
+		}
+	}
+	return lists.Unique(out)
 }

@@ -27,6 +27,9 @@ const (
 	notes  = "https://github.com/istio/istio/blob/master/releasenotes/notes/"
 )
 
+// renamedExtension matches the new name of an extension's configuration.
+var renamedExtension = pattern{kind: xdsdiff.Extension, op: xdsdiff.Modified, path: `^name$`}
+
 // knownRules lists the rules that name a field first, because they are the more certain ones.
 var knownRules = []knownRule{{
 	id: "no-retry-on-503", title: "The default retry policy no longer covers status 503",
@@ -56,6 +59,11 @@ var knownRules = []knownRule{{
 	releases: []string{"1.28.0"}, reference: issues + "57530", restore: "DISABLE_SHADOW_HOST_SUFFIX=false",
 	pattern: pattern{path: `\.disable_shadow_host_suffix_append$`, after: "true"},
 }, {
+	id: "gateway-upstream-span", title: "Gateways trace each upstream request in a span of its own",
+	releases: []string{"1.28.0"}, reference: notes + "spawn-upstream-span-for-gateway.yaml",
+	restore: "PILOT_SPAWN_UPSTREAM_SPAN_FOR_GATEWAY=false",
+	pattern: pattern{path: `\.tracing\.spawn_upstream_span$`, after: "true"},
+}, {
 	id: "no-remaining-metrics", title: "Circuit breakers no longer report their remaining capacity as metrics",
 	releases: []string{"1.29.0"}, reference: notes + "disable-track-remaining-cb-metrics.yaml",
 	restore: "DISABLE_TRACK_REMAINING_CB_METRICS=false",
@@ -68,6 +76,14 @@ var knownRules = []knownRule{{
 	id: "hashable-string-for-new-proxies", title: "Proxies before 1.29.2 no longer receive istio.hashable_string",
 	releases: []string{"1.29.5", "1.30.2"}, reference: pulls + "60486",
 	pattern: pattern{path: `\.factory_key$`, before: `istio\.hashable_string`},
+}, {
+	id: "wasmplugin-name", title: "A WasmPlugin's filter is named after the TrafficExtension to which istiod translates it",
+	releases: []string{"1.30.0"}, reference: notes + "trafficextension.yaml",
+	pattern: renamedExtension,
+}, {
+	id: "no-backends-404", title: "An HTTPRoute rule without backends answers with 404 instead of 500",
+	releases: []string{"1.30.0"}, reference: issues + "59356",
+	pattern: pattern{path: `\.direct_response\.status$`, before: `^500$`, after: `^404$`}, appliesTo: tracedTo("HTTPRoute"),
 }, {
 	id: "unhealthy-endpoints", title: "Endpoints that are not ready are sent to proxies, marked as unhealthy",
 	releases: []string{"1.31.0"}, reference: pulls + "60690", restore: "PILOT_AUTO_SEND_UNHEALTHY_ENDPOINTS=false",
@@ -104,11 +120,11 @@ var knownRules = []knownRule{{
 }, {
 	id: "tlsroute-crd-version", title: "TLSRoutes are ignored if their CRD is older than Gateway API 1.5",
 	releases: []string{"1.30.0"}, reference: notes + "gateway-api-crd-version-warn.yaml", restore: "the CRDs of Gateway API 1.5 or later",
-	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, appliesTo: tracedTo("TLSRoute"),
+	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, appliesTo: isFromRoute("TLSRoute"),
 }, {
 	id: "tcproute-crd-version", title: "TCPRoutes are ignored if their CRD is older than Gateway API 1.6",
 	releases: []string{"1.31.0"}, reference: notes + "gateway-api-crd-version-warn.yaml", restore: "the CRDs of Gateway API 1.6 or later",
-	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, appliesTo: tracedTo("TCPRoute"),
+	pattern: pattern{topic: xdsdiff.TopicPresence, op: xdsdiff.Removed}, appliesTo: isFromRoute("TCPRoute"),
 }}
 
 // explain returns the known change that accounts for the most occurrences of a finding, or nil.

@@ -1,6 +1,8 @@
 package xdsgate
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -27,7 +29,10 @@ type spec struct {
 	Gateways      []string
 	Selector      map[string]any
 	TrafficPolicy trafficPolicy
-	Subsets       []struct {
+	Rules         []struct {
+		BackendRefs []struct{ Name, Namespace string }
+	}
+	Subsets []struct {
 		Name          string
 		TrafficPolicy trafficPolicy
 	}
@@ -70,6 +75,31 @@ func tracedTo(kind string) func(*mesh, xdsdiff.Occurrence) bool {
 	return func(_ *mesh, o xdsdiff.Occurrence) bool {
 		return slices.ContainsFunc(o.Sources, func(s xdsdiff.Source) bool { return s.Kind == kind })
 	}
+}
+
+// isFromRoute is like tracedTo for a TLSRoute or a TCPRoute. istiod does not name these in the filter
+// chains of a gateway, which are traced only to the route's backends.
+func isFromRoute(kind string) func(*mesh, xdsdiff.Occurrence) bool {
+	return func(m *mesh, o xdsdiff.Occurrence) bool {
+		isListener := bytes.Contains(o.Before, []byte(`"envoy.filters.network.tcp_proxy"`))
+		return tracedTo(kind)(m, o) || isListener && slices.ContainsFunc(o.Sources, func(s xdsdiff.Source) bool {
+			return s.Kind == "Service" && m.isBackend(s, kind)
+		})
+	}
+}
+
+// isBackend reports whether a route of a kind sends traffic to a Service.
+func (m *mesh) isBackend(service xdsdiff.Source, kind string) bool {
+	for route, spec := range m.specs {
+		for _, rule := range spec.Rules {
+			for _, backend := range rule.BackendRefs {
+				if route.Kind == kind && backend.Name == service.Name && cmp.Or(backend.Namespace, route.Namespace) == service.Namespace {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // inheritsTLSMode reports whether o is in a subset without TLS settings of a rule that has some.

@@ -69,6 +69,9 @@ type Result struct {
 	Findings []Finding `json:"findings"`
 	// Missing describes the evidence that is missing. Each entry makes the result inconclusive.
 	Missing []string `json:"missing,omitempty"`
+	// UncomparedPatches describes the EnvoyFilter patches that left no trace on either side, so that the
+	// comparison says nothing about them. They do not affect the outcome.
+	UncomparedPatches []string `json:"uncomparedPatches,omitempty"`
 	// Existing describes the problems that both sides have. They do not affect the outcome.
 	Existing []string `json:"existing,omitempty"`
 	// Notes include the acceptances that match nothing.

@@ -160,6 +160,10 @@ func (f *Gate) istioOverrides(flag string, own []string) plan.Overrides {
 	setParam(&o, flag, "env", env)
 	setParam(&o, flag, "helmValues", values)
 	setParam(&o, "--fleet", "fleet", f.ManifestsPath)
+	if f.ManifestsPath != "" {
+		kinds := meshspec.KindsNeedingCRDs(scenario.ModelVersion(f.OldVersion), scenario.ModelVersion(f.NewVersion))
+		setParam(&o, "--fleet", "requireCRDs", kinds)
+	}
 	setParam(&o, "--values", "values", f.Istio.ValuesFiles)
 	setParam(&o, "--mesh-config", "settings", f.Istio.SettingsPath)
 	return o

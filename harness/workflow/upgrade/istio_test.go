@@ -214,3 +214,41 @@ func TestIstioReleases(t *testing.T) {
 		}
 	}
 }
+
+func TestIstioGateSummaryNamesUncomparedPatches(t *testing.T) {
+	t.Parallel()
+	result, mesh := decideIstio(t, Gate{}, loadIstioRuns(t))
+	mesh.UncomparedPatches = []string{"EnvoyFilter edge/unused"}
+	out := renderGate(t, result)
+	for _, format := range []string{"text", "markdown", "html", "json"} {
+		if !strings.Contains(out[format], "EnvoyFilter edge/unused") {
+			t.Errorf("%s omits the patch", format)
+		}
+	}
+}
+
+// With the default CRD, 1.29 would ignore the route and 1.30 read it, which is the opposite of a real upgrade.
+func TestIstioGateRequestsTheCRDThatDecidesAnUpgrade(t *testing.T) {
+	t.Parallel()
+	const mesh = `{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: edge}, spec: {gatewayClassName: istio}}
+---
+{apiVersion: gateway.networking.k8s.io/v1alpha2, kind: TLSRoute, metadata: {name: db}, spec: {parentRefs: [{name: edge}]}}`
+	path := filepath.Join(t.TempDir(), "mesh.yaml")
+	if err := os.WriteFile(path, []byte("---\n"+mesh), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for old, isRequested := range map[string]bool{"1.29.5": true, "1.30.0": false} {
+		f := Gate{ManifestsPath: path}
+		f.SetTarget("istio", old, "1.30.2")
+		p, err := f.planIstio()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, params := range [][]byte{p.old.Cells[0].Params, p.new.Cells[0].Params} {
+			if bytes.Contains(params, []byte("kubectl get crd tlsroutes")) != isRequested ||
+				bytes.Contains(params, []byte(`"kind":"TLSRoute"`)) == isRequested {
+				t.Errorf("from %s: %s", old, params)
+			}
+		}
+	}
+}

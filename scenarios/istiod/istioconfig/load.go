@@ -76,7 +76,7 @@ func (p *Params) applyHelmValues() error {
 func (p *Params) loadFiles(dir func(param string) string) (err error) {
 	p.ManifestPath = manifest.ResolveDrillPath(dir("fleet"), p.ManifestPath)
 	p.SettingsPath = manifest.ResolveDrillPath(dir("settings"), p.SettingsPath)
-	options := meshspec.Options{SettingsFile: p.SettingsPath, FullProxies: p.FullProxies}
+	options := meshspec.Options{SettingsFile: p.SettingsPath, FullProxies: p.FullProxies, RequireCRDs: p.RequireCRDs}
 	for _, file := range p.ValuesFiles {
 		options.Render.ValuesFiles = append(options.Render.ValuesFiles, manifest.ResolveDrillPath(dir("values"), file))
 	}

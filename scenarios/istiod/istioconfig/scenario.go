@@ -29,6 +29,7 @@ type Params struct {
 	Env            []string `json:"env" doc:"environment variables for istiod, as NAME=VALUE; they override those in the settings"`
 	ProxyVersions  []string `json:"proxyVersions" doc:"further Istio versions that each proxy connects as, besides istiod's own; a comparison treats the first as the old version"`
 	FullProxies    []string `json:"fullProxies" doc:"workloads, as NAMESPACE/NAME, whose outbound configuration is recorded even if another proxy of a large mesh has the same"`
+	RequireCRDs    []string `json:"requireCRDs,omitempty" doc:"kinds of the Gateway API, such as TLSRoute, whose objects are loaded only if the manifests include their CRD"`
 	SampleServices int      `json:"services" min:"30" max:"5000" doc:"number of Services in the sample mesh"`
 	// Inventory and CRDs hold what was read from the manifests when the run was planned.
 	Inventory *meshspec.Inventory          `json:"inventory,omitempty" derived:"yes"`
@@ -63,6 +64,11 @@ func (p *Params) validate(map[string]string) error {
 	for _, variable := range p.Env {
 		if name, _, ok := strings.Cut(variable, "="); !ok || len(validation.IsEnvVarName(name)) > 0 {
 			return scenario.NewFieldError("env", "%q is not a valid setting, expected NAME=VALUE", variable)
+		}
+	}
+	for _, kind := range p.RequireCRDs {
+		if err := meshspec.CheckKindNeedingCRD(kind); err != nil {
+			return scenario.NewFieldError("requireCRDs", "%v", err)
 		}
 	}
 	for i, version := range p.ProxyVersions {

@@ -96,12 +96,59 @@ func (l *loader) selectedGateway(o Object, selector map[string]string) *workload
 	name = strings.TrimRight(fmt.Sprintf("istio-%.50s", name), "-")
 	w := &workload{namespace: o.Content.GetNamespace(), name: name, location: o.Location,
 		variants: []map[string]string{mergeLabels(map[string]string{"app": name}, selector)}}
-	if slices.Contains([]string{"istio-ingressgateway", "istio-egressgateway", "istio-eastwestgateway"}, name) {
-		w.namespace = l.Settings.RootNamespace
-	}
+	w.namespace = l.gatewayNamespace(w)
 	w.service = &corev1.Service{Spec: corev1.ServiceSpec{Selector: selector, Ports: []corev1.ServicePort{
 		{Name: "http2", Port: 80, TargetPort: intstr.FromInt32(8080)}, {Name: "https", Port: 443, TargetPort: intstr.FromInt32(8443)}}}}
 	return w
+}
+
+// gatewayNamespaceName matches a namespace that is named after gateways, such as istio-ingress.
+var gatewayNamespaceName = regexp.MustCompile(`ingress|egress|gateway|^istio-`)
+
+// gatewayNamespace guesses where a generated gateway runs. w has the namespace of a Gateway that selects it.
+// An EnvoyFilter is the best evidence, because outside of the root namespace it reaches only its own. A
+// Gateway selects pods in all namespaces, and often lies beside an application.
+func (l *loader) gatewayNamespace(w *workload) string {
+	root := l.Settings.RootNamespace
+	selects := func(selector map[string]string) bool {
+		return len(selector) > 0 && labels.ValidatedSetSelector(selector).Matches(labels.Set(w.variants[0]))
+	}
+	namespaceOf := func(o Object) string { return o.Content.GetNamespace() }
+	ofGateways := lists.Map(lists.Filter(l.objectsOf(kindIstioGateway), func(o Object) bool {
+		return selects(labelsAt(o.Content.Object, "spec", "selector"))
+	}), namespaceOf)
+	ofFilters := lists.Map(lists.Filter(l.objectsOf(kind{Group: networking, Kind: "EnvoyFilter"}), func(o Object) bool {
+		if selector := selectorOf(o); len(selector) > 0 {
+			return namespaceOf(o) != root && selects(selector)
+		}
+		return namespaceOf(o) != root && patchesGateways(o) && slices.Contains(ofGateways, namespaceOf(o))
+	}), namespaceOf)
+
+	fallback := w.namespace
+	if slices.Contains([]string{"istio-ingressgateway", "istio-egressgateway", "istio-eastwestgateway"}, w.name) {
+		fallback = root
+	}
+	named := lists.Filter(ofGateways, gatewayNamespaceName.MatchString)
+	if slices.Contains(named, fallback) {
+		named = nil
+	}
+	return cmp.Or(mostFrequent(ofFilters), mostFrequent(named), fallback)
+}
+
+// patchesGateways reports whether an EnvoyFilter has a patch that is only for gateways.
+func patchesGateways(o Object) bool {
+	return slices.ContainsFunc(manifest.MapsIn(specOf(o.Content), "configPatches"), func(patch fields) bool {
+		return manifest.StringAt(patch, "match", "context") == "GATEWAY"
+	})
+}
+
+// mostFrequent returns the first of the names that occur most often, or "".
+func mostFrequent(names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	groups := lists.GroupBy(names, func(name string) string { return name })
+	return slices.MaxFunc(groups, func(a, b []string) int { return len(a) - len(b) })[0]
 }
 
 // managedGateway returns what istiod would deploy for a Gateway API Gateway. A Gateway with a host name

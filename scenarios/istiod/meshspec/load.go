@@ -22,6 +22,9 @@ type Options struct {
 	SettingsFile string
 	// FullProxies makes two versions of a repository comparable. See [FullProxies].
 	FullProxies []string
+	// RequireCRDs lists the kinds whose objects are loaded only if the manifests have their CRD. See
+	// [KindsNeedingCRDs].
+	RequireCRDs []string
 }
 
 // Load reads files and directories, or standard input for "-", and renders what they deploy.

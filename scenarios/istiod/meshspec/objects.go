@@ -136,7 +136,7 @@ func (l *loader) whyNotLoaded(o manifest.Object) string {
 	case k == kindGateway && l.controllerOf(o) == "":
 		return "the manifests do not define its GatewayClass " + manifest.StringAt(spec, "gatewayClassName")
 	case isGatewayAPI(k.Group):
-		return ""
+		return l.whyCRDIsNeeded(o)
 	}
 	for _, target := range append(manifest.MapsIn(spec, "targetRefs"), manifest.MapAt(spec, "targetRef")) {
 		gateway, found := l.byID[objectID{kindGateway, o.GetNamespace(), manifest.StringAt(target, "name")}]
