@@ -223,7 +223,11 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 	if inferErr != nil {
 		return nil, exit.UsageError(inferErr)
 	}
-	if _, err := planVersion(d, f.Overrides, f.Component, f.GoodVersion); err != nil {
+	good, err := planVersion(d, f.Overrides, f.Component, f.GoodVersion)
+	if err == nil {
+		err = f.requireCRDs(good)
+	}
+	if err != nil {
 		return nil, exit.UsageError(err)
 	}
 	versions, err := releasesInRange(ctx, f)

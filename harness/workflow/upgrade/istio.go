@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/istiod/istioconfig"
@@ -86,7 +87,7 @@ func (f *Gate) planIstio() (GatePlan, error) {
 	if _, err := os.Stat(cmp.Or(f.Istio.SettingsPath, ".")); err != nil {
 		return GatePlan{}, fmt.Errorf("--mesh-config: %w", err)
 	}
-	p, err := f.planIstioSides(nil)
+	p, err := f.planIstioSides(nil, nil)
 	if err != nil {
 		return p, err
 	}
@@ -97,12 +98,41 @@ func (f *Gate) planIstio() (GatePlan, error) {
 		}
 	}
 	f.notes = f.istioNotes(sides[1].ManifestPath == "")
+	var full []string
 	if f.Istio.Against != "" {
-		if full := meshspec.FullProxies(sides[0].Inventory, sides[1].Inventory); len(full) > 0 {
-			return f.planIstioSides(full)
-		}
+		full = meshspec.FullProxies(sides[0].Inventory, sides[1].Inventory)
+	}
+	if crds := requiredCRDs(f.OldVersion, f.NewVersion, sides[:]...); len(full)+len(crds) > 0 {
+		return f.planIstioSides(full, crds)
 	}
 	return p, nil
+}
+
+// requiredCRDs returns the kinds in the meshes that two versions of istiod can be compared on only with the
+// user's own CRD.
+func requiredCRDs(oldVersion, newVersion string, meshes ...istioconfig.Params) []string {
+	kinds := meshspec.KindsNeedingCRDs(scenario.ModelVersion(oldVersion), scenario.ModelVersion(newVersion))
+	return lists.Filter(kinds, func(kind string) bool {
+		return slices.ContainsFunc(meshes, func(p istioconfig.Params) bool {
+			return p.Inventory != nil && slices.Contains(p.Inventory.GatewayAPIKinds(), kind)
+		})
+	})
+}
+
+// requireCRDs makes a bisection of istio-config treat CRDs as a gate does. p is the plan of the good version.
+func (f *BisectOptions) requireCRDs(p *plan.Plan) error {
+	meshes := make([]istioconfig.Params, len(p.Cells))
+	for i, cell := range p.Cells {
+		if cell.Scenario != istioconfig.Name || f.Component != scenario.Istiod {
+			return nil
+		}
+		if err := json.Unmarshal(cell.Params, &meshes[i]); err != nil {
+			return err
+		}
+	}
+	f.Overrides.FlagNameByParam = map[string]string{}
+	setParam(&f.Overrides, "--good", "requireCRDs", requiredCRDs(f.GoodVersion, f.BadVersion, meshes...))
+	return nil
 }
 
 func (f *Gate) istioNotes(usesSample bool) (notes []string) {
@@ -118,11 +148,13 @@ func (f *Gate) istioNotes(usesSample bool) (notes []string) {
 	return notes
 }
 
-func (f *Gate) planIstioSides(fullProxies []string) (p GatePlan, err error) {
+func (f *Gate) planIstioSides(fullProxies, crds []string) (p GatePlan, err error) {
 	before, after := f.istioOverrides("--old-setting", f.Istio.OldSettings), f.istioOverrides("--new-setting", f.Istio.NewSettings)
 	setParam(&before, "--against", "revision", f.Istio.Against)
 	setParam(&before, "--against", "fullProxies", fullProxies)
 	setParam(&after, "--against", "fullProxies", fullProxies)
+	setParam(&before, "--fleet", "requireCRDs", crds)
+	setParam(&after, "--fleet", "requireCRDs", crds)
 	if f.OldVersion != f.NewVersion {
 		setParam(&after, "OLD", "proxyVersions", []string{scenario.ModelVersion(f.OldVersion)})
 	}
@@ -160,10 +192,6 @@ func (f *Gate) istioOverrides(flag string, own []string) plan.Overrides {
 	setParam(&o, flag, "env", env)
 	setParam(&o, flag, "helmValues", values)
 	setParam(&o, "--fleet", "fleet", f.ManifestsPath)
-	if f.ManifestsPath != "" {
-		kinds := meshspec.KindsNeedingCRDs(scenario.ModelVersion(f.OldVersion), scenario.ModelVersion(f.NewVersion))
-		setParam(&o, "--fleet", "requireCRDs", kinds)
-	}
 	setParam(&o, "--values", "values", f.Istio.ValuesFiles)
 	setParam(&o, "--mesh-config", "settings", f.Istio.SettingsPath)
 	return o

@@ -20,6 +20,7 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // The recordings in the testdata of istio-config are the two runs of `reckon gate istio APRIL AUGUST`.
@@ -244,7 +245,16 @@ func TestIstioGateRequestsTheCRDThatDecidesAnUpgrade(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, params := range [][]byte{p.old.Cells[0].Params, p.new.Cells[0].Params} {
+		b, err := newBisection(t.Context(), "scenario:istio-config", &BisectOptions{Component: "istio", GoodVersion: old, BadVersion: "1.30.2",
+			Overrides: plan.Overrides{ParamAssignments: []string{"fleet=" + path}}, Err: io.Discard})
+		if err != nil {
+			t.Fatal(err)
+		}
+		step, err := planVersion(b.drill, b.Overrides, b.Component, b.BadVersion)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, params := range [][]byte{p.old.Cells[0].Params, p.new.Cells[0].Params, step.Cells[0].Params} {
 			if bytes.Contains(params, []byte("kubectl get crd tlsroutes")) != isRequested ||
 				bytes.Contains(params, []byte(`"kind":"TLSRoute"`)) == isRequested {
 				t.Errorf("from %s: %s", old, params)
