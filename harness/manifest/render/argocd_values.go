@@ -23,9 +23,11 @@ import (
 func (p *planner) addAppValues(d *appSource, r *rendering) error {
 	for i, entry := range d.Helm.ValueFiles {
 		if ref, ok := parseSecretsURL(entry); ok {
-			if v := p.secretValues(d, ref); v != nil {
-				r.values = append(r.values, v)
+			secret, err := p.secretValues(d, ref)
+			if err != nil {
+				return atField(err, "helm", "valueFiles", fmt.Sprint(i))
 			}
+			r.values = append(r.values, secret...)
 			continue
 		}
 		files, err := p.valueFiles(d, entry)

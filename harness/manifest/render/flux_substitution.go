@@ -212,7 +212,11 @@ func (p *planner) reportUndefinedVariables(s *substitution) {
 	}
 	defined := slices.Sorted(maps.Keys(s.variables))
 	uses := lists.Map(s.undefined, func(use variableUse) string {
-		return fmt.Sprintf("${%s} in %s is not defined%s", use.name, use.object, suggest.DidYouMean(use.name, defined))
+		text := fmt.Sprintf("${%s} in %s", use.name, use.object)
+		if hint := suggest.DidYouMean(use.name, defined); hint != "" {
+			text += " (" + strings.TrimPrefix(hint, ", ") + ")"
+		}
+		return text
 	})
 	slices.Sort(uses)
 	uses = slices.Compact(uses)

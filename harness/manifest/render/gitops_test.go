@@ -167,6 +167,10 @@ func TestEncryptedValues(t *testing.T) {
 			files: mergeFiles(using("secrets://s.yaml"), files{"web/s.yaml": "web:\n  replicaCount: " + number + "\n" + sops}),
 			gaps:  []expectedGap{{"web/Chart.yaml", causeNeedsEncrypted, "web.replicaCount in web/s.yaml"}}},
 		"nothing is encrypted": {files: mergeFiles(using("secrets://s.yaml"), files{"web/s.yaml": "size: 7"}), want: []string{"7" + byApp}},
+		"a damaged file": {files: mergeFiles(using("secrets://s.yaml"), files{"web/s.yaml": "a:\n\tb: " + text}),
+			gaps: []expectedGap{{"app.yaml:9", causeInvalidSource, "web/s.yaml"}, {"web/templates/rollout.yaml:2", causeUncheckedRollout, ""}}},
+		"a file that is encrypted as a whole": {files: mergeFiles(using("secrets://s.yaml"), files{"web/s.yaml": "\x00GITCRYPT\x00\x01"}),
+			want: []string{"2" + byApp + " partial"}, gaps: opaque("as a whole")},
 		"an optional file":     {files: using("secrets://?gone.yaml"), want: []string{"2" + byApp}},
 		"a missing file":       {files: using("secrets://gone.yaml"), want: []string{"2" + byApp + " partial"}, gaps: opaque("not in the repository")},
 		"a file on the server": {files: using("secrets:///mnt/s.yaml"), want: []string{"2" + byApp + " partial"}, gaps: opaque("helm-secrets")},
@@ -203,7 +207,7 @@ func TestFluxVariables(t *testing.T) {
 	const misspelled = "{substitute: {REPLICA: '100'}}"
 	dashboard := files{"apps/board.yaml": dataObject("ConfigMap", "board", "data: {a: '${source}'}")}
 	empty := []string{"<nil>" + label}
-	fails := []expectedGap{{"k.yaml:8", causeUndefinedVariable, `${REPLICAS} in Rollout web is not defined, did you mean "REPLICA"?`}}
+	fails := []expectedGap{{"k.yaml:8", causeUndefinedVariable, `${REPLICAS} in Rollout web (did you mean "REPLICA"?)`}}
 	noted := []expectedGap{{"k.yaml:8", causeEmptiedVariable, "${"}}
 	overlay := func(replicas string) files {
 		return files{"apps/kustomization.yaml": "resources: [web.yaml]\n", "apps/web.yaml": sizedRollout(replicas)}

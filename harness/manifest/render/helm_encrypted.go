@@ -116,27 +116,30 @@ func parseSecretsURL(entry string) (secretsReference, bool) {
 	return out, true
 }
 
-// secretValues returns the values of a helm-secrets entry of valueFiles, or nil for an optional file
-// that does not exist. A file that cannot be parsed may be encrypted as a whole, and one that is
-// missing may be mounted on Argo CD's server, so both count as encrypted.
-func (p *planner) secretValues(d *appSource, ref secretsReference) *values {
-	unknown := &values{from: &file{name: d.File}, find: textFinder(nil, 1), encrypted: "the values that helm-secrets provides"}
-	if ref.file == "" {
-		return unknown
+// wholeFileEncryption matches the start of a file from git-crypt, Ansible Vault, age or GnuPG.
+var wholeFileEncryption = regexp.MustCompile(`^(\x00GITCRYPT|\$ANSIBLE_VAULT|age-encryption\.org/|-----BEGIN )`)
+
+// secretValues returns the values of a helm-secrets entry of valueFiles, or none for an optional file
+// that does not exist. Another missing file is not an error, because the plugin's settings on Argo CD's
+// server decide where it looks and whether it needs the file.
+func (p *planner) secretValues(d *appSource, ref secretsReference) ([]*values, error) {
+	unknown := func(description string) ([]*values, error) {
+		return []*values{{from: &file{name: d.File}, find: textFinder(nil, 1), encrypted: description}}, nil
 	}
-	unknown.encrypted = ref.file + ", which is not in the repository"
 	name, err := p.valueFile(d, ref.file)
-	if err != nil {
-		return unknown
+	if ref.file == "" || err != nil {
+		return unknown("the values that helm-secrets provides")
 	}
 	v, err := p.values(name)
 	switch isMissing := errors.Is(err, fs.ErrNotExist); {
 	case err == nil:
-		return v
+		return []*values{v}, nil
 	case isMissing && (ref.isOptional || d.Helm.IgnoreMissingValueFiles):
-		return nil
-	case !isMissing:
-		unknown.encrypted = name + ", which cannot be read as values"
+		return nil, nil
+	case isMissing:
+		return unknown(name + ", which is not in the repository")
+	case wholeFileEncryption.Match(p.textOf(name)):
+		return unknown(name + ", which is encrypted as a whole")
 	}
-	return unknown
+	return nil, err
 }
