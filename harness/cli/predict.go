@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/lookup"
@@ -49,6 +50,8 @@ same arguments checks it against the real controller.
 		},
 	}
 	addOverrideFlags(cmd, &o)
+	addFailOnFlag(cmd, new(judge.FailOn))
+	cmd.Flag("fail-on").Usage = `passed on to the "reckon run" command that is printed; a prediction never fails`
 	cmd.Flags().BoolVar(&show.Basis, "basis", false, "also print the controller source lines that each claim is derived from")
 	cmd.Flags().BoolVar(&show.Trace, "trace", false, "also print the simulation's details, such as each reconcile")
 	addOutputFlag(cmd, &output, "text", "json")
@@ -59,6 +62,7 @@ same arguments checks it against the real controller.
 func runCommandFor(cmd *cobra.Command, drill string) string {
 	words, overrides := []string{"reckon run", search.ShellQuote(drill)}, &cobra.Command{}
 	addOverrideFlags(overrides, &plan.Overrides{})
+	addFailOnFlag(overrides, new(judge.FailOn))
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if overrides.Flags().Lookup(f.Name) == nil {
 			return

@@ -26,8 +26,9 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 			}
 		case "HorizontalPodAutoscaler.autoscaling", "ScaledObject.keda.sh":
 			normalize(&o, namespace)
-			s, _ := AsAutoscaler(o)
-			f.scalers[s.Target.String()] = append(f.scalers[s.Target.String()], s)
+			if s, _ := AsAutoscaler(o); !s.HasWrongGroup() {
+				f.scalers[s.Target.String()] = append(f.scalers[s.Target.String()], s)
+			}
 		case "PodDisruptionBudget.policy":
 			f.indexPDB(o)
 		}

@@ -21,8 +21,36 @@ type Autoscaler struct {
 }
 
 // Scales reports whether o is the autoscaler's target.
-func (s Autoscaler) Scales(o Object) bool {
+func (s Autoscaler) Scales(o Object) bool { return s.Names(o) && !s.HasWrongGroup() }
+
+// Names reports whether the autoscaler's target has the kind, namespace and name of o.
+func (s Autoscaler) Names(o Object) bool {
 	return s.Target.Kind == o.GetKind() && s.Target.Namespace == o.GetNamespace() && s.Target.Name == o.GetName()
+}
+
+// TargetAPIVersion returns the apiVersion of scaleTargetRef, which may be empty.
+func (s Autoscaler) TargetAPIVersion() string {
+	return StringAt(s.Object.Object, "spec", "scaleTargetRef", "apiVersion")
+}
+
+// HasWrongGroup reports whether the autoscaler looks for a Rollout in another API group, so that it scales nothing.
+func (s Autoscaler) HasWrongGroup() bool {
+	version := s.TargetAPIVersion()
+	return s.Target.Kind == "Rollout" && version != "" && !strings.HasPrefix(version, "argoproj.io/") && !HasPlaceholder(version)
+}
+
+// OmitsGroup reports whether the autoscaler names a Rollout without an apiVersion. It finds the Rollout only
+// if something adds that field, because KEDA's default is apps/v1.
+func (s Autoscaler) OmitsGroup() bool {
+	return s.Target.Kind == "Rollout" && s.TargetAPIVersion() == ""
+}
+
+// IsScaledObject reports whether the autoscaler is KEDA's.
+func (s Autoscaler) IsScaledObject() bool { return s.GetKind() == "ScaledObject" }
+
+// IsMeantFor reports whether an autoscaler names a workload, and belongs to its environment.
+func (f *Set) IsMeantFor(s Autoscaler, w Object) bool {
+	return s.Names(w) && f.sameEnvironment(s.Object, w)
 }
 
 // pausedReplicas is the annotation with which KEDA holds a workload at a fixed size.

@@ -15,7 +15,7 @@ const (
 	SeverityError Severity = "error"
 	// SeverityWarning is for harm that may be deliberate, or that only another controller version prevents.
 	SeverityWarning Severity = "warning"
-	// SeverityInfo is for harm that needs a setting which the workload does not have.
+	// SeverityInfo is for harm that the manifest asks for, or that needs a setting which the workload does not have.
 	SeverityInfo Severity = "info"
 )
 

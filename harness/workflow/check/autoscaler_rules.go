@@ -3,7 +3,6 @@ package check
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -15,7 +14,10 @@ import (
 	"reckon.dev/reckon/harness/util/plural"
 )
 
-const targetField = "spec.scaleTargetRef"
+const (
+	targetField     = "spec.scaleTargetRef"
+	loadChangeEvent = "its load changes"
+)
 
 // missedTarget is a workload that an autoscaler is meant for, but does not scale.
 type missedTarget struct {
@@ -25,11 +27,25 @@ type missedTarget struct {
 	certain       bool
 }
 
-// autoscalerFindings reports the autoscalers that miss the workload beside them.
+// autoscalerFindings reports the workloads that have several autoscalers, and the autoscalers that miss the
+// workload beside them. It returns at most one finding about each workload.
 func (w *reportBuilder) autoscalerFindings(f *manifest.Set) (out []ruleFinding) {
 	open := map[*unstructured.Unstructured]bool{}
-	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
-		open[o.Unstructured] = o.InvalidReason == ""
+	all := lists.Filter(slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads), func(o manifest.Object) bool { return o.InvalidReason == "" })
+	for _, o := range all {
+		open[o.Unstructured] = true
+	}
+	for _, o := range all {
+		r := f.RivalryOver(o)
+		if r == nil {
+			continue
+		}
+		found, meantFor := w.rivalryFinding(f, o, r)
+		out = append(out, found)
+		open[o.Unstructured] = false
+		if meantFor != nil {
+			open[meantFor.Unstructured] = false
+		}
 	}
 	for _, o := range f.AutoscalersAndPDBs {
 		s, is := manifest.AsAutoscaler(o)
@@ -50,9 +66,12 @@ func findMissedTarget(f *manifest.Set, s manifest.Autoscaler) (missedTarget, boo
 	}
 	isUnscaled := func(o manifest.Object) bool { return o.GetNamespace() == s.GetNamespace() && f.AutoscalerFor(o) == nil }
 	targets := lists.Filter(f.Named(s.Target.Kind, s.Target.Name), func(o manifest.Object) bool {
-		return s.Scales(o) || o.IsDeployedWith(s.Object) && (o.GetNamespace() == "default" || s.GetNamespace() == "default")
+		return s.Names(o) || o.IsDeployedWith(s.Object) && (o.GetNamespace() == "default" || s.GetNamespace() == "default")
 	})
 	if i := slices.IndexFunc(targets, s.IsDeployedWith); i >= 0 {
+		return findMisdirection(f, s, targets[i], isUnscaled)
+	}
+	if i := slices.IndexFunc(targets, func(o manifest.Object) bool { return s.HasWrongGroup() && f.IsMeantFor(s, o) }); i >= 0 {
 		return findMisdirection(f, s, targets[i], isUnscaled)
 	}
 	var candidates []manifest.Object
@@ -84,10 +103,12 @@ func findMisdirection(
 	f *manifest.Set, s manifest.Autoscaler, target manifest.Object, isUnscaled func(manifest.Object) bool,
 ) (missedTarget, bool) {
 	if target.GetKind() == "Rollout" {
-		// Both kinds of autoscaler look the target up by its API group. KEDA defaults it to apps.
-		apiVersion := manifest.StringAt(s.Object.Object, "spec", "scaleTargetRef", "apiVersion")
-		return missedTarget{workload: target, field: "apiVersion", certain: apiVersion != "",
-			reason: fmt.Sprintf("looks for it in apiVersion %q", apiVersion)}, !strings.HasPrefix(apiVersion, "argoproj.io/")
+		if s.OmitsGroup() {
+			return missedTarget{workload: target, field: "apiVersion", reason: "does not name its apiVersion"}, true
+		}
+		// Both kinds of autoscaler look the target up by its API group.
+		return missedTarget{workload: target, field: "apiVersion", certain: true,
+			reason: fmt.Sprintf("looks for it in apiVersion %q", s.TargetAPIVersion())}, s.HasWrongGroup() && f.AutoscalerFor(target) == nil
 	}
 	for _, ro := range f.DeployedWith(s.Object, "Rollout") {
 		ref := manifest.MapAt(ro.Object, "spec", "workloadRef")
@@ -101,15 +122,15 @@ func findMisdirection(
 
 func (w *reportBuilder) autoscalerFinding(s manifest.Autoscaler, missed missedTarget) ruleFinding {
 	o := missed.workload
-	replicas, isSet := manifest.MapAt(o.Object, "spec")["replicas"].(int64)
-	if !isSet {
-		replicas = 1
+	verb := "stays"
+	if s.Scales(o) { // the other rules assume that the autoscaler works
+		verb = "may stay"
 	}
 	outcome := fmt.Sprintf("%s %s %s", s.GetKind(), s.GetName(), missed.reason)
 	out := ruleFinding{workload: o, Finding: findings.Finding{
-		Rule: autoscalerTargetRuleID, TriggerEvent: "its load changes", Severity: findings.SeverityWarning,
-		Summary: fmt.Sprintf("This %s stays at %s instead of scaling from %d to %d: %s.", o.GetKind(), plural.Count(int(replicas), "pod"),
-			s.MinReplicas, s.MaxReplicas, outcome),
+		Rule: autoscalerTargetRuleID, TriggerEvent: loadChangeEvent, Severity: findings.SeverityWarning,
+		Summary: fmt.Sprintf("This %s %s at %s instead of scaling from %d to %d: %s.", o.GetKind(), verb,
+			plural.Count(writtenReplicas(o), "pod"), s.MinReplicas, s.MaxReplicas, outcome),
 		Violations:       []findings.Violation{{BadOutcome: outcome}},
 		AcceptAnnotation: s.GetAnnotations()[findings.AcceptAnnotation],
 	}}
@@ -117,18 +138,37 @@ func (w *reportBuilder) autoscalerFinding(s manifest.Autoscaler, missed missedTa
 		out.Severity = findings.SeverityError
 	}
 	w.locate(&out.Finding, s.Object, targetField+"."+missed.field)
-	fix := proposedFix{description: fmt.Sprintf("point scaleTargetRef at %s %s", o.GetKind(), o.GetName()),
+	out.proposed = []proposedFix{retargetFix(s, o)}
+	return out
+}
+
+// writtenReplicas returns spec.replicas, or its default.
+func writtenReplicas(o manifest.Object) int {
+	if n, isSet := manifest.MapAt(o.Object, "spec")["replicas"].(int64); isSet {
+		return int(n)
+	}
+	return 1
+}
+
+// retargetFix points an autoscaler at a workload. It also removes spec.replicas from that workload, and from
+// the others whose autoscaler starts to work, because each apply would otherwise reset their size.
+func retargetFix(s manifest.Autoscaler, o manifest.Object, others ...manifest.Object) proposedFix {
+	fix := proposedFix{description: "point scaleTargetRef at " + kindAndName(o),
 		cost: fmt.Sprintf("it then runs %d to %d pods", s.MinReplicas, s.MaxReplicas)}
 	for _, want := range [][2]string{{"apiVersion", o.GetAPIVersion()}, {"kind", o.GetKind()}, {"name", o.GetName()}} {
 		if manifest.StringAt(s.Object.Object, "spec", "scaleTargetRef", want[0]) != want[1] {
 			fix.edits = append(fix.edits, render.Edit{Object: s.Object, Field: targetField + "." + want[0], Value: want[1]})
 		}
 	}
-	if isSet && !manifest.SyncKeepsReplicas(o) {
-		fix.description += ", and remove spec.replicas"
-		fix.cost += "; " + deleteReplicasCost
+	fixed := lists.Filter(append(others, o), func(o manifest.Object) bool {
+		return manifest.MapAt(o.Object, "spec")["replicas"] != nil && !manifest.SyncKeepsReplicas(o)
+	})
+	for _, o := range fixed {
 		fix.edits = append(fix.edits, render.Edit{Object: o, Op: render.EditDelete, Field: "spec.replicas"})
 	}
-	out.proposed = []proposedFix{fix}
-	return out
+	if len(fixed) > 0 {
+		fix.description += ", and remove spec.replicas"
+		fix.cost += "; " + deleteReplicasCost
+	}
+	return fix
 }

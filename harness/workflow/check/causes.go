@@ -15,6 +15,7 @@ const maxAlternativeFixes = 3
 // diagnosis explains why a spec violates one rule.
 type diagnosis struct {
 	*ruleResult
+	bounds replicaRange
 	// sizes lists the replica counts that violate the rule, in ascending order.
 	sizes []int
 	// smallestFix is the first candidate that satisfies the rule, or nil if there is none.
@@ -30,12 +31,12 @@ type diagnosis struct {
 func (d *diagnosis) replicas() int { return d.sizes[len(d.sizes)-1] }
 
 // diagnose explains the rules that a spec violates at either end of a replica range.
-func (a *evaluator) diagnose(of *normalizedSpec, results []ruleResult, lower, upper int) []*diagnosis {
+func (a *evaluator) diagnose(of *normalizedSpec, results []ruleResult, bounds replicaRange) []*diagnosis {
 	var all []*diagnosis
 	var candidates []candidateFix
 	for i := range results {
-		d := &diagnosis{ruleResult: &results[i]}
-		d.sizes = lists.Filter(slices.Compact([]int{lower, upper}), func(n int) bool { return len(d.violations[n]) > 0 })
+		d := &diagnosis{ruleResult: &results[i], bounds: bounds}
+		d.sizes = lists.Filter(bounds.sizesFor(d.rule), func(n int) bool { return len(d.violations[n]) > 0 })
 		if len(d.sizes) == 0 {
 			continue
 		}
@@ -46,7 +47,7 @@ func (a *evaluator) diagnose(of *normalizedSpec, results []ruleResult, lower, up
 			continue
 		}
 		if candidates == nil {
-			candidates = candidateFixes(of, max(lower, 1))
+			candidates = candidateFixes(of, max(bounds.minReplicas, 1))
 		}
 		if d.smallestFix = a.findFix(d, of, candidates); d.smallestFix == nil && len(d.sizes) > 1 {
 			d.sizes = d.sizes[1:] // the harm at the minimum replica count may have another cause
@@ -85,7 +86,7 @@ func (a *evaluator) findFix(d *diagnosis, of *normalizedSpec, candidates []candi
 }
 
 // groupByFix gives one cause, and the same alternative fixes, to the rules that one fix satisfies.
-// It starts with the fix that satisfies the most rules.
+// It starts with the fix that satisfies the most rules, and lists the least drastic alternative first.
 func (a *evaluator) groupByFix(open []*diagnosis, of *normalizedSpec, candidates []candidateFix) {
 	for number := 1; len(open) > 0; number++ {
 		var best *candidateFix
@@ -102,11 +103,13 @@ func (a *evaluator) groupByFix(open []*diagnosis, of *normalizedSpec, candidates
 		fixes := []*candidateFix{best}
 		for i := range candidates {
 			fix := &candidates[i]
-			if len(fixes) < maxAlternativeFixes && !slices.ContainsFunc(fixes, func(f *candidateFix) bool { return f.kind == fix.kind }) &&
+			if !slices.ContainsFunc(fixes, func(f *candidateFix) bool { return f.kind == fix.kind }) &&
 				!slices.ContainsFunc(cured, func(d *diagnosis) bool { return !a.cures(fix, of, d) }) {
 				fixes = append(fixes, fix)
 			}
 		}
+		slices.SortStableFunc(fixes, func(a, b *candidateFix) int { return a.lostStages - b.lostStages })
+		fixes = fixes[:min(len(fixes), maxAlternativeFixes)]
 		key := best.kind
 		if number > 1 {
 			key = fmt.Sprintf("%s-%d", key, number)
@@ -121,7 +124,7 @@ func (a *evaluator) groupByFix(open []*diagnosis, of *normalizedSpec, candidates
 // cures reports whether a fix satisfies a violated rule without making another rule worse.
 func (a *evaluator) cures(fix *candidateFix, of *normalizedSpec, d *diagnosis) bool {
 	return !slices.ContainsFunc(d.sizes, func(n int) bool { return !a.safe(d.rule, fix.normalizedSpec, n) }) &&
-		!slices.ContainsFunc(d.sizes, func(n int) bool { return a.worsens(of, fix.normalizedSpec, n) })
+		!slices.ContainsFunc(d.sizes, func(n int) bool { return a.worsens(of, fix.normalizedSpec, n, d.bounds) })
 }
 
 // firstFixedRelease returns the oldest release after the checked one from which all releases satisfy

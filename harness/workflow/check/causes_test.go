@@ -59,7 +59,7 @@ func TestModelFindingsHaveSeverityAndFixes(t *testing.T) {
 	}{
 		"no surge for the only pod": {canaryOf(1, "maxSurge: 0, maxUnavailable: 1, "+halfway), "update",
 			"error: set maxUnavailable to 0 and maxSurge to 1", "Every update sends 100 % of traffic to a version with no ready pod."},
-		"a singleton": {canaryOf(1, "maxSurge: 0, maxUnavailable: 100%"), "update", "warning: set maxUnavailable to 0 and maxSurge to 1", ""},
+		"a singleton": {canaryOf(1, "maxSurge: 0, maxUnavailable: 100%"), "update", "info: set maxUnavailable to 0 and maxSurge to 1", ""},
 		"half of the pods may be unavailable": {canaryOf(2, "maxUnavailable: 1"), "update", "warning: set maxUnavailable to 0",
 			"Every update sends 100 % of traffic to 1 of 2 pods (2x the normal load)."},
 		"a pinned canary": {canaryOf(8, routed+"steps: [{setCanaryScale: {replicas: 1}}, {setWeight: 50}, {pause: {}}]"), "update",

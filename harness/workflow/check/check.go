@@ -13,7 +13,6 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
-	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
@@ -44,8 +43,7 @@ type Options struct {
 type rolloutEntry struct {
 	manifest.Object
 	*normalizedSpec
-	// minReplicas and maxReplicas are its HPA's bounds, or both equal spec.replicas.
-	minReplicas, maxReplicas int
+	replicaRange
 	// problem explains why the Rollout cannot be checked. It is empty otherwise.
 	problem string
 }
@@ -63,6 +61,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 	invalid, f := w.specFindings(f)
 	groups := groupRollouts(f)
 	simulated := w.modelFindings(groups)
+	qualifyBlockedUpdates(simulated, invalid)
 	w.report.Skipped = skippedRules(groups)
 	found := slices.Concat(
 		invalid,
@@ -75,6 +74,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 	}
 	for i := range found {
 		found[i].identify()
+		found[i].ReproduceArgs = failingIfUnsafe(found[i].ReproduceArgs)
 	}
 	return found
 }
@@ -98,10 +98,7 @@ func readRollout(f *manifest.Set, ro manifest.Object) rolloutEntry {
 		out.problem = err.Error()
 		return out
 	}
-	out.normalizedSpec, out.minReplicas, out.maxReplicas = of, replicas, replicas
-	if by := f.AutoscalerFor(ro); by != nil && by.MaxReplicas > 0 {
-		out.minReplicas, out.maxReplicas = max(by.MinReplicas, 1), by.MaxReplicas
-	}
+	out.normalizedSpec, out.replicaRange = of, replicaRangeOf(f, ro, replicas)
 	return out
 }
 
@@ -109,7 +106,6 @@ func readRollout(f *manifest.Set, ro manifest.Object) rolloutEntry {
 type specGroup struct {
 	*normalizedSpec
 	members []rolloutEntry
-	sizes   []int
 	results []ruleResult
 	// diagnoses caches the explanation of results for each replica range.
 	diagnoses sync.Map
@@ -162,11 +158,6 @@ func groupBySpec(members []rolloutEntry) []*specGroup {
 			of[key], out = k, append(out, k)
 		}
 		k.members = append(k.members, m)
-		k.sizes = append(k.sizes, m.minReplicas, m.maxReplicas)
-	}
-	for _, k := range out {
-		slices.Sort(k.sizes)
-		k.sizes = lists.Filter(slices.Compact(k.sizes), func(n int) bool { return n > 0 })
 	}
 	return out
 }

@@ -109,7 +109,7 @@ func TestConditionFixes(t *testing.T) {
 		all := slices.Concat(r.Findings, r.Advisories)
 		if len(all) != 1 || len(all[0].Fixes) != 1 {
 			t.Errorf("%s: want one finding with one fix, got %+v", c.condition, all)
-		} else if f := all[0]; !strings.Contains(f.Fixes[0].Diff, c.want) || !strings.HasSuffix(f.Command(), "case="+c.reproduce) {
+		} else if f := all[0]; !strings.Contains(f.Fixes[0].Diff, c.want) || !strings.HasSuffix(f.Command(), "case="+c.reproduce+" --fail-on unsafe") {
 			t.Errorf("%s: got %s and\n%s", c.condition, f.Command(), f.Fixes[0].Diff)
 		}
 	}

@@ -1,8 +1,10 @@
 package check
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -25,6 +27,9 @@ type candidateFix struct {
 	// kind names the setting that the fix changes. Alternative fixes differ in kind.
 	kind string
 	*normalizedSpec
+	// lostStages counts the canary stages that the fix removes or lowers. That changes every update, so
+	// it is more drastic than any other fix.
+	lostStages int
 }
 
 // Kinds of fixes that other code refers to.
@@ -85,6 +90,7 @@ func (e candidateFix) combinedWith(second candidateFix) candidateFix {
 	e.proposedFix = proposedFix{e.description + ", and " + second.description, e.cost + "; " + second.cost,
 		slices.Concat(e.edits, second.edits)}
 	e.kind, e.normalizedSpec = e.kind+"+"+second.kind, second.normalizedSpec
+	e.lostStages += second.lostStages
 	return e
 }
 
@@ -104,7 +110,7 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 	remove := func(name string, now any, cost string, change func(*v1alpha1.CanaryStrategy)) {
 		out = append(out, candidateFix{editOf(strategy+name, now, "delete it"),
 			proposedFix{"remove " + name, cost, []render.Edit{{Op: render.EditDelete, Field: strategy + name}}},
-			name, of.withCanary(change)})
+			name, of.withCanary(change), 0})
 	}
 	if c.TrafficRouting == nil && c.StableService != "" {
 		remove(stableServiceFixKind, "set without trafficRouting",
@@ -128,7 +134,7 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 		out = append(out, candidateFix{editOf(strategy+name, *n, fmt.Sprintf("make it %d, no more than replicas", lower)),
 			proposedFix{fmt.Sprintf("lower %s to %d", name, lower), "a canary may run with only " + plural.Count(lower, "pod"),
 				[]render.Edit{{Field: strategy + name, Value: int64(lower)}}},
-			name, of.withCanary(func(c *v1alpha1.CanaryStrategy) { c.MinPodsPerReplicaSet = new(int32(lower)) })})
+			name, of.withCanary(func(c *v1alpha1.CanaryStrategy) { c.MinPodsPerReplicaSet = new(int32(lower)) }), 0})
 	}
 	return out
 }
@@ -201,7 +207,7 @@ func canaryScaleFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candida
 	edit := editOf(stepsField, formatSteps(steps), description)
 	edit.OffendingPath = stepField(firstPin)
 	return []candidateFix{{edit, proposedFix{description, "the canary runs as many pods as its weight needs", edits},
-		"setCanaryScale", of.withCanary(func(c *v1alpha1.CanaryStrategy) { c.Steps = fixed })}}
+		"setCanaryScale", of.withCanary(func(c *v1alpha1.CanaryStrategy) { c.Steps = fixed }), 0}}
 }
 
 func stepField(index int) string { return fmt.Sprintf("%s[%d]", stepsField, index) }
@@ -237,15 +243,20 @@ func weightFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix
 			fix.description = fmt.Sprintf("end the steps at %d %%", last)
 			fix.cost = fmt.Sprintf("updates go from %d %% straight to 100 %%", last)
 		}
+		// A last step of 100 is not a stage, because every update ends at that weight.
+		fix.lostStages = lists.Count(at[kept:], func(i int) bool { return i < len(steps)-1 || *steps[i].SetWeight < 100 })
 		if start != first {
+			fix.lostStages++
 			fix.edits = []render.Edit{{Field: stepField(at[0]) + ".setWeight", Value: int64(start)}}
 		}
-		for _, i := range at[kept:] {
-			fix.edits = append(fix.edits, render.Edit{Op: render.EditDelete, Field: stepField(i)})
+		pauses := surplusPauses(steps, at[kept:])
+		if len(pauses) > 0 {
+			fix.Instruction += ", and keep only the longest of the pauses around them"
+			fix.cost += ", and lose " + plural.Count(len(pauses), "pause")
 		}
 		fix.normalizedSpec = of.withCanary(func(c *v1alpha1.CanaryStrategy) {
 			c.Steps[at[0]].SetWeight = &start
-			c.Steps = without(c.Steps, at[kept:])
+			fix.edits = append(fix.edits, removeSteps(c, slices.Concat(at[kept:], pauses))...)
 		})
 		out = append(out, fix)
 	}
@@ -262,6 +273,51 @@ func weightFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix
 		}
 	}
 	return out
+}
+
+// surplusPauses returns the indexes of the pauses to delete along with other steps, so that no new row of
+// pauses arises. The longest pause of each row stays, and a manual promotion counts as the longest.
+func surplusPauses(steps []v1alpha1.CanaryStep, deleted []int) (surplus []int) {
+	length := func(i int) int32 {
+		if steps[i].Pause.Duration == nil {
+			return math.MaxInt32
+		}
+		return steps[i].Pause.DurationSeconds()
+	}
+	var row []int
+	for i := range len(steps) + 1 {
+		switch {
+		case slices.Contains(deleted, i):
+		case i < len(steps) && steps[i].Pause != nil:
+			row = append(row, i)
+		default:
+			if len(row) > 1 && row[len(row)-1]-row[0] >= len(row) { // a deleted step lies in between
+				longest := slices.MaxFunc(row, func(a, b int) int { return cmp.Compare(length(a), length(b)) })
+				surplus = append(surplus, lists.Filter(row, func(i int) bool { return i != longest })...)
+			}
+			row = nil
+		}
+	}
+	return surplus
+}
+
+// removeSteps deletes steps from a strategy, and returns the same change as edits. A background analysis
+// keeps its place among the remaining steps, because it would never start beyond the last one.
+func removeSteps(c *v1alpha1.CanaryStrategy, indexes []int) (edits []render.Edit) {
+	for _, i := range slices.Sorted(slices.Values(indexes)) {
+		edits = append(edits, render.Edit{Op: render.EditDelete, Field: stepField(i)})
+	}
+	c.Steps = without(c.Steps, indexes)
+	if c.Analysis == nil || c.Analysis.StartingStep == nil {
+		return edits
+	}
+	before := int(*c.Analysis.StartingStep)
+	after := min(before-lists.Count(indexes, func(i int) bool { return i < before }), max(0, len(c.Steps)-1))
+	if after != before {
+		c.Analysis.StartingStep = new(int32(after))
+		edits = append(edits, render.Edit{Field: strategy + "analysis.startingStep", Value: int64(after)})
+	}
+	return edits
 }
 
 // without returns the steps except those at the given indexes.

@@ -10,7 +10,9 @@ import (
 type ruleFinding struct {
 	findings.Finding
 	workload manifest.Object
-	// proposed lists alternative fixes, best first.
+	// related lists further objects that the finding or its fixes depend on.
+	related []manifest.Object
+	// proposed lists alternative fixes, the least drastic first.
 	proposed []proposedFix
 }
 

@@ -33,8 +33,10 @@ func expandSizes(text string, replicas int) string {
 	}
 	text = strings.ReplaceAll(text, replicasPlaceholder, strconv.Itoa(replicas))
 	text = strings.ReplaceAll(text, resizedPlaceholder, strconv.Itoa(rollout.TypicalResize(replicas)))
-	return strings.ReplaceAll(text, scaledUpPlaceholder, strconv.Itoa(min(replicas*3/2, maxScaleReplicas)))
+	return strings.ReplaceAll(text, scaledUpPlaceholder, strconv.Itoa(scaledUp(replicas)))
 }
+
+func scaledUp(replicas int) int { return min(replicas*3/2, maxScaleReplicas) }
 
 // settingsFor returns a rule's parameter settings with the placeholders for moves expanded, and
 // whether the Rollout can make those moves.

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
@@ -34,6 +35,15 @@ func (w *reportBuilder) reproduceArgs(s *rule, m rolloutEntry, replicas int) []s
 	return append(withSets(out, sets), s.relaxedLimits(m.normalizedSpec, replicas)...)
 }
 
+// failingIfUnsafe makes a command exit with 1 if its problem reproduces, as the check does. It returns nil
+// for no command.
+func failingIfUnsafe(args []string) []string {
+	if len(args) == 0 {
+		return nil
+	}
+	return append(slices.Clip(args), "--fail-on", string(judge.FailOnUnsafe))
+}
+
 // relaxedLimits returns --guard flags for the limits that a rule does not check and that its script exceeds
 // by design. Without them, the run would be unsafe even after a fix.
 func (s *rule) relaxedLimits(of *normalizedSpec, replicas int) []string {
@@ -42,7 +52,7 @@ func (s *rule) relaxedLimits(of *normalizedSpec, replicas int) []string {
 		return nil
 	}
 	out := guardFlag(runner.GuardMissingPodsAlias, float64(missing))
-	if load := float64(desired) / float64(max(1, desired-missing)); !s.checks(runner.GuardOverload) && load > runner.OverloadLimit {
+	if load := float64(desired) / float64(max(1, desired-missing)); !s.checks(runner.GuardOverload) && judge.Exceeds(load, runner.OverloadLimit) {
 		out = append(out, guardFlag(runner.GuardOverload, math.Ceil(load))...)
 	}
 	return out
@@ -59,11 +69,8 @@ func (s *rule) expectedShortfall(of *normalizedSpec, replicas int) (missing, des
 		return 0, replicas
 	}
 	largest := replicas
-	for _, placeholder := range []string{scaledUpPlaceholder, resizedPlaceholder} {
-		if slices.ContainsFunc(s.ParamOverrides, func(set string) bool { return strings.Contains(set, placeholder) }) {
-			size, _ := strconv.Atoi(expandSizes(placeholder, replicas)) // the placeholders expand to numbers
-			largest = max(largest, size)
-		}
+	if s.Resize != nil {
+		largest = max(largest, s.Resize(replicas))
 	}
 	unavailable := 0
 	if c := of.spec.Strategy.Canary; c != nil && c.TrafficRouting == nil {
@@ -86,7 +93,8 @@ func (w *reportBuilder) reproduceRejectionArgs(ro manifest.Object) []string {
 	if !plainYAMLText.MatchString(fleet) {
 		fleet = strconv.Quote(fleet)
 	}
-	return withSets([]string{"run", upgradenoop.Scenario.Name}, []string{"fleet=" + fleet, "from=" + w.version, "to=" + w.version})
+	args := withSets([]string{"run", upgradenoop.Scenario.Name}, []string{"fleet=" + fleet, "from=" + w.version, "to=" + w.version})
+	return append(args, guardFlag(upgradenoop.GuardRejected, 0)...)
 }
 
 // plainYAMLText matches references that --set reads as a string without quotes.

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
@@ -25,7 +27,7 @@ func (w *reportBuilder) modelFindings(groups []*specGroup) (out []ruleFinding) {
 				parsed[i] = k.parse()
 			}
 			for at := range rolloutRules {
-				k.results[at] = w.evaluateSizes(&rolloutRules[at], k.normalizedSpec, k.sizes)
+				k.results[at] = w.evaluateSizes(&rolloutRules[at], k.normalizedSpec, k.sizesFor(&rolloutRules[at]))
 			}
 		})
 		out = append(out, w.batchFindings(batch)...)
@@ -58,7 +60,7 @@ func skippedRules(groups []*specGroup) []findings.SkippedRule {
 		one := findings.SkippedRule{Rule: s.ID, TriggerEvent: s.TriggerEvent}
 		for _, k := range groups {
 			for _, m := range k.members {
-				if why := cmp.Or(k.results[i].unsupported[m.maxReplicas], k.results[i].unsupported[m.minReplicas]); why != nil {
+				if why := k.results[i].unsupportedIn(m.replicaRange); why != nil {
 					one.NumRollouts++
 					one.Reason = cmp.Or(one.Reason, nameOf(m.Object)+": "+why.Error())
 				}
@@ -77,12 +79,12 @@ func (w *reportBuilder) rolloutFindings(m rolloutEntry, k *specGroup) []ruleFind
 		return []ruleFinding{uncheckedWorkload(m.Object, problem)}
 	}
 	for _, s := range k.results {
-		if why := cmp.Or(s.unsupported[m.maxReplicas], s.unsupported[m.minReplicas]); why != nil && s.rule.Precondition == "" {
+		if why := s.unsupportedIn(m.replicaRange); why != nil && s.rule.Precondition == "" {
 			w.markPartial(m.Object, why.Error())
 		}
 	}
-	all := once(&k.diagnoses, fmt.Sprint(m.minReplicas, m.maxReplicas), func() []*diagnosis {
-		return w.diagnose(k.normalizedSpec, k.results, m.minReplicas, m.maxReplicas)
+	all := once(&k.diagnoses, fmt.Sprint(m.replicaRange), func() []*diagnosis {
+		return w.diagnose(k.normalizedSpec, k.results, m.replicaRange)
 	})
 	return lists.Map(all, func(d *diagnosis) ruleFinding { return w.diagnosedFinding(m, d) })
 }
@@ -100,6 +102,22 @@ func (w *reportBuilder) diagnosedFinding(m rolloutEntry, d *diagnosis) ruleFindi
 	}
 	out.proposed = lists.Map(d.fixes, func(fix *candidateFix) proposedFix { return fix.proposedFor(m.Object) })
 	return out
+}
+
+// qualifyBlockedUpdates adds a condition to the simulated findings of Rollouts that cannot be updated because
+// of a broken reference. The simulation assumes that all references work.
+func qualifyBlockedUpdates(simulated, invalid []ruleFinding) {
+	isBlocked := map[*unstructured.Unstructured]bool{}
+	for _, f := range invalid {
+		if f.Rule == brokenReferenceRuleID && f.Severity == findings.SeverityError {
+			isBlocked[f.workload.Unstructured] = true
+		}
+	}
+	for i, f := range simulated {
+		if isBlocked[f.workload.Unstructured] && f.Rule != findings.RuleIDUnchecked {
+			simulated[i].Summary += " This applies once its references are fixed."
+		}
+	}
 }
 
 // finding returns a finding that identifies the Rollout and the rule. The caller fills in the

@@ -21,8 +21,9 @@ func (d *diagnosis) severity(of *normalizedSpec) findings.Severity {
 		return findings.SeverityInfo
 	case d.smallestFix == nil:
 		return findings.SeverityWarning
-	case d.smallestFix.kind == surgeFixKind && !isOutage(d.violations[d.replicas()]),
-		strings.Contains(d.smallestFix.kind, surgeFixKind) && of.emulatesRecreate():
+	case strings.Contains(d.smallestFix.kind, surgeFixKind) && of.emulatesRecreate():
+		return findings.SeverityInfo // the owner asked for it
+	case d.smallestFix.kind == surgeFixKind && !isOutage(d.violations[d.replicas()]):
 		return findings.SeverityWarning // the owner chose how many pods may be unavailable
 	case d.smallestFix.kind == stableServiceFixKind && d.replicas() == 1 && !slices.ContainsFunc(of.steps(), setsFullWeight):
 		return findings.SeverityWarning // the only stable pod stays until the moment of the promotion

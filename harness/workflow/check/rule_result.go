@@ -23,6 +23,16 @@ type ruleResult struct {
 	maxSafeReplicas int
 }
 
+// unsupportedIn returns why the scenario rejects an end of a replica range, the upper one first, or nil.
+func (r *ruleResult) unsupportedIn(bounds replicaRange) error {
+	for _, n := range slices.Backward(bounds.sizesFor(r.rule)) {
+		if err := r.unsupported[n]; err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // evaluateSizes evaluates a rule for each replica count in ascending order.
 func (a *evaluator) evaluateSizes(s *rule, of *normalizedSpec, sizes []int) ruleResult {
 	out := ruleResult{rule: s, violations: map[int][]findings.Violation{}, evaluated: map[int]int{}, unsupported: map[int]error{},
@@ -60,8 +70,9 @@ func (a *evaluator) safe(s *rule, of *normalizedSpec, replicas int) bool {
 }
 
 // worsens reports whether an edit makes the result of any rule worse.
-func (a *evaluator) worsens(of, then *normalizedSpec, replicas int) bool {
+func (a *evaluator) worsens(of, then *normalizedSpec, replicas int, bounds replicaRange) bool {
 	return slices.ContainsFunc(rolloutRules, func(s rule) bool {
-		return s.Precondition == "" && !s.HasNoEdit && a.evaluate(&s, then, replicas).worseThan(a.evaluate(&s, of, replicas))
+		return s.Precondition == "" && !s.HasNoEdit && bounds.allows(&s, replicas) &&
+			a.evaluate(&s, then, replicas).worseThan(a.evaluate(&s, of, replicas))
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
 // rule tests one event that every workload meets sooner or later, such as a rollback. It evaluates
@@ -20,6 +21,8 @@ type rule struct {
 	Scenario       string
 	ParamOverrides []string
 	FinalValues    []finalValue
+	// Resize returns the replica count that the script changes to. It is nil if the count stays the same.
+	Resize func(replicas int) int
 	// RollsBack is set if the scenario deploys an earlier version again. Other rules must not depend
 	// on spec.rollbackWindow.
 	RollsBack bool
@@ -94,12 +97,12 @@ var rolloutRules = append([]rule{
 	{
 		ID: "scaled", Subject: "scaling up by 50 % during an update",
 		TriggerEvent: "it is scaled up by 50 % during an update", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{partial update}, scale {scaled replicas}]"},
+		ParamOverrides: []string{"script=[{partial update}, scale {scaled replicas}]"}, Resize: scaledUp,
 	},
 	{
 		ID: "update-and-scale", Subject: "a sync that changes both the pod template and replicas",
 		TriggerEvent: "one sync changes both its pod template and its replicas", Scenario: "rollout",
-		ParamOverrides: []string{"script=[update and scale {resized replicas}]"},
+		ParamOverrides: []string{"script=[update and scale {resized replicas}]"}, Resize: rollout.TypicalResize,
 		// Any update may overload pods at the new replica count, as far as maxUnavailable allows.
 		IgnoredGuards: []string{"overload"},
 	},

@@ -26,6 +26,7 @@ const maxSearchMoves = 6
 type searchJob struct {
 	*normalizedSpec
 	replicas int
+	bounds   replicaRange
 	members  []rolloutEntry
 	result   rolloutsearch.SearchResult
 }
@@ -63,24 +64,33 @@ func (w *reportBuilder) searchFindings(groups []*specGroup) (out []ruleFinding) 
 // maxSearchReplicas limits the replica count of a search. More pods add states but no new faults.
 const maxSearchReplicas = 20
 
-// searchJobs returns one job per spec and maximum replica count, capped at maxSearchReplicas.
+// searchJobs returns one job per spec and replica range, at its maximum or at maxSearchReplicas.
 func (w *reportBuilder) searchJobs(groups []*specGroup) []*searchJob {
 	var out []*searchJob
 	for _, k := range groups {
-		bySize := map[int]*searchJob{}
+		byRange := map[replicaRange]*searchJob{}
 		for _, m := range k.members {
-			n := min(m.maxReplicas, maxSearchReplicas)
-			if k.normalizedSpec == nil || n == 0 || w.searchTarget(k.normalizedSpec, n) == nil {
+			n, bounds := min(m.maxReplicas, maxSearchReplicas), m.forSearch()
+			if k.normalizedSpec == nil || n == 0 || w.searchTarget(k.normalizedSpec, n, bounds) == nil {
 				continue
 			}
-			if bySize[n] == nil {
-				bySize[n] = &searchJob{normalizedSpec: k.normalizedSpec, replicas: n}
-				out = append(out, bySize[n])
+			if byRange[bounds] == nil {
+				byRange[bounds] = &searchJob{normalizedSpec: k.normalizedSpec, replicas: n, bounds: bounds}
+				out = append(out, byRange[bounds])
 			}
-			bySize[n].members = append(bySize[n].members, m)
+			byRange[bounds].members = append(byRange[bounds].members, m)
 		}
 	}
 	return out
+}
+
+// forSearch returns the range in proportion to the size that a search simulates.
+func (r replicaRange) forSearch() replicaRange {
+	if r.minReplicas > maxSearchReplicas {
+		r.minReplicas, r.maxReplicas = maxSearchReplicas, r.maxReplicas*maxSearchReplicas/r.minReplicas
+	}
+	r.maxReplicas = min(r.maxReplicas, scaledUp(maxSearchReplicas)) // no move goes further, so more ranges share a job
+	return r
 }
 
 // scriptRule returns a rule that evaluates the given sequence of moves.
@@ -91,7 +101,7 @@ func scriptRule(script rollout.Script) *rule {
 }
 
 // searchTarget converts a spec to the search's input. It returns nil if the scenario rejects it.
-func (a *evaluator) searchTarget(of *normalizedSpec, replicas int) *rolloutsearch.SearchTarget {
+func (a *evaluator) searchTarget(of *normalizedSpec, replicas int, bounds replicaRange) *rolloutsearch.SearchTarget {
 	s := scriptRule(rollout.Script{{Keyword: rollout.MoveUpdate}})
 	params, _, err := a.queryFor(s, of).paramsFor(replicas)
 	if err != nil || a.evaluate(s, of, replicas).unsupported != nil {
@@ -100,15 +110,19 @@ func (a *evaluator) searchTarget(of *normalizedSpec, replicas int) *rolloutsearc
 	rules, _ := rollouts.RulesFor(scenario.ModelVersion(a.version))
 	spec := params.(*rollout.Params).ModelSpec()
 	spec.TemplateFromWorkloadRef = of.spec.WorkloadRef != nil
-	return &rolloutsearch.SearchTarget{Rules: rules, Spec: spec, ViolationLimits: rolloutsearch.DefaultLimits()}
+	out := &rolloutsearch.SearchTarget{Rules: rules, Spec: spec, ViolationLimits: rolloutsearch.DefaultLimits()}
+	if bounds.isBounded {
+		out.MinReplicas, out.MaxReplicas = bounds.minReplicas, bounds.maxReplicas
+	}
+	return out
 }
 
 // searchAll searches every job to the given depth. It keeps the results only if all jobs finish.
 func (a *evaluator) searchAll(ctx context.Context, jobs []*searchJob, moves int) bool {
 	results := make([]rolloutsearch.SearchResult, len(jobs))
 	for i, d := range jobs {
-		if results[i] = a.searchTarget(d.normalizedSpec, d.replicas).Search(ctx, moves); results[i].DepthSearched < moves &&
-			!results[i].Exhaustive {
+		results[i] = a.searchTarget(d.normalizedSpec, d.replicas, d.bounds).Search(ctx, moves)
+		if results[i].DepthSearched < moves && !results[i].Exhaustive {
 			return false
 		}
 	}
@@ -121,9 +135,10 @@ func (a *evaluator) searchAll(ctx context.Context, jobs []*searchJob, moves int)
 // faultFindings returns a finding for each Rollout of the job that has the fault.
 func (w *reportBuilder) faultFindings(d *searchJob, f rolloutsearch.HarmfulScript) (out []ruleFinding) {
 	s, all := scriptRule(f.Script), candidateFixes(d.normalizedSpec, d.replicas)
+	slices.SortStableFunc(all, func(a, b candidateFix) int { return min(a.lostStages, 1) - min(b.lostStages, 1) })
 	fixIndex := slices.IndexFunc(all, func(e candidateFix) bool {
-		then := w.searchTarget(e.normalizedSpec, d.replicas)
-		if then == nil || then.Reproduces(&f) || w.worsens(d.normalizedSpec, e.normalizedSpec, d.replicas) {
+		then := w.searchTarget(e.normalizedSpec, d.replicas, d.bounds)
+		if then == nil || then.Reproduces(&f) || w.worsens(d.normalizedSpec, e.normalizedSpec, d.replicas, d.bounds) {
 			return false
 		}
 		// Search again, because different steps may only move the fault to another moment.

@@ -271,12 +271,12 @@ func TestHowPodsStop(t *testing.T) {
 	}
 }
 
-func TestSingletonsAreWarnings(t *testing.T) {
+func TestSingletonsAreInfo(t *testing.T) {
 	t.Parallel()
 	for _, strategy := range []string{"{type: Recreate}", "{rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}}"} {
 		r := checked(t, "v1.9.2", workloadManifest("Deployment", "", "strategy: "+strategy, ""))
-		if got := severitiesAndLines(r); got != "warning restart:6" || len(r.Advisories[0].Fixes) > 0 {
-			t.Errorf("%s: got %q, want a warning without a fix", strategy, got)
+		if got := severitiesAndLines(r); got != "info restart:6" || len(r.Advisories[0].Fixes) > 0 {
+			t.Errorf("%s: got %q, want info without a fix", strategy, got)
 		}
 	}
 }

@@ -27,6 +27,7 @@ const (
 // fixTrial is one set of edits for one workload. Findings with the same cause share it.
 type fixTrial struct {
 	workload manifest.Object
+	related  []manifest.Object
 	edits    []render.Edit
 	// patch has no diff if the edits could only be applied in memory.
 	patch render.Patch
@@ -89,7 +90,7 @@ func (w *reportBuilder) planTrials(found []ruleFinding) (trials []*fixTrial, byK
 		}
 		if byKey[key] = nil; spent < maxFixTrials {
 			spent += 1 + w.FixSource.RenderedWith(f.workload)/objectsPerTrial
-			byKey[key] = &fixTrial{workload: f.workload, edits: f.proposed[at.rank].edits}
+			byKey[key] = &fixTrial{workload: f.workload, related: f.related, edits: f.proposed[at.rank].edits}
 			trials = append(trials, byKey[key])
 		}
 	}
@@ -178,7 +179,7 @@ func (v *fixVerifier) run(t *fixTrial) {
 // and after the edits. Checking only these keeps a trial cheap in a large repository.
 func (v *fixVerifier) relatedObjects(t *fixTrial) []manifest.Object {
 	scalers := v.objects.AutoscalerAndPDBsOf(t.workload)
-	all := slices.Concat([]manifest.Object{t.workload}, scalers,
+	all := slices.Concat([]manifest.Object{t.workload}, t.related, scalers,
 		v.FixSource.Related(t.workload), v.FixSource.Related(t.patch.Objects.Of(t.workload)))
 	for _, e := range t.edits {
 		all = append(all, e.Object)

@@ -15,6 +15,8 @@ type workloadRule struct {
 	// applies reports whether the rule applies to a workload, and returns the settings that scale
 	// the workload to a size that the scenario supports.
 	applies func(podOwner) (sets []string, is bool)
+	// appliesAtMinimum is set if the worst case is the autoscaler's minimum, whatever spec.replicas says.
+	appliesAtMinimum bool
 	// summarize describes a violation in one sentence.
 	summarize func(podOwner) string
 	// deliberateParam returns the parameter by which the owner asks for the violation, or "". It may be nil.
@@ -40,7 +42,7 @@ var workloadRules = []workloadRule{
 			ID: "drain", TriggerEvent: "a node with its pods is drained", Scenario: "eviction", ParamOverrides: []string{"evictions=1"},
 			FinalValues: []finalValue{{ClaimID: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
 		},
-		applies: podOwner.drainParams, summarize: podOwner.drainSummary, reproduceFlags: podOwner.drainFlags,
+		applies: podOwner.drainParams, appliesAtMinimum: true, summarize: podOwner.drainSummary, reproduceFlags: podOwner.drainFlags,
 		remedies: []remedy{
 			{"replicas", "make it 2", []string{"replicas=2"}, podOwner.secondReplicaFixes},
 			{"limit", "replace it with maxUnavailable: 1", []string{"budget=maxUnavailable", "limit=1"}, podOwner.allowEvictionFixes},
@@ -93,15 +95,15 @@ func (o podOwner) drainFlags() []string {
 }
 
 // applyParams returns the scenario parameters for the kubectl apply rule, and whether the workload
-// has an HPA and a spec.replicas that syncs apply. Only the fraction of pods that remains matters, so
-// large counts are scaled down.
+// has a working autoscaler and a spec.replicas that syncs apply. Only the fraction of pods that remains
+// matters, so large counts are scaled down.
 func (o podOwner) applyParams() (sets []string, is bool) {
 	const takes = 500
 	upper := max(takes, o.intParam("maxReplicas"), o.intParam("replicas"))
 	for _, param := range []string{"replicas", "minReplicas", "maxReplicas"} {
 		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.intParam(param)*takes/upper)))
 	}
-	return sets, o.ValuesByParam["maxReplicas"] != nil && o.ValuesByParam["field"] == nil
+	return sets, o.isAutoscaled && o.ValuesByParam["field"] == nil
 }
 
 // removedAutoscalerAPI returns a sentence if the workload's autoscaler cannot be deployed as it is
@@ -142,7 +144,11 @@ func (o podOwner) drainSummary() string {
 	if n := o.intParam("budgets"); n > 1 {
 		return fmt.Sprintf("A node drain never finishes: %d PodDisruptionBudgets select its pods, and the eviction API supports only 1.", n)
 	}
-	return fmt.Sprintf("A node drain never finishes: PodDisruptionBudget %s (%s: %s) allows 0 of %s to be evicted.",
+	when := ""
+	if o.isAutoscaled && o.intParam("minReplicas") < o.intParam("maxReplicas") {
+		when = " while " + kindAndName(o.SourceOf("maxReplicas")) + " is at its minimum"
+	}
+	return fmt.Sprintf("A node drain never finishes%s: PodDisruptionBudget %s (%s: %s) allows 0 of %s to be evicted.", when,
 		o.SourceOf("limit").GetName(), o.FormatValue("budget"), o.FormatValue("limit"), plural.Count(o.pdbPods, "pod"))
 }
 

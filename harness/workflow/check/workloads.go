@@ -20,15 +20,29 @@ type podOwner struct {
 	*workload.Manifest
 	// templateSource holds the pod template. It is the workload, or the Deployment of its workloadRef.
 	templateSource manifest.Object
-	// pdbPods counts the pods that its PDB selects, including those of other workloads.
+	// pdbPods counts the pods that its PDB selects, including those of other workloads. Each workload
+	// counts with its autoscaler's minimum.
 	pdbPods int
-	err     error
+	// isAutoscaled is set if it has an autoscaler that the rule autoscaler-target does not call ineffective.
+	isAutoscaled bool
+	err          error
 }
 
 // intParam returns a parameter's value, or 0 if it is not an integer.
 func (o podOwner) intParam(param string) int {
 	n, _ := strconv.Atoi(o.FormatValue(param))
 	return n
+}
+
+// atMinimum returns the workload as it is when its autoscaler has scaled it down.
+func (o podOwner) atMinimum() podOwner {
+	o.Manifest = o.AtAutoscalerMinimum()
+	return o
+}
+
+func hasWorkingAutoscaler(f *manifest.Set, o manifest.Object) bool {
+	s, rivalry := f.AutoscalerFor(o), f.RivalryOver(o)
+	return s != nil && !s.OmitsGroup() && (rivalry == nil || !rivalry.IsCertain)
 }
 
 // readPodOwners reads the valid Deployments, StatefulSets and Rollouts.
@@ -39,6 +53,7 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	parallel.For(len(all), func(i int) {
 		all[i].Object, all[i].templateSource = objects[i], f.TemplateSource(objects[i])
 		all[i].Manifest, all[i].err = workload.ReadWorkload(objects[i], f.PodTemplate(objects[i]), f.AutoscalerAndPDBsOf(objects[i]))
+		all[i].isAutoscaled = hasWorkingAutoscaler(f, objects[i])
 	})
 	selected := map[manifest.Object][]*podOwner{}
 	for i, o := range all {
@@ -49,11 +64,12 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	for _, of := range selected {
 		pods, sum := map[string]int{}, 0 // workloads with the same name belong to different environments
 		for _, o := range of {
-			sum += o.intParam("replicas") - pods[o.String()]
-			pods[o.String()] = o.intParam("replicas")
+			replicas := o.atMinimum().intParam("replicas")
+			sum += replicas - pods[o.String()]
+			pods[o.String()] = replicas
 		}
 		for _, o := range of {
-			o.pdbPods = sum - pods[o.String()] + o.intParam("replicas")
+			o.pdbPods = sum - pods[o.String()] + o.atMinimum().intParam("replicas")
 		}
 	}
 	return all
@@ -90,6 +106,9 @@ func (w *reportBuilder) workload(o podOwner) []ruleFinding {
 }
 
 func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, violated bool) {
+	if h.appliesAtMinimum {
+		m = m.atMinimum()
+	}
 	s, err := scenarios.Get(h.Scenario)
 	sets, is := h.applies(m)
 	if err != nil || !is {
@@ -106,6 +125,7 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, 
 	out = ruleFinding{workload: m.Object, Finding: findings.Finding{Rule: h.ID, TriggerEvent: h.TriggerEvent, Violations: now.violations,
 		Severity: findings.SeverityWarning, Summary: h.summarize(m), ReproduceArgs: w.reproduceWorkloadArgs(h, s, m, len(sets))}}
 	if h.deliberateParam != nil && h.deliberateParam(m) != "" {
+		out.Severity = findings.SeverityInfo
 		w.locate(&out.Finding, m.Object, m.fieldOf(h.deliberateParam(m)))
 		return out, true
 	}

@@ -54,7 +54,7 @@ func (r *SearchTarget) searchSpace() searchSpace[*state] {
 		rollouts: 1,
 		initial:  func() *state { return initialState(r.Rules, r.Spec) },
 		encode:   func(to []byte, s *state) []byte { return s.encode(to) },
-		moves:    func(s *state) []rollout.ScriptMove { return s.moves(r.Spec.Replicas) },
+		moves:    func(s *state) []rollout.ScriptMove { return s.moves(r) },
 		apply:    r.apply,
 	}
 }

@@ -227,7 +227,7 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 		s, worst := initialState(r.Rules, r.Spec), map[string]float64{}
 		var steps []timedMove
 		for range rapid.IntRange(1, 6).Draw(t, "moves") {
-			commands := slices.DeleteFunc(s.moves(p.Replicas), func(m rollout.ScriptMove) bool { return m.Keyword == "" })
+			commands := slices.DeleteFunc(s.moves(r), func(m rollout.ScriptMove) bool { return m.Keyword == "" })
 			move := rapid.SampledFrom(commands).Draw(t, "move")
 			w := &maxTracker{guardMonitor: r.monitor(s), worst: worst}
 			s.machine().OnStateChange(w.observe)

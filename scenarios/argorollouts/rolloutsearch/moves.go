@@ -45,9 +45,8 @@ const MovesDescription = "update, roll back, promote, promote full, abort, retry
 	"and losing or regaining one or all canary or stable pods. Each move is tried in steady state, " +
 	"immediately after the previous move, and at each canary weight"
 
-// moves returns the moves that can have an effect in this state. replicas is the manifest's replica
-// count.
-func (s *state) moves(replicas int) []rollout.ScriptMove {
+// moves returns the moves that can have an effect in this state.
+func (s *state) moves(r *SearchTarget) []rollout.ScriptMove {
 	if s.ended {
 		return nil
 	}
@@ -72,20 +71,30 @@ func (s *state) moves(replicas int) []rollout.ScriptMove {
 	if m.RunningAnalysis(rollouts.PositionBackground) != "" {
 		out = append(out, analysisMoves(rollouts.PositionBackground)...)
 	}
-	if replicas > 0 {
-		more := replicas + (replicas+1)/2
-		if m.Spec().Replicas == more {
-			more = replicas
-		}
-		out = append(out, rollout.MoveWith(moves.Arguments{ScaleTo: &more}))
-	}
-	if spec := m.Spec(); !under && replicas > 0 && spec.Replicas == replicas && !spec.TemplateFromWorkloadRef {
-		out = append(out, rollout.MoveWith(moves.Arguments{UpdateAndScaleTo: new(rollout.TypicalResize(replicas))}))
-	}
+	out = append(out, r.resizeMoves(m.Spec(), under)...)
 	if under {
 		out = append(out, s.podLossMoves(moves.RoleCanary, status.CurrentVersion)...)
 	}
 	return append(out, s.podLossMoves(moves.RoleStable, status.StableVersion)...)
+}
+
+// resizeMoves returns the moves that change the replica count of the current spec.
+func (r *SearchTarget) resizeMoves(current rollouts.Spec, isUpdating bool) (out []rollout.ScriptMove) {
+	replicas := r.Spec.Replicas
+	if replicas == 0 {
+		return nil
+	}
+	if size := r.otherSize(); size != replicas {
+		if current.Replicas == size {
+			size = replicas
+		}
+		out = append(out, rollout.MoveWith(moves.Arguments{ScaleTo: &size}))
+	}
+	resized := rollout.TypicalResize(replicas)
+	if !isUpdating && current.Replicas == replicas && !current.TemplateFromWorkloadRef && r.allowsSize(resized) {
+		out = append(out, rollout.MoveWith(moves.Arguments{UpdateAndScaleTo: &resized}))
+	}
+	return out
 }
 
 // podLossMoves returns the moves that make one or all pods of a version unready, and the move that

@@ -31,6 +31,24 @@ type SearchTarget struct {
 	// ViolationLimits enables violations by ID and sets their limits. The values for ViolationStuck and
 	// ViolationOppositeEffect are ignored.
 	ViolationLimits map[string]float64
+	// MinReplicas and MaxReplicas are the bounds of an autoscaler, which no move leaves. MaxReplicas is 0
+	// if there is none.
+	MinReplicas, MaxReplicas int
+}
+
+// allowsSize reports whether a move may set the replica count to n.
+func (r *SearchTarget) allowsSize(n int) bool {
+	return n > 0 && (r.MaxReplicas == 0 || r.MinReplicas <= n && n <= r.MaxReplicas)
+}
+
+// otherSize returns the replica count that scaling alternates with: 50 % more, or else a count from
+// which the way back adds up to 50 %.
+func (r *SearchTarget) otherSize() int {
+	replicas := r.Spec.Replicas
+	if more := replicas + (replicas+1)/2; r.allowsSize(more) {
+		return more
+	}
+	return max(replicas-replicas/3, r.MinReplicas)
 }
 
 // apply applies a move. It returns the states in which the next move can happen, and the violations

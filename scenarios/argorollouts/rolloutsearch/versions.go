@@ -63,8 +63,8 @@ func (r *SearchTarget) comparisonSpace(other *SearchTarget) searchSpace[statePai
 		initial:  func() statePair { return statePair{initialState(r.Rules, r.Spec), initialState(other.Rules, r.Spec)} },
 		encode:   func(to []byte, p statePair) []byte { return p.new.encode(p.old.encode(to)) },
 		moves: func(p statePair) []rollout.ScriptMove {
-			out := p.new.moves(r.Spec.Replicas)
-			for _, move := range p.old.moves(r.Spec.Replicas) {
+			out := p.new.moves(r)
+			for _, move := range p.old.moves(r) {
 				if !slices.ContainsFunc(out, func(m rollout.ScriptMove) bool { return sameMove(m, move) }) {
 					out = append(out, move)
 				}

@@ -82,6 +82,8 @@ type events struct {
 	// redo records the redeployment that is predicted for the Rollout "redone".
 	redo  func(*syntheticRecording)
 	start string // the error of the new controller's start, if any
+	// limits holds the limits of guards.
+	limits map[string]float64
 }
 
 func redeployed(tp *syntheticRecording) {
@@ -136,7 +138,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 		{Namespace: "n", Name: "redone", Location: "a.yaml:9",
 			UpgradeTraits: rollouts.UpgradeTraits{CreatedByUpdate: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
 	}}
-	p, err := Scenario.Predict(params, scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
+	p, err := Scenario.Predict(params, scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded), Guards: e.limits})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -174,6 +176,33 @@ func TestPredictedRedeploymentPassesButIsUnsafe(t *testing.T) {
 	g := v.Guards[0]
 	if g.ID != guardDisruptedByUpgrade || g.Status != judge.StatusBroken || *g.Worst != 1 || *g.PredictedWorst != 1 {
 		t.Errorf("guard %+v", g)
+	}
+}
+
+func TestRejectedSpecsBreakAnOptionalGuard(t *testing.T) {
+	t.Parallel()
+	byController := func(tp *syntheticRecording) {
+		tp.object(recording.Modified, rolloutResource, "idle",
+			`{"metadata":{"name":"idle","namespace":"n"},"status":{"phase":"Degraded","message":"InvalidSpec: no steps"}}`)
+	}
+	zero := map[string]float64{GuardRejected: 0}
+	for name, c := range map[string]struct {
+		events events
+		want   judge.Status
+	}{
+		"rejected":      {events{update: byController, limits: zero}, judge.StatusBroken},
+		"accepted":      {events{limits: zero}, judge.StatusHeld},
+		"without limit": {events{update: byController}, ""},
+	} {
+		var got judge.Status
+		for _, g := range verdict(t, c.events).Guards {
+			if g.ID == GuardRejected {
+				got = g.Status
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: the guard is %q, want %q", name, got, c.want)
+		}
 	}
 }
 

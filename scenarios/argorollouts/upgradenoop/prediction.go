@@ -58,6 +58,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	if p.OnLiveCluster {
 		out = k.restrictToLive(out)
 	}
+	k.addRejectedGuard(&out, in.Guards)
 	outcome.AddControllerGuards(&out, in.Guards, &outcome.Predicted{Panic: p.Inventory.Panic})
 	return out, nil
 }

@@ -54,6 +54,7 @@ var Scenario = scenario.Definition[*Params]{
 func guardDescriptions() map[string]string {
 	out := outcome.ControllerDescriptions()
 	out[guardDisruptedByUpgrade], out[guardLostFields] = disturbedDescription, lostFieldsDescription
+	out[GuardRejected] = rejectedDescription
 	return out
 }
 

@@ -110,6 +110,9 @@ func (p *Params) expectedDuration() time.Duration {
 	return total
 }
 
+// TestsMinimumSize implements workload.MinimumSizeTester: a budget allows the fewest evictions at that size.
+func (*Params) TestsMinimumSize() {}
+
 // drains reports whether the scenario drains a node.
 func (p *Params) drains() bool { return p.Method == MethodDrain || p.Method == MethodKubectl }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -122,6 +123,9 @@ func LoadManifest(params any, given func(param string) (dir string, ok bool)) er
 		return scenario.NewFieldError(param,
 			"%s: no autoscaler found for this workload; pass a directory that contains both, or set maxReplicas",
 			r.Description)
+	}
+	if _, testsMinimum := params.(MinimumSizeTester); testsMinimum {
+		r = r.AtAutoscalerMinimum()
 	}
 	r.FieldPathByParam, err = r.FillParams(params, func(param string) bool { _, ok := given(param); return ok })
 	if err != nil {
@@ -399,22 +403,44 @@ func (m *Manifest) readAutoscaler() error {
 		m.set("minReplicas", s.MinField+" of "+by, lower)
 		m.set("maxReplicas", s.MaxField+" of "+by, s.MaxReplicas)
 		m.from["maxReplicas"] = o
-		if manifest.MapAt(m.object.Object, "spec")["replicas"] != nil && !m.object.ExportedFromCluster {
-			if manifest.SyncKeepsReplicas(m.object) {
-				m.set("field", "spec.replicas", "absent")
-				m.Notes = append(m.Notes, "the Argo CD Application ignores spec.replicas, so a sync does not apply it")
-				return nil
-			}
+		switch {
+		case manifest.MapAt(m.object.Object, "spec")["replicas"] == nil || m.object.ExportedFromCluster:
+			m.set("field", "spec.replicas", "absent")
+			m.assumeMinimum()
+		case manifest.SyncKeepsReplicas(m.object):
+			m.set("field", "spec.replicas", "absent")
+			m.Notes = append(m.Notes, "the Argo CD Application ignores spec.replicas, so a sync does not apply it")
+			*m = *m.AtAutoscalerMinimum()
+		default:
 			m.Notes = append(m.Notes,
 				fmt.Sprintf("the manifest sets spec.replicas, so each apply resets the replica count to %v and overrides %s",
 					m.ValuesByParam["replicas"], by))
-			return nil
 		}
-		m.set("field", "spec.replicas", "absent")
-		m.set("replicas", m.FieldPathByParam["minReplicas"], lower)
-		m.from["replicas"] = o
-		m.Notes = append(m.Notes, fmt.Sprintf("assuming %d replicas, the minimum that %s allows", lower, by))
 		return nil
 	}
 	return nil
+}
+
+// A MinimumSizeTester is a scenario's parameters if its worst case is the smallest size of a workload.
+// It then uses the minimum of an autoscaler, even if the manifest sets spec.replicas.
+type MinimumSizeTester interface{ TestsMinimumSize() }
+
+// AtAutoscalerMinimum returns the values of a workload that its autoscaler has scaled down. It returns m
+// if there is no autoscaler, or if spec.replicas is 0, which suspends a HorizontalPodAutoscaler.
+func (m *Manifest) AtAutoscalerMinimum() *Manifest {
+	if _, isAssumed := m.from["replicas"]; isAssumed || m.ValuesByParam["minReplicas"] == nil || m.ValuesByParam["replicas"] == 0 {
+		return m
+	}
+	out := *m
+	out.ValuesByParam, out.FieldPathByParam, out.from = maps.Clone(m.ValuesByParam), maps.Clone(m.FieldPathByParam), maps.Clone(m.from)
+	out.Notes = slices.Clone(m.Notes)
+	out.assumeMinimum()
+	return &out
+}
+
+func (m *Manifest) assumeMinimum() {
+	by, lower := m.from["maxReplicas"], m.ValuesByParam["minReplicas"]
+	m.set("replicas", m.FieldPathByParam["minReplicas"], lower)
+	m.from["replicas"] = by
+	m.Notes = append(m.Notes, fmt.Sprintf("assuming %d replicas, the minimum that %s %s allows", lower, by.GetKind(), by.GetName()))
 }

@@ -14,7 +14,7 @@ Fix 1: end the steps at 5 %. Cost: updates go from 5 % straight to 100 %; other 
 Fix 2: remove rollbackWindow. Cost: a rollback walks all steps (10 s); promote --full skips them; other releases or overlays also use base/values.yaml.
 -rollbackWindow:
 -  revisions: 3
-Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/cart' --set replicas=20]]></failure>
+Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/cart' --set replicas=20 --fail-on unsafe]]></failure>
     </testcase>
     <testcase name="default/front" classname="services/front/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 360 pods (360x the normal load)." type="rollback"><![CDATA[error rollback at base/values.yaml:4
@@ -22,7 +22,7 @@ A rollback sends 100 % of traffic to 1 of 360 pods (360x the normal load).
 Fix: remove rollbackWindow. Cost: a rollback walks all steps (10 s); promote --full skips them; other releases or overlays also use base/values.yaml.
 -rollbackWindow:
 -  revisions: 3
-Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/front' --set replicas=360]]></failure>
+Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/front' --set replicas=360 --fail-on unsafe]]></failure>
     </testcase>
     <testcase name="default/mail" classname="services/mail/values.yaml">
       <failure message="When an update has created all its pods, the new version is never promoted. Argo Rollouts v1.10.0 fixes this." type="size"><![CDATA[error size at base/values.yaml:7
@@ -30,19 +30,19 @@ When an update has created all its pods, the new version is never promoted. Argo
 Fix: lower minPodsPerReplicaSet to 1. Cost: a canary may run with only 1 pod; other releases or overlays also use base/values.yaml.
 -  minPodsPerReplicaSet: 2
 +  minPodsPerReplicaSet: 1
-Reproduce: reckon run canary-sizes --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/mail' --set replicas=1]]></failure>
+Reproduce: reckon run canary-sizes --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/mail' --set replicas=1 --fail-on unsafe]]></failure>
     </testcase>
     <testcase name="default/pay" classname="services/pay/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 12 pods (12x the normal load)." type="rollback"><![CDATA[error rollback at services/pay/values.yaml:3
 A rollback sends 100 % of traffic to 1 of 12 pods (12x the normal load).
-Fix 1: end the steps at 10 %. Cost: updates go from 10 % straight to 100 %.
--canary: {steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]}
-+canary: {steps: [{setWeight: 10}]}
-Fix 2: remove rollbackWindow. Cost: a rollback walks all steps; promote --full skips them; other releases or overlays also use base/values.yaml.
+Fix 1: remove rollbackWindow. Cost: a rollback walks all steps; promote --full skips them; other releases or overlays also use base/values.yaml.
 in base/values.yaml:
 -rollbackWindow:
 -  revisions: 3
-Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/pay' --set replicas=12]]></failure>
+Fix 2: end the steps at 10 %. Cost: updates go from 10 % straight to 100 %.
+-canary: {steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]}
++canary: {steps: [{setWeight: 10}]}
+Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/pay' --set replicas=12 --fail-on unsafe]]></failure>
     </testcase>
     <testcase name="default/search" classname="services/search/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 6 pods (6x the normal load)." type="rollback"><![CDATA[error rollback at services/search/values.yaml:6
@@ -55,7 +55,7 @@ Fix 2: remove rollbackWindow. Cost: a rollback walks all steps; promote --full s
 in base/values.yaml:
 -rollbackWindow:
 -  revisions: 3
-Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/search' --set replicas=6]]></failure>
+Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/search' --set replicas=6 --fail-on unsafe]]></failure>
     </testcase>
     <testcase name="default/stock" classname="services/stock/values.yaml"></testcase>
   </testsuite>
