@@ -16,12 +16,14 @@ metadata: {name: db}
 spec:
   strategy: {type: Recreate}
   selector: {matchLabels: {app: db}}
-  template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: x}]}}
+  template:
+    metadata: {labels: {app: db}}
+    spec: {containers: [{name: db, image: x, lifecycle: {preStop: {exec: {command: [sh, -c, flush && sleep 30]}}}}]}
 `
 	top := t.TempDir()
 	if err := writeTree(top, map[string]string{
 		".git/HEAD": "ref: refs/heads/main\n", "apps/ok.yaml": safeRollout, "apps/remote.yaml": remote, "apps/broken.yaml": "kind: Rollout\na: [\n",
-		"apps/db.yaml": singleton, "apps/accepted.yaml": "# reckon.dev/accept: restart: one writer\n" + singleton,
+		"apps/db.yaml": singleton, "apps/accepted.yaml": "# reckon.dev/accept: restart: one writer; stop: it flushes\n" + singleton,
 		"real/unsafe.yaml": unsafeRollout, "apps/link": "-> ../real",
 	}); err != nil {
 		t.Fatal(err)
@@ -38,8 +40,8 @@ spec:
 		"remote.yaml -o junit":            {exit.CodeUsage, `errors="1"`},
 		"db.yaml":                         {exit.CodePass, "assumed: Deployment default/db: 1 replica"},
 		"db.yaml --fail-on warning":       {exit.CodeFail, "0 errors, 1 warning"},
-		"accepted.yaml --fail-on warning": {exit.CodePass, "0 errors, 1 accepted"},
-		"accepted.yaml":                   {exit.CodePass, "0 errors, 1 accepted"},
+		"accepted.yaml --fail-on warning": {exit.CodePass, "0 errors, 2 accepted"},
+		"accepted.yaml":                   {exit.CodePass, "0 errors, 2 accepted"},
 		"db.yaml --fail-on warn":          {exit.CodeUsage, "expected one of error, warning"},
 		"db.yaml -o github":               {exit.CodePass, "::warning file=apps/db.yaml,"},
 		"link/unsafe.yaml -o sarif":       {exit.CodeFail, `"uri": "real/unsafe.yaml"`},

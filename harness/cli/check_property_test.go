@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -68,9 +69,7 @@ func verifyFindings(t *testing.T, files map[string]string) int {
 			t.Errorf("%s has no command or no fix: %s", f.Rule, f.Summary)
 		}
 		harms, exceeded := predictedHarms(t, f)
-		// A stuck blue-green rollback has no guard. A claim and a note report it.
-		isUnsafe := len(exceeded) > 0 || f.Rule == "blue-green-rollback"
-		if len(f.ReproduceArgs) > 0 && (len(harms) < len(f.Violations) || !isUnsafe) {
+		if len(f.ReproduceArgs) > 0 && (len(harms) < len(f.Violations) || len(exceeded) == 0) {
 			t.Errorf("%s predicts only %v of %v, and exceeds %v", f.Command(), harms, f.Violations, exceeded)
 		}
 		for _, fix := range f.Fixes {
@@ -137,7 +136,7 @@ func predictedHarms(t *testing.T, f findings.Finding) (violations []findings.Vio
 	}
 	harms := map[string]bool{}
 	for _, g := range cells[0].Guards {
-		if harms[g.ID] = g.Expected > g.Limit; harms[g.ID] {
+		if harms[g.ID] = judge.Exceeds(g.Expected, g.Limit); harms[g.ID] {
 			exceeded = append(exceeded, fmt.Sprint(g.ID, "=", g.Expected))
 		}
 	}
