@@ -22,7 +22,8 @@ var (
 		"node-image", "repeat", "real-time", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
 		"context", "on", "namespace", "image", "shards", "cpu", "arch"}
 	gatePlanFlags = []string{"set", "guard", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider",
-		"node-image", "repeat", "real-time", "drill", "fleet", "baselines", "recorded", "search", "chaos", "faults", "budget", "seed"}
+		"node-image", "repeat", "real-time", "drill", "fleet", "baselines", "recorded", "search", "chaos", "faults", "budget", "seed",
+		requireCompleteFlag}
 )
 
 // addResumeFlag registers --resume, whose optional value names the campaign to continue.

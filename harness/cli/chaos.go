@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +15,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/progress"
 )
+
+const requireCompleteFlag = "require-complete"
 
 func newChaos(a *app) *cobra.Command {
 	f := &runFlags{}
@@ -33,7 +34,11 @@ Without a manifest, a small built-in Rollout is tested. The default script is
 StatefulSet. Change it with --set script=[...].
 
 The order of the cases covers writes and faults evenly, so a short --budget tests
-a fair sample. Cases that were not run are counted, and --resume runs them.
+a fair sample. The budget includes the undisturbed runs, and stops the cases in
+progress when it ends. Only the undisturbed runs, the first two cases and the
+reruns of failures always finish. A sweep with cases that were not run is
+INCOMPLETE, and --resume runs them. Unless you pass --require-complete, it exits
+with 0.
 
 With --shard, each machine records its own undisturbed runs and takes the cases
 whose name hashes to its number. "reckon merge" combines the shards. With --on,
@@ -42,7 +47,7 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 ` + exitCodes{
 			exit.CodePass:         "no failure was confirmed in the cases that ran",
 			exit.CodeFail:         "a failure was confirmed",
-			exit.CodeInconclusive: "the undisturbed runs are unusable, or most cases gave no result",
+			exit.CodeInconclusive: "the undisturbed runs are unusable, most cases gave no result, or --require-complete is not met",
 			exit.CodeRefused:      "the campaign cannot be resumed, or the cluster is not trusted",
 			exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
 		}.help(),
@@ -88,7 +93,8 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 func addChaosFlags(cmd *cobra.Command, o *campaign.ChaosOptions, prefix string) {
 	cmd.Flags().StringSliceVar(&o.Faults, "faults", nil, prefix+"faults to inject (default "+strings.Join(chaos.FaultNames(), ",")+")")
 	cmd.Flags().DurationVar(&o.Budget, "budget", 0,
-		prefix+"start no new case after this time, such as 10m; failures are still rerun (default: no limit)")
+		prefix+"end the sweep after this time, such as 10m; failures are still rerun (default: no limit)")
+	cmd.Flags().BoolVar(&o.RequireComplete, requireCompleteFlag, false, prefix+"exit with 3 if the sweep did not run all its cases")
 	cmd.Flags().Int64Var(&o.Seed, "seed", 1, prefix+"seed for the order of the cases")
 	complete(cmd, "faults", chaos.FaultNames())
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
@@ -120,11 +126,14 @@ func (a *app) chaos(cmd *cobra.Command, args []string, f *runFlags, o campaign.C
 	if err != nil {
 		return chaos.Result{}, exit.UsageError(err)
 	}
-	var budget *time.Duration
+	var changed chaos.ResumeOptions
 	if cmd.Flags().Changed("budget") {
-		budget = &o.Budget
+		changed.Budget = &o.Budget
 	}
-	return chaos.Resume(ctx, x, name, budget)
+	if cmd.Flags().Changed(requireCompleteFlag) {
+		changed.RequireComplete = &o.RequireComplete
+	}
+	return chaos.Resume(ctx, x, name, changed)
 }
 
 // printChaos prints a sweep's result and returns an error with the exit code unless that is 0.

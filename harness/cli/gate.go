@@ -103,7 +103,7 @@ func (f *gateFlags) addChaosFlags(cmd *cobra.Command) {
 	addChaosFlags(cmd, &o, "with --chaos: ")
 	cmd.MarkFlagsMutuallyExclusive("chaos", "recorded")
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
-		dependent := []string{"faults", "budget", "seed"}
+		dependent := []string{"faults", "budget", "seed", requireCompleteFlag}
 		if enabled {
 			f.Chaos = &o
 		} else if i := slices.IndexFunc(dependent, cmd.Flags().Changed); i >= 0 && !cmd.Flags().Changed(resumeFlag) {

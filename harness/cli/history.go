@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/judge/history"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/lookup"
@@ -34,7 +33,8 @@ Keep the file of --summary between nights. It holds all that this command needs,
 so recordings can expire.
 
 The exit code does not depend on the results. To notify only on a change, test
-the field "changed" of -o json.
+the field "changed" of -o json. Every output lists the input that was skipped,
+such as a damaged line.
 
 ` + exitCodes{
 			exit.CodePass:  "the history was written, whether or not something changed",
@@ -58,11 +58,11 @@ func (a *app) history(ctx context.Context, paths []string, summary string, given
 	if err != nil {
 		return err
 	}
-	records, err := nightly.Load(ctx, paths, summary, func(text string) { progress.PrintError(a.Err, "warning: "+text) })
+	h, err := nightly.Load(ctx, paths, summary, func(text string) { progress.PrintError(a.Err, "warning: "+text) })
 	if err != nil {
 		return err
 	}
-	h, pageDir := history.Analyze(records), "."
+	pageDir := "."
 	if i := slices.IndexFunc(outputs, func(o output) bool { return o.format == "html" }); i >= 0 {
 		pageDir = filepath.Dir(outputs[i].file)
 	}

@@ -121,21 +121,24 @@ func WriteChaosMarkdown(w io.Writer, s chaos.Sweep) error {
 	return err
 }
 
-// WriteChaosJSON writes a sweep as JSON, with its overall outcome.
+// WriteChaosJSON writes a sweep as JSON, with its overall result, its coverage, and the outcome that
+// determines the exit code.
 func WriteChaosJSON(w io.Writer, s chaos.Sweep) error {
 	return EncodeJSON(w, struct {
-		Outcome judge.Outcome `json:"outcome"`
+		Result   chaos.Status   `json:"result"`
+		Coverage chaos.Coverage `json:"coverage"`
+		Outcome  judge.Outcome  `json:"outcome"`
 		chaos.Sweep
-	}{s.Outcome(), s})
+	}{s.Status(), chaos.CoverageOf(s.Counts), s.Outcome(), s})
 }
 
 // WriteChaosJUnit writes one test case for each case that ran. The report passes exactly if the exit
-// code is 0: unconfirmed and inconclusive cases are then skipped, and are errors otherwise. reason
-// explains the exit code.
+// code is 0: unconfirmed and inconclusive cases are then skipped, and are errors otherwise. The same holds
+// for a further test case that gives the coverage of an incomplete sweep. reason explains the exit code.
 func WriteChaosJUnit(w io.Writer, s chaos.Sweep, exit CommandExit, reason string) error {
 	v, passes := newSweepView(s), exit.Code == 0
 	suite := junitSuite{Name: "chaos/" + Sanitize(s.Workload), Time: seconds(s.WallSeconds), Properties: []junitProperty{
-		{"seed", fmt.Sprint(s.Seed)}, {"cases not run", fmt.Sprint(s.Counts[chaos.NotRun])}, {"fidelity", v.Fidelity}}}
+		{"result", string(s.Status())}, {"seed", fmt.Sprint(s.Seed)}, {"cases not run", fmt.Sprint(s.Counts[chaos.NotRun])}, {"fidelity", v.Fidelity}}}
 	for _, c := range s.Components {
 		suite.Properties = append(suite.Properties, junitProperty{"version " + c.Name, c.Version})
 	}
@@ -158,7 +161,13 @@ func WriteChaosJUnit(w io.Writer, s chaos.Sweep, exit CommandExit, reason string
 		}
 		suite.addCase(out)
 	}
-	if !passes && suite.Failures+suite.Errors == 0 {
+	incomplete := v.Lead.Label + ": " + Sanitize(v.Lead.Sentence)
+	switch {
+	case s.Status() == chaos.SweepIncomplete && passes:
+		suite.addCase(junitCase{Name: "sweep", Class: suite.Name, Skipped: &junitSkip{incomplete}})
+	case s.Status() == chaos.SweepIncomplete:
+		suite.addCase(junitCase{Name: "sweep", Class: suite.Name, Error: &junitMessage{reason, string(s.Status()), incomplete}})
+	case !passes && suite.Failures+suite.Errors == 0:
 		suite.addCase(junitCase{Name: "sweep", Class: suite.Name, Error: &junitMessage{Message: reason, Type: "inconclusive"}})
 	}
 	all := junitSuites{Name: "reckon", Tests: suite.Tests, Failures: suite.Failures, Errors: suite.Errors, Suites: []junitSuite{suite}}

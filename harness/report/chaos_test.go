@@ -64,12 +64,13 @@ func renderSweep(t *testing.T, write func(io.Writer, chaos.Sweep) error, s chaos
 func TestChaosHeadline(t *testing.T) {
 	t.Parallel()
 	for want, s := range map[string]chaos.Sweep{
-		"PASSED  shop/checkout tolerated 1 injected fault":                                       sweepOf(chaos.Passed),
-		"PASSED  shop/checkout tolerated 1 injected fault; 1 more not tried":                     sweepOf(chaos.Passed, chaos.NotRun),
-		"PASSED  shop/checkout tolerated 1 of 2 injected faults; 1 gave no reliable result":      sweepOf(chaos.Passed, chaos.Inconclusive),
-		"FAILED  shop/checkout did not tolerate 2 of 2 injected faults (1 cause)":                sweepOf(chaos.Failed, chaos.Failed),
-		"INCONCLUSIVE  shop/checkout tolerated 0 of 1 injected fault; 1 gave no reliable result": sweepOf(chaos.Unconfirmed),
-		"INCONCLUSIVE  shop/checkout was not tested, because no case ran":                        sweepOf(),
+		"PASSED  shop/checkout tolerated 1 injected fault":                                          sweepOf(chaos.Passed),
+		"INCOMPLETE  shop/checkout was tested in only 1 of 2 cases, and tolerated 1 injected fault": sweepOf(chaos.Passed, chaos.NotRun),
+		"PASSED  shop/checkout tolerated 1 of 2 injected faults; 1 gave no reliable result":         sweepOf(chaos.Passed, chaos.Inconclusive),
+		"FAILED  shop/checkout did not tolerate 2 of 2 injected faults (1 cause)":                   sweepOf(chaos.Failed, chaos.Failed),
+		"INCONCLUSIVE  shop/checkout tolerated 0 of 1 injected fault; 1 gave no reliable result":    sweepOf(chaos.Unconfirmed),
+		"FAILED  shop/checkout did not tolerate 1 of 1 injected fault (1 cause); 1 more not tried":  sweepOf(chaos.Failed, chaos.NotRun),
+		"INCONCLUSIVE  shop/checkout was not tested, because no case ran":                           sweepOf(),
 	} {
 		if got, _, _ := strings.Cut(renderSweep(t, chaosText(false), s), "\n"); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -121,6 +122,30 @@ func TestChaosJUnitAgreesWithTheExitCode(t *testing.T) {
 	} {
 		if got := renderSweep(t, chaosJUnit(c.exitCode), c.sweep); !strings.Contains(got, c.counts) || !strings.Contains(got, c.message) {
 			t.Errorf("exit code %d: want %s and %s in:\n%s", c.exitCode, c.counts, c.message, got)
+		}
+	}
+}
+
+func TestIncompleteSweepIsNotPassedInAnyFormat(t *testing.T) {
+	t.Parallel()
+	s := sweepOf(chaos.Passed, chaos.Passed, chaos.NotRun)
+	const sentence = "shop/checkout was tested in only 2 of 3 cases"
+	for name, c := range map[string]struct {
+		write func(io.Writer, chaos.Sweep) error
+		want  []string
+	}{
+		"text":               {chaosText(false), []string{"INCOMPLETE  " + sentence}},
+		"Markdown":           {report.WriteChaosMarkdown, []string{"# INCOMPLETE: " + sentence}},
+		"HTML":               {report.WriteChaosHTML, []string{"<title>INCOMPLETE " + sentence}},
+		"JSON":               {report.WriteChaosJSON, []string{`"result": "incomplete"`, `"ran": 2`, `"planned": 3`, `"outcome": "pass"`}},
+		"JUnit, exit code 0": {chaosJUnit(0), []string{`errors="0" skipped="1"`, `<skipped message="INCOMPLETE: ` + sentence}},
+		"JUnit, exit code 3": {chaosJUnit(3), []string{`errors="1" skipped="0"`, "INCOMPLETE: " + sentence}},
+	} {
+		got := renderSweep(t, c.write, s)
+		for _, want := range c.want {
+			if !strings.Contains(got, want) || strings.Contains(got, "PASSED") {
+				t.Errorf("%s: want %q and no PASSED in:\n%s", name, want, got)
+			}
 		}
 	}
 }

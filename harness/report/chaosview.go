@@ -52,6 +52,9 @@ type matrixRow struct {
 	Cases   []caseView
 }
 
+// labelIncomplete heads a result that found no problem, but left out some of its input or its cases.
+const labelIncomplete = "INCOMPLETE"
+
 const matrixLegend = "A time is a pass, and shows how long the workload took to reconverge in that move. " +
 	"An empty cell is a fault that does not apply to the write."
 
@@ -142,7 +145,7 @@ func (v sweepView) lead() lead {
 	ran := len(v.Cases) - n[chaos.NotRun]
 	out := lead{Label: string(WordInconclusive), Tone: WordInconclusive}
 	switch {
-	case v.Outcome() == judge.Fail:
+	case v.Status() == chaos.SweepFailed:
 		out.Label, out.Tone = "FAILED", WordUnsafe
 		out.Sentence = fmt.Sprintf("did not tolerate %d of %s (%s)", n[chaos.Failed], count(ran, "injected fault"), count(len(v.Causes), "cause"))
 	case ran == 0:
@@ -153,10 +156,12 @@ func (v sweepView) lead() lead {
 		out.Sentence = fmt.Sprintf("tolerated %d of %s; %d gave no reliable result", n[chaos.Passed], count(ran, "injected fault"),
 			ran-n[chaos.Passed])
 	}
-	if v.Outcome() == judge.Pass {
+	switch {
+	case v.Status() == chaos.SweepPassed:
 		out.Label, out.Tone = "PASSED", WordSafe
-	}
-	if ran > 0 && n[chaos.NotRun] > 0 {
+	case v.Status() == chaos.SweepIncomplete:
+		out.Label, out.Sentence = labelIncomplete, fmt.Sprintf("was tested in only %s, and %s", chaos.CoverageOf(n), out.Sentence)
+	case ran > 0 && n[chaos.NotRun] > 0:
 		out.Sentence += fmt.Sprintf("; %d more not tried", n[chaos.NotRun])
 	}
 	out.Sentence = cmp.Or(v.Workload, "the workload") + " " + out.Sentence

@@ -39,6 +39,7 @@ func (g GateResult) lead() lead {
 	}
 	out := lead{Label: "UNDECIDED", Tone: WordInconclusive}
 	of := func(n int) string { return fmt.Sprintf("%d of %s", n, count(len(g.Cells), "test case")) }
+	incomplete := lists.Filter(g.Cells, func(c gate.CellResult) bool { return c.IsIncomplete })
 	var why, exitReason string
 	switch {
 	case g.Outcome == judge.Fail:
@@ -59,6 +60,10 @@ func (g GateResult) lead() lead {
 		out.Details = g.firstFinding(gate.Inconclusive)
 	case g.Exit.Interrupted: // cells that ran on neither version are not in the decision
 		why = "some test cases may not have run"
+	case len(incomplete) > 0:
+		out.Label, why = labelIncomplete, "nothing that was tested became worse, but the chaos sweep did not finish"
+		out.Details = []string{fmt.Sprintf("Test case %s: %s.", incomplete[0].Cell, g.finding(incomplete[0]))}
+		exitReason = "the upgrade made nothing worse in the cases that ran"
 	default:
 		out.Label, out.Tone = "PASSED", WordSafe
 		why = "nothing became less safe or changed unexpectedly in " + count(len(g.Cells), "test case")

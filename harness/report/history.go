@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -14,7 +15,7 @@ import (
 var changeNouns = map[history.ChangeKind]string{
 	history.ChangeFailure: "new failure", history.ChangeNoResult: "missing result", history.ChangeMissing: "missing test",
 	history.ChangeFixed: "fixed cell", history.ChangeFlaky: "newly flaky cell", history.ChangeGuard: "changed guard value",
-	history.ChangeVersion: "changed version", history.ChangeAdded: "addition",
+	history.ChangeVersion: "changed version", history.ChangeAdded: "addition", history.ChangeIncomplete: "incomplete sweep",
 }
 
 // HistoryHeadline returns the label and the sentence that say what changed in the last night.
@@ -29,26 +30,72 @@ func HistoryHeadline(h *history.History) (label, sentence string) {
 			parts = append(parts, count(n, changeNouns[kind]))
 		}
 	}
+	label = "NO CHANGE"
 	switch {
+	case slices.ContainsFunc(h.Changes, func(c history.Change) bool { return c.Notify && c.Kind != history.ChangeIncomplete }):
+		label = "CHANGED"
+	case len(h.Skipped) > 0, slices.ContainsFunc(h.Cells, func(c history.Cell) bool { return c.IsIncomplete }):
+		label = labelIncomplete
+	}
+	switch problems := openProblems(h); {
+	case parts != nil && len(h.Skipped) > 0:
+		return label, tonight + ": " + strings.Join(parts, ", ") + "; " + skippedClause(h)
 	case parts != nil:
-		return "CHANGED", tonight + ": " + strings.Join(parts, ", ")
+		return label, tonight + ": " + strings.Join(parts, ", ")
+	case len(h.Skipped) > 0:
+		return label, skippedClause(h) + "; the last night that could be read is " + tonight
 	case len(h.Nights) == 1:
-		return "NO CHANGE", tonight + " is the first night, so there is nothing to compare"
+		return label, tonight + " is the first night, so there is nothing to compare"
+	case problems != "":
+		return label, tonight + ": nothing is new, but " + problems
 	}
-	if problems := openProblems(h); problems != "" {
-		return "NO CHANGE", tonight + ": nothing is new, but " + problems
-	}
-	return "NO CHANGE", tonight + ": nothing new needs attention"
+	return label, tonight + ": nothing new needs attention"
 }
 
-// openProblems counts the cells whose last run failed the job or had no result. It returns "" if there are none.
+// skippedClause counts the input that was skipped: "1 line was skipped, so results may be missing".
+func skippedClause(h *history.History) string {
+	var parts []string
+	lines := lists.Count(h.Skipped, func(s history.Skipped) bool { return s.Line > 0 })
+	if lines > 0 {
+		parts = append(parts, count(lines, "line"))
+	}
+	if campaigns := len(h.Skipped) - lines; campaigns > 0 {
+		parts = append(parts, count(campaigns, "campaign"))
+	}
+	verb := "were"
+	if len(h.Skipped) == 1 {
+		verb = "was"
+	}
+	return fmt.Sprintf("%s %s skipped, so results may be missing", strings.Join(parts, " and "), verb)
+}
+
+// maxSkippedNotes limits the skipped inputs that are named outside the JSON output.
+const maxSkippedNotes = 5
+
+// skippedNotes returns a sentence for each of the latest skipped inputs.
+func skippedNotes(h *history.History) []string {
+	var out []string
+	for _, s := range h.Skipped {
+		out = append(out, s.String()+".")
+	}
+	if more := len(out) - maxSkippedNotes; more > 0 {
+		out = append(out[more:], fmt.Sprintf("The JSON output lists %s.", count(more, "more skipped input")))
+	}
+	return out
+}
+
+// openProblems counts the cells whose last run failed the job, had no result or was incomplete. It
+// returns "" if there are none.
 func openProblems(h *history.History) string {
 	var parts []string
 	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.FailsJob }); n > 0 {
 		parts = append(parts, count(n, "cell")+" failed the job")
 	}
-	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.LacksResult }); n > 0 {
+	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.LacksResult && !c.IsIncomplete }); n > 0 {
 		parts = append(parts, count(n, "cell")+" had no result")
+	}
+	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.IsIncomplete }); n > 0 {
+		parts = append(parts, count(n, "sweep")+" did not finish")
 	}
 	if parts == nil {
 		return ""
@@ -74,7 +121,7 @@ func historyTotals(h *history.History) string {
 	if parts != nil {
 		text += ": " + strings.Join(parts, ", ")
 	}
-	if problems := openProblems(h); problems != "" && h.HasChanged() { // otherwise the headline has them
+	if problems := openProblems(h); problems != "" && (h.HasChanged() || len(h.Skipped) > 0) { // otherwise the headline has them
 		text += "; " + problems
 	}
 	return text + "."
@@ -107,7 +154,7 @@ func WriteHistoryText(w io.Writer, h *history.History, o TextOptions) error {
 	p := NewPrinter(w, o.Width)
 	p.SetColor(o.Color)
 	label, sentence := HistoryHeadline(h)
-	p.PrintHeadline(label, sentence, historyTotals(h))
+	p.PrintHeadline(label, sentence, append(skippedNotes(h), historyTotals(h))...)
 	changes, cells := historyTables(h, o.Verbose || len(h.Cells) <= maxHistoryRows)
 	for _, t := range []judge.Table{changes, cells} {
 		if len(t.Rows) > 0 {
@@ -130,6 +177,9 @@ func WriteHistoryMarkdown(w io.Writer, h *history.History) error {
 	var b strings.Builder
 	label, sentence := HistoryHeadline(h)
 	fmt.Fprintf(&b, "# Reckon history\n\n**%s** %s.\n\n%s\n", label, md(sentence), historyTotals(h))
+	for _, note := range skippedNotes(h) {
+		fmt.Fprintf(&b, "\n**Warning:** %s\n", md(note))
+	}
 	section := func(title string, t judge.Table) {
 		if len(t.Rows) == 0 {
 			return
@@ -173,16 +223,22 @@ var chatEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "@
 func historyMessage(h *history.History) string {
 	_, sentence := HistoryHeadline(h)
 	parts := []string{"Reckon, " + sentence + "."}
+	if n := len(h.Skipped); n > 0 {
+		parts = append(parts, shortenForMessage(h.Skipped[n-1].String()+"."))
+	}
 	changes := lists.Filter(h.Changes, func(c history.Change) bool { return c.Notify })
 	for _, c := range changes[:min(len(changes), maxMessageChanges)] {
-		text := []rune(fmt.Sprintf("[%s] %s: %s.", c.Kind, changeSubject(c), c.Description))
-		if len(text) > maxMessageChangeLength {
-			text = append(text[:maxMessageChangeLength], '…')
-		}
-		parts = append(parts, string(text))
+		parts = append(parts, shortenForMessage(fmt.Sprintf("[%s] %s: %s.", c.Kind, changeSubject(c), c.Description)))
 	}
 	if more := len(changes) - maxMessageChanges; more > 0 {
 		parts = append(parts, "The report has "+count(more, "more change")+".")
 	}
 	return chatEscaper.Replace(Sanitize(strings.Join(append(parts, historyTotals(h)), " ")))
+}
+
+func shortenForMessage(text string) string {
+	if runes := []rune(text); len(runes) > maxMessageChangeLength {
+		return string(runes[:maxMessageChangeLength]) + "…"
+	}
+	return text
 }

@@ -71,7 +71,7 @@ var (
 	markGood         = resultMark{"safe, passed or completed", "good", "✓"}
 	markBad          = resultMark{"unsafe or failed", "bad", "✕"}
 	markMispredicted = resultMark{"not as predicted", "mispredicted", "≠"}
-	markUnclear      = resultMark{"inconclusive, invalid or not run", "unclear", "?"}
+	markUnclear      = resultMark{"inconclusive, incomplete, invalid or not run", "unclear", "?"}
 )
 
 // historyData is embedded in the page as JSON.
@@ -137,8 +137,8 @@ func WriteHistoryHTML(w io.Writer, h *history.History, dir string) error {
 // setHeadline names the regressions, which matter for as long as they last, and the last night's news.
 func (v *historyView) setHeadline(h *history.History) {
 	label, news := HistoryHeadline(h)
-	v.Badges, v.Sentence, v.Details = []badge{{label, "neutral", ""}}, news, []string{historyTotals(h)}
-	if h.HasChanged() || openProblems(h) != "" {
+	v.Badges, v.Sentence, v.Details = []badge{{label, "neutral", ""}}, news, append(skippedNotes(h), historyTotals(h))
+	if h.HasChanged() || len(h.Skipped) > 0 || openProblems(h) != "" {
 		v.Badges[0].Class = "inconclusive"
 	}
 	regressions := lists.Filter(v.Rows, func(r historyRow) bool { return r.Status == history.Regression && r.Since != nil })

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 )
 
 // Format names the schema of a sweep's JSON report.
@@ -127,6 +128,8 @@ type Sweep struct {
 	WallSeconds float64 `json:"wallSeconds"`
 	// Cases holds every planned case, including those that were not run.
 	Cases []Case `json:"cases"`
+	// RequireComplete makes the outcome of an incomplete sweep inconclusive.
+	RequireComplete bool `json:"requireComplete,omitempty"`
 
 	// Finish sets the remaining fields.
 	Format     string                `json:"format"`
@@ -188,16 +191,61 @@ func (c Case) causeKey() (key string) {
 	return key
 }
 
-// Outcome returns judge.Fail if a failure was confirmed. Most sweeps have a few cases without a result,
+// Status is the result of a sweep as a whole.
+type Status string
+
+// The statuses of a sweep.
+const (
+	SweepPassed Status = "passed"
+	SweepFailed Status = "failed"
+	// SweepIncomplete means that the cases that ran would pass the sweep, but others were not run.
+	SweepIncomplete   Status = "incomplete"
+	SweepInconclusive Status = "inconclusive"
+)
+
+// Status returns SweepFailed if a failure was confirmed. Most sweeps have a few cases without a result,
 // because the number of writes varies with timing, so those decide only if they outnumber the passed ones.
 // A difference that still awaits its rerun is never a pass.
-func (s Sweep) Outcome() judge.Outcome {
+func (s Sweep) Status() Status {
 	switch {
 	case s.Counts[Failed] > 0:
-		return judge.Fail
+		return SweepFailed
 	case s.Counts[Passed] == 0 || s.Counts[Unconfirmed]+s.Counts[Inconclusive] > s.Counts[Passed],
 		slices.ContainsFunc(s.Cases, func(c Case) bool { _, needed := c.NeedsRerun(); return needed }):
+		return SweepInconclusive
+	case s.Counts[NotRun] > 0:
+		return SweepIncomplete
+	}
+	return SweepPassed
+}
+
+// Outcome returns the outcome that determines the exit code.
+func (s Sweep) Outcome() judge.Outcome {
+	switch status := s.Status(); {
+	case status == SweepFailed:
+		return judge.Fail
+	case status == SweepInconclusive, status == SweepIncomplete && s.RequireComplete:
 		return judge.OutcomeInconclusive
 	}
 	return judge.Pass
+}
+
+// Coverage says how many of a sweep's planned cases ran.
+type Coverage struct {
+	Ran     int `json:"ran"`
+	Planned int `json:"planned"`
+}
+
+// CoverageOf returns the coverage of a sweep with the given Counts.
+func CoverageOf(counts map[Result]int) (out Coverage) {
+	for _, n := range counts {
+		out.Planned += n
+	}
+	out.Ran = out.Planned - counts[NotRun]
+	return out
+}
+
+// String returns a phrase such as "2 of 180 cases".
+func (c Coverage) String() string {
+	return fmt.Sprintf("%d of %s", c.Ran, plural.Count(c.Planned, "case"))
 }

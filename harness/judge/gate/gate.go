@@ -61,6 +61,8 @@ type CellResult struct {
 	compare.CellID
 	Class   UpgradeEffect `json:"class"`
 	Reasons []string      `json:"reasons,omitempty"`
+	// IsIncomplete marks a chaos sweep in which some cases were not run. Reasons then gives its coverage.
+	IsIncomplete bool `json:"incomplete,omitempty"`
 	// RepetitionsNeeded estimates how many runs of each version would make an inconclusive result
 	// conclusive. It is 0 if the result is conclusive or more runs would not help.
 	RepetitionsNeeded int `json:"repeat,omitempty"`

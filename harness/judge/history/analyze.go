@@ -11,14 +11,23 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// Analyze returns the history of the campaigns. Records of the same campaign count once.
-func Analyze(records []*Record) *History {
-	h := &History{Nights: groupNights(Distinct(records)), Changes: []Change{}}
+// Analyze returns the history of the campaigns. Records of the same campaign count once. skipped is
+// the input that gave no record.
+func Analyze(records []*Record, skipped ...Skipped) *History {
+	h := &History{Nights: groupNights(Distinct(records)), Changes: []Change{}, Skipped: []Skipped{}}
+	for _, s := range lists.Unique(skipped) {
+		s.Notify = s.NotAfter.IsZero() || len(h.Nights) == 0 || !s.NotAfter.Before(h.Nights[len(h.Nights)-1].Began)
+		h.Skipped = append(h.Skipped, s)
+	}
 	h.Cells = followCells(h.Nights)
 	tests := fisherCache{}
 	for i := range h.Cells {
 		c := &h.Cells[i]
-		h.Changes = append(h.Changes, h.cellChanges(c, h.classify(c, tests))...)
+		changes := h.cellChanges(c, h.classify(c, tests))
+		if slices.ContainsFunc(changes, func(c Change) bool { return c.Kind == ChangeFailure }) {
+			h.markNewFailure(c)
+		}
+		h.Changes = append(h.Changes, changes...)
 	}
 	h.Changes = lists.Unique(append(h.Changes, h.missingDrills()...))
 	slices.SortStableFunc(h.Changes, func(a, b Change) int {

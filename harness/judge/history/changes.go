@@ -27,9 +27,14 @@ func (h *History) cellChanges(c *Cell, t trend) []Change {
 		}
 		return out
 	}
+	wasIncomplete := previous >= 0 && c.Points[previous].Result == Incomplete
 	switch {
+	case now.Result == Incomplete:
+		add(ChangeIncomplete, !wasIncomplete, now.Reason)
 	case !now.isObserved():
-		add(ChangeNoResult, previous < 0 || c.Points[previous].isObserved(), now.describe())
+		add(ChangeNoResult, previous < 0 || wasIncomplete || c.Points[previous].isObserved(), now.describe())
+	case wasIncomplete && now.FailsJob: // a sweep with a budget may never be complete, so it cannot wait for a pass
+		add(ChangeFailure, true, fmt.Sprintf("was %s, now %s (%s)", Incomplete, now.describe(), now.differencesFrom(c.Points[previous])))
 	case t.last == 0 && now.FailsJob:
 		add(ChangeFailure, true, "its first result is "+now.describe())
 	default:

@@ -194,13 +194,18 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 	}
 	last := previousPoint(c.Points, len(c.Points))
 	c.Latest, c.FailsJob, c.LacksResult = c.Points[last].Label(), c.Points[last].FailsJob, !c.Points[last].isObserved()
+	c.IsIncomplete = c.Points[last].Result == Incomplete
 	since := func(i int) *Transition { return new(h.transition(t.all[i-1], t.all[i])) }
 	switch {
 	case slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.ran(c.Drill) }):
 		c.Status, c.Explanation, c.FailsJob, c.LacksResult = Removed, "last ran on "+h.Nights[last].Label, false, false
+		c.IsIncomplete = false
 		if !slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.hasCellsOf(c.Drill) }) {
 			c.Explanation = "the gate has no newer release to test; " + c.Explanation
 		}
+		return t
+	case c.IsIncomplete && len(t.all) == 0:
+		c.Status, c.Explanation = Unfinished, c.Points[last].Reason
 		return t
 	case len(t.all) == 0:
 		c.Status, c.Explanation = NoResult, c.Points[last].describe()
@@ -216,8 +221,14 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 	default:
 		c.Status, c.Explanation = Steady, "the same result in "+plural.Count(t.last+1-t.streak, "night")
 	}
-	if s := c.Since; s != nil {
-		c.Explanation = fmt.Sprintf("%s since %s, %s before (%s)", s.To, s.Night, s.From, s.Differences)
+	if c.Since != nil {
+		c.Explanation = c.Since.describe()
+	}
+	if c.IsIncomplete {
+		if c.Status == Steady || c.Status == Fixed {
+			c.Status, c.Since, c.Explanation = Unfinished, nil, "it was "+t.all[t.last].Label()
+		}
+		c.Explanation = c.Points[last].Reason + "; " + c.Explanation
 	}
 	if observed := t.all[t.last].night; observed != last {
 		c.Explanation += "; no conclusive result after " + h.Nights[observed].Label
@@ -225,6 +236,27 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 		c.Explanation += "; last ran on " + h.Nights[last].Label
 	}
 	return t
+}
+
+// markNewFailure corrects the status of a cell that has a new failure although it has not departed from
+// its confirmed result: the cell has no earlier result, or has gone back to that one.
+func (h *History) markNewFailure(c *Cell) {
+	if c.Status != Steady && c.Status != Fixed {
+		return
+	}
+	tonight := len(h.Nights) - 1
+	now := c.Points[tonight]
+	c.Status, c.Explanation = TooEarly, "this is its first result"
+	c.Since = &Transition{Index: tonight, Night: h.Nights[tonight].Label, From: string(NotRun), To: now.Label(), Worse: true,
+		Differences: Differences{}}
+	if previous := previousPoint(c.Points, tonight); previous >= 0 {
+		c.Since.From, c.Since.Differences = c.Points[previous].Label(), now.differencesFrom(c.Points[previous])
+		c.Explanation = c.Since.describe()
+	}
+}
+
+func (t *Transition) describe() string {
+	return fmt.Sprintf("%s since %s, %s before (%s)", t.To, t.Night, t.From, t.Differences)
 }
 
 func (h *History) transition(from, to observation) Transition {

@@ -3,6 +3,7 @@
 package history
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -20,11 +21,35 @@ type History struct {
 	Changes []Change `json:"changes"`
 	// Cells is ordered by drill, and then by first appearance.
 	Cells []Cell `json:"cells"`
+	// Skipped lists the input that could not be used, in the order in which it was read.
+	Skipped []Skipped `json:"skipped"`
 }
 
-// HasChanged reports whether the last night has a change that is worth a notification.
+// Skipped is a line of a summary file, or a campaign directory, that the history leaves out.
+type Skipped struct {
+	Path string `json:"path"`
+	// Line is 0 for a directory.
+	Line int `json:"line,omitempty"`
+	// Reason states the problem and the remedy.
+	Reason string `json:"reason"`
+	// NotAfter is the latest time at which the campaign can have begun. It is zero if that is unknown.
+	NotAfter time.Time `json:"-"`
+	// Notify reports that the input may belong to the last night, or to a later one. Analyze sets it.
+	Notify bool `json:"notify"`
+}
+
+func (s Skipped) String() string {
+	if s.Line == 0 {
+		return fmt.Sprintf("%s was skipped: %s", s.Path, s.Reason)
+	}
+	return fmt.Sprintf("%s: line %d was skipped: %s", s.Path, s.Line, s.Reason)
+}
+
+// HasChanged reports whether the last night has a change that is worth a notification, or may have one
+// in input that was skipped.
 func (h *History) HasChanged() bool {
-	return slices.ContainsFunc(h.Changes, func(c Change) bool { return c.Notify })
+	return slices.ContainsFunc(h.Changes, func(c Change) bool { return c.Notify }) ||
+		slices.ContainsFunc(h.Skipped, func(s Skipped) bool { return s.Notify })
 }
 
 // Night is a group of campaigns that ran at about the same time, and in which no cell ran twice.
@@ -43,14 +68,15 @@ const (
 	Regression Status = "regression"
 	TooEarly   Status = "too early to tell"
 	Flaky      Status = "flaky"
-	NoResult   Status = "no result" // no night has a conclusive result
+	NoResult   Status = "no result"  // no night has a conclusive result
+	Unfinished Status = "incomplete" // the last result is Incomplete
 	Fixed      Status = "fixed"
 	Steady     Status = "steady"
 	Removed    Status = "removed" // the drill's latest campaign does not have the cell
 )
 
 // Statuses lists all statuses, ordered by how much attention they need.
-var Statuses = []Status{Regression, TooEarly, Flaky, NoResult, Fixed, Steady, Removed}
+var Statuses = []Status{Regression, TooEarly, Flaky, NoResult, Unfinished, Fixed, Steady, Removed}
 
 // Cell is the history of one cell.
 type Cell struct {
@@ -64,6 +90,8 @@ type Cell struct {
 	FailsJob bool `json:"failsJob"`
 	// LacksResult reports that the last run was not conclusive, and that the cell was not removed.
 	LacksResult bool `json:"lacksResult"`
+	// IsIncomplete reports that the last result is Incomplete, and that the cell was not removed.
+	IsIncomplete bool `json:"incomplete,omitempty"`
 	// Explanation gives the evidence for Status, as a clause.
 	Explanation string `json:"explanation"`
 	// Since is the change that a regression, a fix or an early result began with. Otherwise it is nil.
@@ -133,6 +161,7 @@ type ChangeKind string
 const (
 	ChangeFailure     ChangeKind = "new failure"
 	ChangeNoResult    ChangeKind = "no result"
+	ChangeIncomplete  ChangeKind = "incomplete"
 	ChangeMissing     ChangeKind = "missing"
 	ChangeFixed       ChangeKind = "fixed"
 	ChangeFlaky       ChangeKind = "flaky"
@@ -145,8 +174,8 @@ const (
 )
 
 // ChangeKinds lists all kinds, most important first.
-var ChangeKinds = []ChangeKind{ChangeFailure, ChangeNoResult, ChangeMissing, ChangeFixed, ChangeFlaky, ChangeGuard,
-	ChangeVersion, ChangeAdded, ChangeResultAgain, ChangeDuration, ChangeInput}
+var ChangeKinds = []ChangeKind{ChangeFailure, ChangeNoResult, ChangeIncomplete, ChangeMissing, ChangeFixed, ChangeFlaky,
+	ChangeGuard, ChangeVersion, ChangeAdded, ChangeResultAgain, ChangeDuration, ChangeInput}
 
 // Change is something that is new in the last night.
 type Change struct {

@@ -61,14 +61,15 @@ type Measure struct {
 // Result states what happened to a cell in one campaign.
 type Result string
 
-// The results. Passed and Failed are those of a gate's decision and of a chaos sweep.
+// The results. Passed, Failed and Incomplete are those of a gate's decision and of a chaos sweep.
 const (
 	Unsafe       Result = "unsafe"
 	Failed       Result = "failed"
 	Invalid      Result = "invalid"
 	NotRun       Result = "not run"
 	Inconclusive Result = "inconclusive"
-	Completed    Result = "completed" // the scenario has no safety limits
+	Incomplete   Result = "incomplete" // nothing failed, but some cases were not run
+	Completed    Result = "completed"  // the scenario has no safety limits
 	Passed       Result = "passed"
 	Safe         Result = "safe"
 )

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,7 +17,7 @@ const formatFamily = "reckon/history-record/"
 
 // ParseSummary returns the records of a summary file. It skips the lines that it cannot use, such as
 // one that was cut off, and describes each of them in skipped. It fails if text is another kind of file.
-func ParseSummary(text []byte) (records []*Record, skipped []string, err error) {
+func ParseSummary(text []byte) (records []*Record, skipped []Skipped, err error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	lines := bytes.Split(text, []byte("\n"))
 	parsed, errs := make([]*Record, len(lines)), make([]error, len(lines))
@@ -25,11 +26,15 @@ func ParseSummary(text []byte) (records []*Record, skipped []string, err error) 
 			parsed[i], errs[i] = parseRecord(line)
 		}
 	})
+	dated := 0 // the number of skipped lines that a usable one follows
 	for i, r := range parsed {
 		if errs[i] != nil {
-			skipped = append(skipped, fmt.Sprintf("line %d was skipped: %v", i+1, errs[i]))
+			skipped = append(skipped, Skipped{Line: i + 1, Reason: errs[i].Error()})
 		} else if r != nil {
 			records = append(records, r)
+			for ; dated < len(skipped); dated++ {
+				skipped[dated].NotAfter = r.Began
+			}
 		}
 	}
 	start := `{"format":"` + formatFamily
@@ -38,6 +43,10 @@ func ParseSummary(text []byte) (records []*Record, skipped []string, err error) 
 	}
 	return records, skipped, nil
 }
+
+// legacyIncomplete matches the reason of an incomplete sweep that earlier releases stored as passed. Those
+// lines have no other trace of the coverage.
+var legacyIncomplete = regexp.MustCompile(`^0 of [\d,]+ cases failed, [1-9]\d* did not run$`)
 
 func parseRecord(line []byte) (*Record, error) {
 	r := &Record{}
@@ -55,6 +64,9 @@ func parseRecord(line []byte) (*Record, error) {
 		if c.Setup < 0 || c.Setup >= len(r.Setups) || len(c.Measures) != len(c.Values) ||
 			slices.ContainsFunc(c.Measures, func(m int) bool { return m < 0 || m >= len(r.Measures) }) {
 			return nil, fmt.Errorf("cells[%d] refers to a setup, measure or value that the line does not have; delete it", i)
+		}
+		if c.Result == Passed && legacyIncomplete.MatchString(c.Reason) {
+			c.Result = Incomplete
 		}
 	}
 	return r, nil

@@ -34,7 +34,37 @@ func TestParseSummary(t *testing.T) {
 	for name, c := range summaries {
 		records, skipped, err := history.ParseSummary([]byte(c.text))
 		if len(records) != c.records || len(skipped) != c.skipped || (err != nil) != c.isForeign {
-			t.Errorf("%s: got %d records, skipped %q, error %v", name, len(records), skipped, err)
+			t.Errorf("%s: got %d records, skipped %v, error %v", name, len(records), skipped, err)
+		}
+	}
+}
+
+func TestSkippedLineNotifiesWhileItMayHideTheLastNight(t *testing.T) {
+	t.Parallel()
+	torn, second := line[:90], strings.Replace(line, "03-01", "03-02", 1)
+	for name, c := range map[string]struct {
+		lines  []string
+		notify bool
+	}{
+		"last line":                 {[]string{line, second, torn}, true},
+		"just before the last one":  {[]string{line, torn, second}, true},
+		"before the previous night": {[]string{torn, line, second}, false},
+	} {
+		records, skipped, err := history.ParseSummary([]byte(strings.Join(c.lines, "\n")))
+		if h := history.Analyze(records, skipped...); err != nil || len(h.Skipped) != 1 || h.HasChanged() != c.notify {
+			t.Errorf("%s: got %+v, %v", name, h.Skipped, err)
+		}
+	}
+}
+
+func TestSweepThatAnEarlierReleaseStoredAsPassed(t *testing.T) {
+	t.Parallel()
+	for reason, want := range map[string]history.Result{
+		"0 of 180 cases failed, 178 did not run": history.Incomplete, "0 of 180 cases failed, 0 did not run": history.Passed,
+	} {
+		records, _, err := history.ParseSummary([]byte(strings.Replace(line, `"safe"`, `"passed","reason":"`+reason+`"`, 1)))
+		if err != nil || records[0].Cells[0].Result != want {
+			t.Errorf("%s: got %+v, %v; want %s", reason, records[0].Cells, err, want)
 		}
 	}
 }

@@ -16,8 +16,11 @@ type ChaosOptions struct {
 	// Faults names the kinds of fault to inject. Empty means all.
 	Faults []string `json:"faults,omitempty"`
 	Seed   int64    `json:"seed"`
-	// Budget is the time after which no new case starts. 0 means no limit.
+	// Budget limits the time of each command that runs the sweep, including the undisturbed runs. 0 means
+	// no limit.
 	Budget time.Duration `json:"budgetNanoseconds,omitempty"`
+	// RequireComplete makes a sweep inconclusive if some of its cases were not run.
+	RequireComplete bool `json:"requireComplete,omitempty"`
 }
 
 // ChaosSpec describes a chaos sweep. Its campaign starts with the undisturbed runs and grows, because

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -115,26 +116,16 @@ func IndexRuns(results string) (RunIndex, error) {
 }
 
 // Verdicts returns the stored verdict of each repetition of a campaign's cell that has one, and
-// the directories of those runs.
-func (x RunIndex) Verdicts(campaignID string, c plan.Cell) (verdicts []judge.Verdict, dirs []engine.RunDir) {
+// the directories of those runs. unreadable describes the first verdict that exists but cannot be read.
+func (x RunIndex) Verdicts(campaignID string, c plan.Cell) (verdicts []judge.Verdict, dirs []engine.RunDir, unreadable error) {
 	for n := 1; n <= c.Repetitions; n++ {
-		if r := selectRun(x.byCampaign[campaignID][slot{c.Name, n}]); r.verdict.Outcome != "" {
+		r := selectRun(x.byCampaign[campaignID][slot{c.Name, n}])
+		if r.verdict.Outcome != "" {
 			verdicts, dirs = append(verdicts, r.verdict), append(dirs, r.dir)
 		}
+		unreadable = cmp.Or(unreadable, r.unreadable)
 	}
-	return verdicts, dirs
-}
-
-// VerdictError returns the error of the first verdict of a campaign's cell that exists but cannot be read.
-func (x RunIndex) VerdictError(campaignID string, c plan.Cell) error {
-	for n := 1; n <= c.Repetitions; n++ {
-		for _, dir := range x.byCampaign[campaignID][slot{c.Name, n}] {
-			if _, err := readVerdict(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("cannot read %s of run %s: %w", engine.VerdictFile, filepath.Base(string(dir)), err)
-			}
-		}
-	}
-	return nil
+	return verdicts, dirs, unreadable
 }
 
 // RunDirsWithVerdict returns one run directory per repetition: the one with a final verdict, or else the
@@ -152,6 +143,8 @@ func (m *Manifest) RunDirsWithVerdict(results string) ([]engine.RunDir, error) {
 type storedRun struct {
 	dir     engine.RunDir
 	verdict judge.Verdict
+	// unreadable is the error of the first attempt whose verdict exists but cannot be read.
+	unreadable error
 }
 
 // selectRuns returns the attempt that counts for each of the campaign's runs. It omits runs that
@@ -171,13 +164,17 @@ func (m *Manifest) selectRuns(results string) ([]storedRun, error) {
 }
 
 // selectRun picks one of several attempts at the same run: the first with a final verdict, or else
-// the last with any verdict. It returns the zero value if none has a verdict.
+// the last with any verdict. The result has no directory if none has a verdict.
 func selectRun(attempts []engine.RunDir) (out storedRun) {
 	for _, dir := range attempts {
-		if v, err := readVerdict(dir); err == nil {
-			if out = (storedRun{dir, v}); IsFinalOutcome(v.Outcome) {
-				break
-			}
+		switch v, err := readVerdict(dir); {
+		case err == nil:
+			out.dir, out.verdict = dir, v
+		case out.unreadable == nil && !errors.Is(err, fs.ErrNotExist):
+			out.unreadable = fmt.Errorf("cannot read %s of run %s: %w", engine.VerdictFile, filepath.Base(string(dir)), err)
+		}
+		if IsFinalOutcome(out.verdict.Outcome) {
+			break
 		}
 	}
 	return out

@@ -82,6 +82,7 @@ func combine(inputs []campaign.MergeInput) (m campaign.Manifest, missing []plan.
 		m.Chaos.WallSeconds += p.Chaos.WallSeconds
 	}
 	m.Chaos.ChaosOptions, m.Chaos.Fingerprint = first.Chaos.ChaosOptions, first.Chaos.Fingerprint
+	m.Chaos.RequireComplete = slices.ContainsFunc(inputs, func(p campaign.MergeInput) bool { return p.Chaos.RequireComplete })
 	for n, total := 1, shardIn(first).Total; n <= total; n++ {
 		if shard := (plan.Shard{Number: n, Total: total}); !planned[shard] {
 			missing = append(missing, shard)

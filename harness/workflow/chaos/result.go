@@ -39,7 +39,8 @@ type Result struct {
 // finish groups the failures, and writes the drill files and the reports.
 func (s *sweep) finish() (Result, error) {
 	cases, next := s.evaluate()
-	out := Result{Dir: s.Dir(s.results), Sweep: chaos.Sweep{Seed: s.Chaos.Seed, WallSeconds: s.Chaos.WallSeconds, Cases: cases}}
+	out := Result{Dir: s.Dir(s.results), Sweep: chaos.Sweep{Seed: s.Chaos.Seed, WallSeconds: s.Chaos.WallSeconds, Cases: cases,
+		RequireComplete: s.Chaos.RequireComplete}}
 	out.Sweep.Finish(s.undisturbed)
 	out.Exit, out.Reason = s.decide(out.Sweep)
 	out.isDisrupted = len(s.codes) > 0 || s.obstacle != ""
@@ -89,8 +90,13 @@ func (s *sweep) decide(sweep chaos.Sweep) (report.CommandExit, string) {
 	if ran > 0 && n[chaos.NotRun] > 0 {
 		parts = append(parts, fmt.Sprintf("%d not run", n[chaos.NotRun]))
 	}
-	if s.obstacle != "" {
+	switch isIncomplete := sweep.Status() == chaos.SweepIncomplete; {
+	case s.obstacle != "":
 		parts = append(parts, s.obstacle)
+	case isIncomplete && sweep.RequireComplete:
+		parts = append(parts, "--require-complete does not accept an incomplete sweep")
+	case isIncomplete && len(s.codes) == 0:
+		parts = append(parts, "an incomplete sweep fails only with --require-complete")
 	}
 	return exit.Summarize(append(slices.Clone(s.codes), code)), strings.Join(parts, "; ")
 }

@@ -31,6 +31,10 @@ type Runner interface {
 	Printf(format string, args ...any)
 }
 
+// minCases is the number of cases that run however short the budget is, so that every command makes
+// progress. It is two so that one case whose fault has no effect does not make the sweep inconclusive.
+const minCases = 2
+
 // sweep is the state of a sweep whose campaign this process has locked.
 type sweep struct {
 	*campaign.Campaign
@@ -38,6 +42,8 @@ type sweep struct {
 	results string
 	// priority names cases that run first, regardless of the budget.
 	priority []string
+	// deadline is the end of the budget. It is zero if there is no budget.
+	deadline time.Time
 
 	// reference holds the completed undisturbed runs, and undisturbed their contents.
 	reference   []campaign.CompletedRun
@@ -99,14 +105,23 @@ func create(r Runner, m campaign.Manifest) (*sweep, error) {
 	return newSweep(r, c), nil
 }
 
-// Resume runs what remains of the named sweep. If budget is not nil, it replaces the saved one.
-func Resume(ctx context.Context, r Runner, name string, budget *time.Duration) (Result, error) {
+// ResumeOptions replace the options that a sweep has saved. A nil field keeps the saved value.
+type ResumeOptions struct {
+	Budget          *time.Duration
+	RequireComplete *bool
+}
+
+// Resume runs what remains of the named sweep.
+func Resume(ctx context.Context, r Runner, name string, o ResumeOptions) (Result, error) {
 	s, err := open(ctx, r, name)
 	if err != nil {
 		return Result{}, err
 	}
-	if budget != nil {
-		s.Chaos.Budget = *budget
+	if o.Budget != nil {
+		s.Chaos.Budget = *o.Budget
+	}
+	if o.RequireComplete != nil {
+		s.Chaos.RequireComplete = *o.RequireComplete
 	}
 	return s.run(ctx)
 }
@@ -150,6 +165,9 @@ func (s *sweep) add(done []campaign.CompletedRun) error {
 // run completes the undisturbed runs and the cases, writes the reports and unlocks the campaign.
 func (s *sweep) run(ctx context.Context) (Result, error) {
 	defer s.Unlock()
+	if s.Chaos.Budget > 0 {
+		s.deadline = s.runner.Now().Add(s.Chaos.Budget)
+	}
 	s.Plan.Parallel = cmp.Or(s.runner.Options().Parallel, s.Overrides.Parallel, DefaultParallel)
 	if err := s.runUndisturbed(ctx); err != nil {
 		return Result{}, err
@@ -169,7 +187,7 @@ func (s *sweep) runUndisturbed(ctx context.Context) error {
 	if s.Chaos.Cases != nil && len(s.undisturbed) >= undisturbedRuns {
 		return nil
 	}
-	return s.runBatch(ctx, 0, lists.Filter(s.AllRuns(), func(p campaign.PendingRun) bool {
+	return s.runBatch(ctx, time.Time{}, lists.Filter(s.AllRuns(), func(p campaign.PendingRun) bool {
 		return isUndisturbed(p.Cell) && !slices.ContainsFunc(s.reference, func(r campaign.CompletedRun) bool {
 			return r.Cell.Name == p.Cell.Name && r.Repetition == p.Repetition
 		})
@@ -220,18 +238,19 @@ func (s *sweep) runCases(ctx context.Context) error {
 		if len(next) == 0 {
 			break
 		}
-		budget := s.Chaos.Budget
+		deadline := s.deadline
 		urgent := lists.Filter(next, func(a attempt) bool { return a.rerun > 0 || slices.Contains(s.priority, a.cellName()) })
 		if len(urgent) > 0 {
-			next, budget = urgent, 0
-		} else if budget > 0 {
-			s.runner.Printf("no new case starts after %s", budget)
+			next, deadline = urgent, time.Time{}
+		} else if !deadline.IsZero() {
+			s.runner.Printf("%s of the budget of %s is left; the first %d cases always finish",
+				max(0, deadline.Sub(s.runner.Now())).Round(time.Second), s.Chaos.Budget, minCases)
 		}
 		runs, err := s.schedule(next)
 		if err != nil {
 			return err
 		}
-		if err := s.runBatch(ctx, budget, runs); err != nil {
+		if err := s.runBatch(ctx, deadline, runs); err != nil {
 			return err
 		}
 	}
@@ -273,12 +292,13 @@ func (s *sweep) schedule(attempts []attempt) ([]campaign.PendingRun, error) {
 	return runs, invalid(s.Extend(s.results, added...))
 }
 
-func (s *sweep) runBatch(ctx context.Context, budget time.Duration, runs []campaign.PendingRun) error {
+func (s *sweep) runBatch(ctx context.Context, deadline time.Time, runs []campaign.PendingRun) error {
 	if len(runs) == 0 {
 		return nil
 	}
 	began := s.runner.Now()
-	results, codes, err := s.runner.RunBatch(ctx, executor.Batch{Campaign: s.Campaign, Done: s.reference, Runs: runs, Budget: budget})
+	results, codes, err := s.runner.RunBatch(ctx,
+		executor.Batch{Campaign: s.Campaign, Done: s.reference, Runs: runs, Deadline: deadline, MinRuns: minCases})
 	if err != nil {
 		return err
 	}
@@ -292,7 +312,7 @@ func (s *sweep) runBatch(ctx context.Context, budget time.Duration, runs []campa
 		switch missing := errors.Is(r.Err, exit.ErrRunMissing); {
 		case r.Err == nil && campaign.IsFinalOutcome(r.Outcome.Run.Verdict.Outcome):
 			done = append(done, campaign.CompletedRun{Cell: r.Cell, Repetition: r.Repetition, Dir: r.Outcome.Dir, Report: r.Outcome.Run})
-		case ctx.Err() == nil && !(missing && budget > 0):
+		case ctx.Err() == nil && (!missing || deadline.IsZero()):
 			s.codes = append(s.codes, exit.CodeInvalid)
 		}
 	}

@@ -54,7 +54,7 @@ func (f *fakeRunner) Printf(string, ...any)     {}
 func (f *fakeRunner) RunBatch(ctx context.Context, b executor.Batch) (results []suite.Result, _ []int, _ error) {
 	for i, p := range b.Runs {
 		r := suite.Result{Cell: p.Cell, Repetition: p.Repetition, Err: ctx.Err()}
-		if b.Budget > 0 && time.Duration(i)*time.Second >= b.Budget {
+		if !b.Deadline.IsZero() && i >= b.MinRuns && !f.Now().Before(b.Deadline) {
 			r.Err = exit.ErrRunMissing
 		}
 		if r.Err == nil {
@@ -145,15 +145,40 @@ func TestResumeRunsWhatAnInterruptAndABudgetLeft(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	f.afterRun = interrupt
 	expect(t, must(Start(ctx, f, planSweep(t, time.Second))), exit.CodeAborted, 0, 0, 0)
-	r := must(Resume(t.Context(), f, campaign.LatestAlias, nil))
-	expect(t, r, exit.CodePass, 1, 0, 3)
-	if !strings.Contains(r.Reason, "3 not run") || !strings.Contains(r.ResumeHint, "reckon chaos --resume") {
+	r := must(Resume(t.Context(), f, campaign.LatestAlias, ResumeOptions{}))
+	expect(t, r, exit.CodePass, 2, 0, 2)
+	if !strings.Contains(r.Reason, "2 not run") || !strings.Contains(r.ResumeHint, "reckon chaos --resume") {
 		t.Errorf("reason %q, hint %q", r.Reason, r.ResumeHint)
 	}
-	r = must(Resume(t.Context(), f, campaign.LatestAlias, new(time.Duration(0))))
+	r = must(Resume(t.Context(), f, campaign.LatestAlias, ResumeOptions{Budget: new(time.Duration(0))}))
 	if expect(t, r, exit.CodePass, 4, 0, 0); len(f.ran) != 2+4 || r.ResumeHint != "" {
 		t.Errorf("ran %v; hint %q", plan.CellNames(f.ran), r.ResumeHint)
 	}
+}
+
+func TestBudgetIncludesTheUndisturbedRuns(t *testing.T) {
+	t.Parallel()
+	for budget, cases := range map[time.Duration]int{time.Second: minCases, 5 * time.Second: 3, 6 * time.Second: 4} {
+		r := must(Start(t.Context(), newFakeRunner(t), planSweep(t, budget)))
+		expect(t, r, exit.CodePass, cases, 0, 4-cases)
+		if got := r.Sweep.Status(); (got == chaos.SweepIncomplete) != (cases < 4) {
+			t.Errorf("budget %s: the sweep is %s after %d of 4 cases", budget, got, cases)
+		}
+	}
+}
+
+func TestRequireComplete(t *testing.T) {
+	t.Parallel()
+	f, m := newFakeRunner(t), planSweep(t, time.Second)
+	m.Chaos.RequireComplete = true
+	r := must(Start(t.Context(), f, m))
+	expect(t, r, exit.CodeInconclusive, 2, 0, 2)
+	if entry := gateEntries("rollout", r, r)[0]; entry.Class != gate.Inconclusive || !entry.IsIncomplete {
+		t.Errorf("a gate gets %+v", entry)
+	}
+	inputs := must(campaign.FindMergeInputs([]string{f.options.ResultsDir}))
+	expect(t, must(Merge(t.Context(), newFakeRunner(t), inputs)), exit.CodeInconclusive, 2, 0, 2)
+	expect(t, must(Resume(t.Context(), f, campaign.LatestAlias, ResumeOptions{})), exit.CodePass, 4, 0, 0)
 }
 
 func TestShardsMerge(t *testing.T) {
@@ -170,7 +195,7 @@ func TestShardsMerge(t *testing.T) {
 
 	f := newFakeRunner(t)
 	expect(t, must(Merge(t.Context(), f, inputs[1:])), exit.CodeInconclusive, passed, 0, 4-passed)
-	expect(t, must(Resume(t.Context(), f, campaign.LatestAlias, nil)), exit.CodePass, 4, 0, 0)
+	expect(t, must(Resume(t.Context(), f, campaign.LatestAlias, ResumeOptions{})), exit.CodePass, 4, 0, 0)
 
 	if _, err := Merge(t.Context(), f, append(inputs, inputs[0])); err == nil || !strings.Contains(err.Error(), "both shard 1/2") {
 		t.Errorf("got %v for a shard that is given twice", err)

@@ -74,7 +74,9 @@ func gateEntries(scenarioName string, before, after Result) []gate.CellResult {
 	}
 	u := chaos.CompareSweeps(before.Sweep, after.Sweep)
 	out := []gate.CellResult{entry("chaos sweep", gate.Unchanged, "on the new version, "+after.Reason)}
-	if after.isDisrupted || after.Sweep.Outcome() == judge.OutcomeInconclusive || after.Sweep.Counts[chaos.Unconfirmed] > 0 {
+	out[0].IsIncomplete = after.Sweep.Counts[chaos.NotRun] > 0
+	if after.isDisrupted || after.Sweep.Outcome() == judge.OutcomeInconclusive || after.Sweep.Counts[chaos.Unconfirmed] > 0 ||
+		out[0].IsIncomplete && after.Sweep.RequireComplete {
 		out[0].Class = gate.Inconclusive
 	} else if len(u.New)+len(u.Undecided) > 0 {
 		out = nil

@@ -56,14 +56,17 @@ func (b *recordBuilder) addGate() error {
 		decision.Result, decision.Reason = history.Inconclusive, "the campaign has no stored decision"
 	}
 	for _, c := range d.Cells {
+		if c.IsIncomplete && decision.Result == history.Passed {
+			decision.Result, decision.Reason = history.Incomplete, c.Cell+": "+cmp.Or(c.Reasons...)
+		}
 		if decision.Reason == "" && (c.Class.Fails() || c.Class == gate.Inconclusive && d.Outcome != judge.Fail) {
 			decision.Reason = c.Cell + ": " + cmp.Or(cmp.Or(c.Reasons...), c.Class.Title())
 		}
 	}
 	var params, manifests []string
 	for _, side := range newSide(spec, b.manifest.Cells()) {
-		verdicts, dirs := b.runs.Verdicts(b.ID, side.Cell)
-		out, setup := b.recordCell(side.Cell, verdicts, dirs), setupOf(b.manifest, side.Cell, verdicts)
+		out, verdicts := b.recordCell(side.Cell)
+		setup := setupOf(b.manifest, side.Cell, verdicts)
 		out.Name, out.Variant = side.name, strings.TrimSuffix(variant+","+withoutComponent(out.Variant, spec.Component), ",")
 		out.Gate, out.FailsJob = history.Undecided, false
 		for _, v := range verdicts {

@@ -24,9 +24,30 @@ import (
 // maxSummarySize is enough for more than ten years of 500 cells a night.
 const maxSummarySize = 1024 * bounded.MiB
 
-// Load returns the records of the campaigns in paths, which are directories and summary files. If
+// Load returns the history of the campaigns in paths, which are directories and summary files. If
 // summary is not empty, Load also reads that file and appends what it does not have yet.
-func Load(ctx context.Context, paths []string, summary string, warn func(string)) ([]*history.Record, error) {
+func Load(ctx context.Context, paths []string, summary string, warn func(string)) (*history.History, error) {
+	l := &loader{warn: warn}
+	records, err := l.load(ctx, paths, summary)
+	if err != nil {
+		return nil, err
+	}
+	return history.Analyze(records, l.skipped...), nil
+}
+
+// loader keeps account of the input that cannot be used.
+type loader struct {
+	warn    func(string)
+	skipped []history.Skipped
+}
+
+// skip also warns, because there is no history to show s if nothing else is usable.
+func (l *loader) skip(s history.Skipped) {
+	l.skipped = append(l.skipped, s)
+	l.warn(s.String())
+}
+
+func (l *loader) load(ctx context.Context, paths []string, summary string) ([]*history.Record, error) {
 	var records []*history.Record
 	var campaigns []campaign.MergeInput
 	for _, path := range paths {
@@ -37,22 +58,23 @@ func Load(ctx context.Context, paths []string, summary string, warn func(string)
 		var stored []*history.Record
 		var found []campaign.MergeInput
 		if info.IsDir() {
-			found, err = findCampaigns(path, warn)
+			found, err = l.findCampaigns(path)
 		} else {
-			stored, _, err = readSummary(path, warn)
+			stored, _, err = l.readSummary(path)
 		}
 		if err != nil {
 			return nil, err
 		}
 		records, campaigns = append(records, stored...), append(campaigns, found...)
 	}
-	fresh, err := recordCampaigns(withoutShards(campaigns, warn))
+	fresh, err := recordCampaigns(l.withoutShards(campaigns))
 	if err != nil {
 		return nil, err
 	}
 	records = append(records, fresh...)
 	if summary != "" {
-		if records, err = updateSummary(ctx, summary, records, warn); err != nil {
+		records, err = l.updateSummary(ctx, summary, records)
+		if err != nil {
 			return nil, fmt.Errorf("--summary: %w", err)
 		}
 	}
@@ -78,7 +100,7 @@ func RealPath(path string) (string, error) {
 
 // findCampaigns returns the campaigns at or below dir. A directory without any is an error, because
 // the history would otherwise present the previous night as the last one.
-func findCampaigns(dir string, warn func(string)) ([]campaign.MergeInput, error) {
+func (l *loader) findCampaigns(dir string) ([]campaign.MergeInput, error) {
 	abs, err := RealPath(dir)
 	if err != nil {
 		return nil, err
@@ -90,32 +112,34 @@ func findCampaigns(dir string, warn func(string)) ([]campaign.MergeInput, error)
 	}
 	for _, parent := range lists.Unique(lists.Map(found, func(c campaign.MergeInput) string { return filepath.Dir(c.Dir(c.ResultsDir)) })) {
 		if strings.HasPrefix(parent, abs) { // otherwise dir is a single campaign
-			warnOfMissingManifests(parent, warn)
+			l.skipMissingManifests(parent)
 		}
 	}
 	return found, err
 }
 
-// warnOfMissingManifests names the half-deleted campaigns in dir, which the history cannot show.
-func warnOfMissingManifests(dir string, warn func(string)) {
+// skipMissingManifests lists the half-deleted campaigns in dir, which the history cannot show.
+func (l *loader) skipMissingManifests(dir string) {
 	entries, _ := os.ReadDir(dir) // findCampaigns has reported any error
 	for _, e := range entries {
 		manifest := filepath.Join(dir, e.Name(), campaign.ManifestFile)
 		if _, err := os.Stat(manifest); errors.Is(err, fs.ErrNotExist) {
-			warn(manifest + " is missing, so the campaign was skipped; restore the file, or delete its directory")
+			l.skip(history.Skipped{Path: filepath.Dir(manifest),
+				Reason: campaign.ManifestFile + " is missing; restore the file, or delete the directory"})
 		}
 	}
 }
 
 // withoutShards removes shards, whose runs would count again in the merged campaign.
-func withoutShards(all []campaign.MergeInput, warn func(string)) []campaign.MergeInput {
+func (l *loader) withoutShards(all []campaign.MergeInput) []campaign.MergeInput {
 	whole := lists.Filter(all, func(c campaign.MergeInput) bool { return c.ShardInfo == nil })
 	for _, c := range all {
 		isMerged := func(w campaign.MergeInput) bool {
 			return w.Plan.Drill == c.Plan.Drill && !w.StartTime.Before(c.StartTime)
 		}
 		if c.ShardInfo != nil && !slices.ContainsFunc(whole, isMerged) {
-			warn(c.Dir(c.ResultsDir) + " is a shard and was skipped; combine the shards with `reckon merge`")
+			l.skip(history.Skipped{Path: c.Dir(c.ResultsDir), NotAfter: c.StartTime,
+				Reason: "it is a shard; combine the shards with `reckon merge`"})
 		}
 	}
 	return whole
@@ -135,7 +159,7 @@ func recordCampaigns(all []campaign.MergeInput) ([]*history.Record, error) {
 }
 
 // readSummary returns the records of a summary file, and whether its last line is unterminated.
-func readSummary(path string, warn func(string)) (records []*history.Record, isOpenEnded bool, err error) {
+func (l *loader) readSummary(path string) (records []*history.Record, isOpenEnded bool, err error) {
 	text, err := bounded.ReadFile(path, maxSummarySize)
 	if err != nil {
 		return nil, false, err
@@ -144,24 +168,25 @@ func readSummary(path string, warn func(string)) (records []*history.Record, isO
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
-	for _, problem := range skipped {
-		warn(path + ": " + problem)
+	for _, s := range skipped {
+		s.Path = path
+		l.skip(s)
 	}
 	return records, len(text) > 0 && text[len(text)-1] != '\n', nil
 }
 
 // updateSummary appends the records that are new or supersede a stored one, and returns all records.
-func updateSummary(ctx context.Context, path string, given []*history.Record, warn func(string)) ([]*history.Record, error) {
+func (l *loader) updateSummary(ctx context.Context, path string, given []*history.Record) ([]*history.Record, error) {
 	if len(given) == 0 { // a mistyped name must not create a file
-		stored, _, err := readSummary(path, warn)
+		stored, _, err := l.readSummary(path)
 		return stored, err
 	}
-	lock, err := filelock.Acquire(ctx, path, func() { warn("waiting for another process to finish with " + path) })
+	lock, err := filelock.Acquire(ctx, path, func() { l.warn("waiting for another process to finish with " + path) })
 	if err != nil {
 		return nil, err
 	}
 	defer lock.Release()
-	stored, isOpenEnded, err := readSummary(path, warn)
+	stored, isOpenEnded, err := l.readSummary(path)
 	if err != nil {
 		return nil, err
 	}

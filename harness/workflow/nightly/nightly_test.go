@@ -97,11 +97,11 @@ func addRun(t *testing.T, results, id string, r run) {
 
 func load(t *testing.T, summary string, paths ...string) *history.History {
 	t.Helper()
-	records, err := nightly.Load(t.Context(), paths, summary, func(text string) { t.Errorf("unexpected warning: %s", text) })
+	h, err := nightly.Load(t.Context(), paths, summary, func(text string) { t.Errorf("unexpected warning: %s", text) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	return history.Analyze(records)
+	return h
 }
 
 func toJSON(t *testing.T, h *history.History) string {
@@ -288,17 +288,22 @@ func TestChaosSweep(t *testing.T) {
 	t.Parallel()
 	for result, want := range map[string]history.Result{
 		"": history.NotRun, `{"outcome": "pass", "counts": {"passed": 3}}`: history.Passed,
-		`{"outcome": "pass", "counts": {"passed": 3, "not-run": 1}}`: history.NotRun, `{"outcome": "fail"}`: history.Failed,
+		`{"outcome": "pass", "counts": {"passed": 3, "not-run": 1}}`:                                 history.Incomplete,
+		`{"result": "incomplete", "outcome": "inconclusive", "counts": {"passed": 3, "not-run": 1}}`: history.Incomplete,
+		`{"outcome": "fail"}`: history.Failed,
 	} {
 		results := t.TempDir()
-		dir := writeCampaign(t, results, 1, campaign.Manifest{Chaos: &campaign.ChaosSpec{}, Predictions: map[string]campaign.PredictionSummary{}},
+		dir := writeCampaign(t, results, 1, campaign.Manifest{Chaos: &campaign.ChaosSpec{ChaosOptions: campaign.ChaosOptions{Budget: time.Minute}},
+			Predictions: map[string]campaign.PredictionSummary{}},
 			recorded(noWindow, "v1.8.3"))
 		if result != "" {
 			if err := os.WriteFile(filepath.Join(dir, campaign.ChaosFile), []byte(result), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if h := load(t, "", results); len(h.Cells) != 1 || h.Cells[0].Latest != string(want) {
+		h := load(t, "", results)
+		if len(h.Cells) != 1 || h.Cells[0].Latest != string(want) ||
+			want == history.Incomplete && h.Cells[0].Explanation != "only 3 of 4 cases ran" {
 			t.Errorf("%s: got %s, want %s", result, toJSON(t, h), want)
 		}
 	}
@@ -336,7 +341,7 @@ func TestConcurrentAppendsAfterATornLine(t *testing.T) {
 	}
 	wg.Wait()
 	if records, skipped, err := history.ParseSummary(must(os.ReadFile(summary))); len(records) != 4 || len(skipped) != 1 || err != nil {
-		t.Errorf("got %d records, skipped %q, error %v", len(records), skipped, err)
+		t.Errorf("got %d records, skipped %v, error %v", len(records), skipped, err)
 	}
 }
 
@@ -344,7 +349,7 @@ func TestDamagedResultsDirectory(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ file, content, want string }{
 		{file: "../.DS_Store", content: "x"},
-		{file: campaign.ManifestFile, want: "is missing, so the campaign was skipped"},
+		{file: campaign.ManifestFile, want: "was skipped: campaign.json is missing"},
 		{file: campaign.ManifestFile, content: "{", want: "restore the file that reckon wrote, or delete its directory"},
 	} {
 		results := t.TempDir()
@@ -358,8 +363,10 @@ func TestDamagedResultsDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := ""
-		if _, err := nightly.Load(t.Context(), []string{results}, "", func(text string) { got += text }); err != nil {
-			got += err.Error()
+		if h, err := nightly.Load(t.Context(), []string{results}, "", func(string) {}); err != nil {
+			got = err.Error()
+		} else if len(h.Skipped) > 0 {
+			got = h.Skipped[0].String()
 		}
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s holds %q: got %q, want %q", c.file, c.content, got, c.want)
@@ -455,7 +462,7 @@ func BenchmarkYear(b *testing.B) {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		h := history.Analyze(must(nightly.Load(b.Context(), nil, summary, func(text string) { b.Error(text) })))
+		h := must(nightly.Load(b.Context(), nil, summary, func(text string) { b.Error(text) }))
 		if err := errors.Join(report.WriteHistoryJSON(io.Discard, h), report.WriteHistoryMarkdown(io.Discard, h),
 			report.WriteHistoryHTML(io.Discard, h, "/")); err != nil {
 			b.Fatal(err)

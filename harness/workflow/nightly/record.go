@@ -43,8 +43,8 @@ func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (*history.Rec
 		return &b.Record, b.addSweep()
 	}
 	for _, cell := range c.Cells() {
-		verdicts, dirs := runs.Verdicts(c.ID, cell)
-		b.add(b.recordCell(cell, verdicts, dirs), setupOf(c.Manifest, cell, verdicts))
+		out, verdicts := b.recordCell(cell)
+		b.add(out, setupOf(c.Manifest, cell, verdicts))
 	}
 	return &b.Record, nil
 }
@@ -76,16 +76,17 @@ var resultOfWord = map[report.Word]history.Result{
 // resultsWorstFirst decides which repetition gives a cell its result.
 var resultsWorstFirst = []history.Result{history.Unsafe, history.Invalid, history.NotRun, history.Inconclusive, history.Completed, history.Safe}
 
-// recordCell combines the repetitions of a cell.
-func (b *recordBuilder) recordCell(cell plan.Cell, verdicts []judge.Verdict, dirs []engine.RunDir) history.CellRecord {
+// recordCell combines the repetitions of a cell, and also returns their verdicts.
+func (b *recordBuilder) recordCell(cell plan.Cell) (history.CellRecord, []judge.Verdict) {
+	verdicts, dirs, unreadable := b.runs.Verdicts(b.ID, cell)
 	out := history.CellRecord{Result: history.Safe}
 	out.Name, out.Variant = splitName(cell)
 	out.Params, _ = digestParams(cell)
 	var labels, reasons []string
 	if len(verdicts) < max(cell.Repetitions, 1) {
 		out.Result = history.NotRun
-		if err := b.runs.VerdictError(b.ID, cell); err != nil {
-			reasons = append(reasons, err.Error())
+		if unreadable != nil {
+			reasons = append(reasons, unreadable.Error())
 		}
 	}
 	worstRank := math.MaxInt
@@ -113,7 +114,7 @@ func (b *recordBuilder) recordCell(cell plan.Cell, verdicts []judge.Verdict, dir
 		}
 	}
 	out.Mixed, out.Reason = len(lists.Unique(labels)) > 1, cmp.Or(reasons...)
-	return out
+	return out, verdicts
 }
 
 // addValues adds a run's guard values and reconvergence times. It keeps the highest of each.
@@ -146,6 +147,8 @@ func (b *recordBuilder) addValues(c *history.CellRecord, v judge.Verdict) {
 // addSweep adds one result for a whole chaos sweep, because its cases differ from night to night.
 func (b *recordBuilder) addSweep() error {
 	var sweep struct {
+		// Result is empty in the files of earlier releases.
+		Result  chaos.Status
 		Outcome judge.Outcome
 		Counts  map[chaos.Result]int
 	}
@@ -154,17 +157,17 @@ func (b *recordBuilder) addSweep() error {
 	}
 	spec, undisturbed := b.manifest.Chaos, b.manifest.Plan.Cells[0]
 	out := overallResult("sweep", sweep.Outcome)
-	if out.Result == history.Passed && sweep.Counts[chaos.NotRun] > 0 && spec.Budget == 0 {
-		out.Result = history.NotRun
-	}
 	b.Progress = 2*sweep.Counts[chaos.Passed] + 2*sweep.Counts[chaos.Failed] + sweep.Counts[chaos.Unconfirmed] + sweep.Counts[chaos.Inconclusive]
-	if sweep.Outcome != "" {
+	switch {
+	case sweep.Result == chaos.SweepIncomplete, sweep.Outcome == judge.Pass && sweep.Counts[chaos.NotRun] > 0:
+		out.Result, out.Reason = history.Incomplete, fmt.Sprintf("only %s ran", chaos.CoverageOf(sweep.Counts))
+	case sweep.Outcome != "":
 		out.Reason = fmt.Sprintf("%d of %s failed, %d did not run", sweep.Counts[chaos.Failed], plural.Count(len(spec.Cases), "case"),
 			sweep.Counts[chaos.NotRun])
 	}
 	_, out.Variant = splitName(undisturbed)
 	out.Params, _ = digestParams(undisturbed)
-	verdicts, _ := b.runs.Verdicts(b.ID, undisturbed)
+	verdicts, _, _ := b.runs.Verdicts(b.ID, undisturbed)
 	setup := setupOf(b.manifest, undisturbed, verdicts)
 	setup.Settings["seed"] = fmt.Sprint(spec.Seed)
 	b.add(out, setup)
