@@ -38,7 +38,7 @@ func TestPromisedCommands(t *testing.T) {
 func TestMakeDrill(t *testing.T) {
 	tier.Wide.SkipUnlessEnabled(t) // .ci/run already runs make drill first
 	out := run(t, ".", "make drill")
-	for _, want := range []string{"UNSAFE  ", "sent 100 % of traffic to 1 of 20 pods", "behaved as predicted", "Exit code 0: "} {
+	for _, want := range []string{"UNSAFE  ", "sent 100 % of traffic to as few as 1 of 20 pods", "behaved as predicted", "Exit code 0: "} {
 		if !strings.Contains(out, want) {
 			t.Errorf("make drill does not print %q:\n%s", want, out)
 		}

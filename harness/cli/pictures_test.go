@@ -26,7 +26,7 @@ func TestPictures(t *testing.T) {
 	}
 	var image bytes.Buffer
 	if err := report.WriteTimelineSVG(&image, runs[0], report.Picture{
-		Title:    "A rollback sent 100 % of traffic to 1 of 20 pods",
+		Title:    "A rollback sent 100 % of traffic to as few as 1 of 20 pods",
 		Subtitle: "Recorded from Argo Rollouts v1.8.2 with rollbackWindow. Pods are simulated: one becomes ready each second.",
 		Panels: []judge.Panel{
 			panel("Canary weight. The restored version is the canary until its promotion at 21 s", runner.SeriesCanaryWeight),

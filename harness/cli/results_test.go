@@ -66,7 +66,7 @@ func TestFirstAndLastLinesOfResults(t *testing.T) {
 	t.Parallel()
 	const (
 		safe   = "shop/checkout: a rollback stayed within all safety limits\n"
-		unsafe = "shop/checkout: a rollback sent all traffic to 1 pod for 12 s\n"
+		unsafe = "shop/checkout: a rollback sent all traffic to 1 pod; over the limit for 12 s\n"
 		setup  = "  argo-rollouts v1.8.2, scenario rollback, simulated pods (scripted readiness affects durations)\n"
 		wrong  = "  The controller did not behave as predicted (1 of 1 claim wrong). Final canary weight: predicted 0 %, observed 50 %.\n"
 		hint   = ", but by default that does not fail a run. Run with --fail-on unsafe to fail on it."

@@ -10,11 +10,22 @@ import (
 // UnitYesNo is the unit of a series that is 1 while a condition holds, and otherwise 0.
 const UnitYesNo = "yes/no"
 
+// DescribeLimit returns the description of a guard for users who set its limit, which is always a number.
+func DescribeLimit(description, unit string) string {
+	if unit == UnitYesNo {
+		return description + "; yes counts as 1"
+	}
+	return description
+}
+
 // An Impact says what exceeding a safety limit does to a workload. It is the predicate of a result's
-// first sentence: "shop/checkout: a rollback [sent] [100 % of traffic to 1 of 20 pods] for 12 s".
+// first sentence: "shop/checkout: a rollback [sent] [100 % of traffic to 1 of 20 pods]".
 type Impact struct {
 	Verb   Verb
 	Object string
+	// ObservedObject optionally replaces Object in the result of a run. That result also gives the time
+	// above the limit, so it must be clear that the numbers are those of the worst moment.
+	ObservedObject string
 	// Cumulative is set if Object counts events, such as disrupted Rollouts. A count never falls, so
 	// its time above the limit is not reported as a duration of the impact.
 	Cumulative bool

@@ -108,7 +108,8 @@ type GuardResult struct {
 	// PredictedWorst is the worst value that the model predicts, if it predicts one.
 	PredictedWorst *float64 `json:"expected,omitempty"`
 	Worst          *float64 `json:"worst,omitempty"`
-	// Impact says what the exceeded limit did to the workload: "sent 100 % of traffic to 1 of 20 pods".
+	// Impact says what the exceeded limit did to the workload at the worst moment: "sent 100 % of
+	// traffic to as few as 1 of 20 pods".
 	Impact string `json:"impact,omitempty"`
 	// ImpactIsCumulative is Impact.Cumulative of the guard.
 	ImpactIsCumulative bool `json:"-"`
@@ -353,7 +354,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	}
 	if g.Impact != nil {
 		impact := g.Impact(Peak{Value: value, Text: worst.Points[0].Value.Text, State: valuesAt(set, in, worst)})
-		r.Impact, r.ImpactIsCumulative = impact.Verb.Past+" "+impact.Object, impact.Cumulative
+		r.Impact, r.ImpactIsCumulative = impact.Verb.Past+" "+cmp.Or(impact.ObservedObject, impact.Object), impact.Cumulative
 		if g.NoteSubject != "" {
 			r.Notes = append(r.Notes, g.NoteSubject+" "+r.Impact)
 		}

@@ -14,14 +14,14 @@ import (
 func ExampleHoldGuard() {
 	result := Result{
 		Cell: "rollback-window", Repetition: 1, Outcome: OutcomePass, ReportPath: "/results/runs/1/report.html",
-		Summary: "UNSAFE shop/checkout: a rollback sent 100 % of traffic to 1 of 20 pods",
+		Summary: "UNSAFE shop/checkout: a rollback sent 100 % of traffic to as few as 1 of 20 pods",
 		Guards:  []Guard{{ID: "overload", Status: StatusBroken, Observed: new(20.0), Limit: 1.5, Unit: "x"}},
 	}
 	g := gomega.NewGomega(func(message string, _ ...int) { fmt.Println(message) })
 	g.Expect(result).To(HoldGuard("overload"))
 	// Output:
 	// Expected guard overload to stay within its limit
-	// rollback-window, run 1: UNSAFE shop/checkout: a rollback sent 100 % of traffic to 1 of 20 pods
+	// rollback-window, run 1: UNSAFE shop/checkout: a rollback sent 100 % of traffic to as few as 1 of 20 pods
 	//   overload: observed 20x, limit 1.5x
 	//   Report: /results/runs/1/report.html
 }

@@ -35,7 +35,7 @@ type Headline struct {
 	// Mispredicted reports that at least one claim about the controller was wrong.
 	Mispredicted bool
 	// Sentence says what happened to the workload, without a final period:
-	// "shop/checkout: a rollback sent 100 % of traffic to 1 of 20 pods for 12 s".
+	// "shop/checkout: a rollback sent 100 % of traffic to as few as 1 of 20 pods; over the limit for 12 s".
 	Sentence string
 }
 
@@ -79,7 +79,7 @@ func describeRun(v judge.Verdict) (Word, string) {
 	exceeded := exceededGuards(v)
 	switch {
 	case len(exceeded) > 0 && v.StoppedDeliberately:
-		return WordUnsafe, event + " " + describeImpact(exceeded) + ", then the run was stopped"
+		return WordUnsafe, event + " " + describeImpact(exceeded) + "; then the run was stopped"
 	case len(exceeded) > 0:
 		return WordUnsafe, event + " " + describeImpact(exceeded)
 	case v.StoppedDeliberately:
@@ -106,18 +106,23 @@ func exceededGuards(v judge.Verdict) []judge.GuardResult {
 	return out
 }
 
-// describeImpact says what the first of the exceeded limits did, and for how long.
+// describeImpact says what the first of the exceeded limits did at its worst, and for how long that limit
+// was exceeded. These are two measurements, so each gets its own clause, unless the value is only yes or no.
 func describeImpact(exceeded []judge.GuardResult) string {
 	g := exceeded[0]
 	text := g.Impact
 	if text == "" {
 		text = fmt.Sprintf("exceeded the limit on %q (%s, limit %s)", g.Name(), FormatOptional(g.Worst, g.Unit), FormatValue(g.Limit, g.Unit))
 	}
-	if g.SecondsAboveLimit > 0 && !g.ImpactIsCumulative {
+	switch {
+	case g.SecondsAboveLimit == 0, g.ImpactIsCumulative:
+	case g.Unit == judge.UnitYesNo:
 		text += " for " + FormatDuration(g.SecondsAboveLimit)
+	default:
+		text += "; over the limit for " + FormatDuration(g.SecondsAboveLimit)
 	}
 	if len(exceeded) > 1 {
-		text += " and exceeded " + count(len(exceeded)-1, "more limit")
+		text += "; " + count(len(exceeded)-1, "more limit") + " exceeded"
 	}
 	return text
 }

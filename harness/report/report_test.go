@@ -55,14 +55,17 @@ func TestHeadlineSentence(t *testing.T) {
 			SecondsAboveLimit: 2, Status: judge.StatusBroken}
 	}
 	foreseen, surprise := guard("overloaded a pod", 20, 20), guard("failed requests", 0, 35)
+	outage := guard("left no pod ready", 1, 1)
+	outage.Unit = judge.UnitYesNo
 	for name, c := range map[string]struct {
 		guards []judge.GuardResult
 		want   string
 	}{
-		"one limit":       {[]judge.GuardResult{foreseen}, "overloaded a pod for 2 s"},
-		"surprise second": {[]judge.GuardResult{foreseen, surprise}, "overloaded a pod for 2 s and exceeded 1 more limit"},
-		"surprise first":  {[]judge.GuardResult{surprise, foreseen}, "failed requests for 2 s and exceeded 1 more limit"},
-		"stored verdict":  {[]judge.GuardResult{guard("", 20, 20)}, `exceeded the limit on "overload" (20x, limit 1x) for 2 s`},
+		"one limit":       {[]judge.GuardResult{foreseen}, "overloaded a pod; over the limit for 2 s"},
+		"surprise second": {[]judge.GuardResult{foreseen, surprise}, "overloaded a pod; over the limit for 2 s; 1 more limit exceeded"},
+		"surprise first":  {[]judge.GuardResult{surprise, foreseen}, "failed requests; over the limit for 2 s; 1 more limit exceeded"},
+		"stored verdict":  {[]judge.GuardResult{guard("", 20, 20)}, `exceeded the limit on "overload" (20x, limit 1x); over the limit for 2 s`},
+		"yes or no":       {[]judge.GuardResult{outage}, "left no pod ready for 2 s"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := HeadlineOf(judge.Verdict{Cell: "cell", Guards: c.guards}).Sentence

@@ -29,22 +29,22 @@ func isMissed(u *recordedUpdate) bool   { return !u.isCaught() }
 
 // caseGuards lists the guards, the most important first.
 var caseGuards = []caseGuard{
-	{"healthy-stopped", "Healthy version stopped", "yes (1) if the analysis aborts or pauses a healthy version",
+	{"healthy-stopped", "Healthy version stopped", "checks whether the analysis aborts or pauses a healthy version",
 		CaseHealthy, func(u *recordedUpdate) bool { return !isPromoted(u) }},
 	{"errors-missed", "Errors not caught",
-		"yes (1) if a version with errors is promoted, or is stopped only by measurements that had an error or no data",
+		"checks whether a version with errors is promoted, or is stopped only by measurements that had an error or no data",
 		CaseErrors, isMissed},
 	{guardSlowMissed, "Slow version not caught",
-		"yes (1) if a slow version is not caught; checked by default only if a metric looks at latency", CaseSlow, isMissed},
+		"checks whether a slow version is not caught; checked by default only if a metric looks at latency", CaseSlow, isMissed},
 	{"no-traffic-aborted", "Aborted without traffic",
-		"yes (1) if an update without traffic is aborted by an empty result or NaN that its conditions do not test for",
+		"checks whether an update without traffic is aborted by an empty result or NaN that its conditions do not test for",
 		CaseNoTraffic, (*recordedUpdate).isStoppedByAccident},
 	{guardNoTrafficPromoted, "Promoted without traffic",
-		"yes (1) if a version that got no requests is promoted; allowed by default", CaseNoTraffic, isPromoted},
+		"checks whether a version that got no requests is promoted; allowed by default", CaseNoTraffic, isPromoted},
 	{"prometheus-down-promoted", "Promoted while Prometheus is down",
-		"yes (1) if a version is promoted although no query was answered", CasePrometheusDown, isPromoted},
+		"checks whether a version is promoted although no query was answered", CasePrometheusDown, isPromoted},
 	{guardRollbackPromoted, "Rollback to a bad version promoted",
-		"yes (1) if a rollback to a version with errors is promoted; allowed by default if the Rollout has a rollbackWindow",
+		"checks whether a rollback to a version with errors is promoted; allowed by default if the Rollout has a rollbackWindow",
 		CaseRollback, isPromoted},
 	{guardMissedErrorRate, "Highest error rate not caught",
 		"highest error rate that was tried and not caught, in percent; by default it must be below errorPercent",
@@ -55,7 +55,7 @@ var caseGuards = []caseGuard{
 func guardDescriptions() map[string]string {
 	out := map[string]string{}
 	for _, g := range caseGuards {
-		out[g.id] = g.description
+		out[g.id] = judge.DescribeLimit(g.description, g.unit())
 	}
 	return out
 }

@@ -25,6 +25,9 @@ func (p *Params) limitToModel(whole *runner.RolloutPlan, c *Simulation, on runne
 	if gap != nil && gap.PredictedMoves == 0 {
 		c.hpaSync = nil
 	}
+	if gap != nil {
+		plan.Event = p.event(c.noOpMoves, gap.PredictedMoves)
+	}
 	plan.Gap, plan.ValidationErr = gap, c.validationErr
 	if on.OnlyClaims == nil { // otherwise the plan is never run
 		plan.Script, plan.ScriptLength = p.scriptedMoves(c), len(p.Script)

@@ -105,8 +105,12 @@ var rolloutMoves = []*moveDefinition{
 	{
 		Syntax: syntax{Name: MovePromote, Help: "ends a pause step"},
 		live:   moves.WritesStatus, action: rollouts.MovePromote,
-		simulate: func(c *Simulation, _ ScriptMove) {
-			if !c.Machine().Status().Paused {
+		simulate: func(c *Simulation, move ScriptMove) {
+			switch status := c.Machine().Status(); {
+			case status.Paused:
+			case status.FullyPromoted() && !c.Machine().IsSpecPaused():
+				c.expectUpdate(move)
+			default:
 				c.note("the Rollout is not paused at this point, so promote skips the current step, if there is one")
 			}
 		},

@@ -223,10 +223,10 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 
 func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	plan := runner.NewPlan(c.simulator.Result(), p.QuietPeriod)
-	plan.Event = p.event()
+	plan.Event = p.event(c.noOpMoves, len(p.Script))
 	plan.SharedMoves, plan.Manifests = p.Script.shared(), p.Manifests
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
-	plan.UserRollout, plan.NoOpMoves, plan.MoveAppliers = p.UserRollout, c.noOpMoves, sendFuncs()
+	plan.UserRollout, plan.NoOpMoves, plan.MoveAppliers = p.UserRollout, len(c.noOpMoves), sendFuncs()
 	plan.SimulatesAnalyses, plan.Fast, plan.HasSidecar = true, p.Fast, p.WithIstiod
 	if p.LiveRollout != nil {
 		plan.TemplateHashByVersion, plan.SoleRouteName = p.LiveRollout.TemplateHashByVersion, p.LiveRollout.SoleRouteName

@@ -43,8 +43,8 @@ type Simulation struct {
 	timing podTiming
 	// notes warn the script's author about effects they may not expect.
 	notes []string
-	// noOpMoves counts the moves that had nothing to act on.
-	noOpMoves int
+	// noOpMoves holds the script index of each move that had nothing to act on.
+	noOpMoves []int
 	// currentPhase is the phase being simulated. validationErr explains the first move that cannot
 	// be run.
 	currentPhase  ScriptPhase
@@ -382,9 +382,9 @@ func (c *Simulation) note(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf("move %s: ", c.simulator.PhaseTitle)+fmt.Sprintf(format, args...))
 }
 
-// noteNoOp counts and explains a move that has nothing to act on.
+// noteNoOp lists and explains a move that has nothing to act on.
 func (c *Simulation) noteNoOp(format string, args ...any) {
-	c.noOpMoves++
+	c.noOpMoves = append(slices.Clip(c.noOpMoves), c.currentPhase.firstIndex) // clones share the slice
 	c.note(format, args...)
 }
 

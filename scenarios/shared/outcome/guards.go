@@ -28,17 +28,17 @@ var guards = map[string]struct {
 	verb                     judge.Verb
 }{
 	GuardStuck: {"Stuck", judge.UnitYesNo,
-		"yes (1) if the workload does not reach the state that the last move asked for", judge.Verb{Past: "got", Base: "get"}},
+		"checks whether the workload stops short of the state that the last move asked for", judge.Verb{Past: "got", Base: "get"}},
 	GuardAborted: {"Aborted by the controller", judge.UnitYesNo,
-		"yes (1) if an analysis or the progress deadline aborts an update; checked by default on existing clusters",
+		"checks whether an analysis or the progress deadline aborts an update; checked by default on existing clusters",
 		judge.Verb{Past: "was", Base: "be"}},
 	GuardAbortedPods: {"New pods of an aborted version", "pods",
 		"number of pods that an aborted version gets after it was scaled to zero, without a retry", judge.Verb{Past: "gave", Base: "give"}},
 	GuardIgnoredAnalysis: {"Promoted despite its analysis", judge.UnitYesNo,
-		"yes (1) if the controller promotes a version by itself after an analysis of it failed, had an error or was inconclusive",
+		"checks whether the controller promotes a version by itself after an analysis of it failed, had an error or was inconclusive",
 		judge.Verb{Past: "was", Base: "be"}},
 	GuardLostRoute: {"Lost header or mirror route", judge.UnitYesNo,
-		"yes (1) if a sync removes a route that a step added to a VirtualService, and the controller does not restore it; " +
+		"checks whether a sync removes a route that a step added to a VirtualService, and the controller does not restore it; " +
 			"checked by default with self-heal", judge.Verb{Past: "lost", Base: "lose"}},
 	GuardReconverge: {"Time to reconverge", "s",
 		"longest time that the workload takes to settle after a move, in seconds; checked only if a limit is set",
@@ -47,9 +47,9 @@ var guards = map[string]struct {
 	GuardWeightDelay: {"Delay of a new weight", "s",
 		"longest time until all proxies have a weight that was written to a VirtualService, in seconds; checked if the script evicts istiod",
 		judge.VerbLeave},
-	GuardPanic: {"Controller panic", judge.UnitYesNo, "yes (1) if the controller's log shows a panic", judge.Verb{Past: "made", Base: "make"}},
+	GuardPanic: {"Controller panic", judge.UnitYesNo, "checks whether the controller's log shows a panic", judge.Verb{Past: "made", Base: "make"}},
 	GuardErrorLoop: {"Controller error loop", judge.UnitYesNo,
-		"yes (1) if the controller's reconciles keep failing with the same error until the end of the run", judge.VerbLeave},
+		"checks whether the controller's reconciles keep failing with the same error until the end of the run", judge.VerbLeave},
 }
 
 // IsGuard reports whether id names a guard of this package.
@@ -74,7 +74,7 @@ func ControllerDescriptions() map[string]string { return describe(GuardPanic, Gu
 func describe(ids ...string) map[string]string {
 	out := map[string]string{}
 	for _, id := range ids {
-		out[id] = guards[id].description
+		out[id] = judge.DescribeLimit(guards[id].description, guards[id].unit)
 	}
 	return out
 }

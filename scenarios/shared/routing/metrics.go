@@ -112,7 +112,8 @@ var metrics = map[string]metric{
 		doc:     "number of desired pods that are not serving traffic",
 		formula: "replicas - available pods of the versions that receive traffic",
 		impactOfLoad: func(l *Load) judge.Impact {
-			return judge.Impact{Verb: judge.VerbLeave, Object: l.ofReplicas(l.ServingPods) + " serving traffic"}
+			object := l.ofReplicas(l.ServingPods) + " serving traffic"
+			return judge.Impact{Verb: judge.VerbLeave, Object: object, ObservedObject: "as few as " + object}
 		},
 		impactOfValue: func(pods float64) judge.Impact {
 			return judge.Impact{Verb: judge.VerbCause, Object: "a shortfall of " + plural.Count(int(pods), "pod")}
@@ -124,16 +125,17 @@ var metrics = map[string]metric{
 		doc:     "percentage of the desired pods that are unavailable",
 		formula: "100 x (replicas - available pods of all versions) / replicas",
 		impactOfLoad: func(l *Load) judge.Impact {
-			return judge.Impact{Verb: judge.VerbLeave, Object: l.ofReplicas(l.Replicas-l.ReadyPods) + " unavailable"}
+			object := l.ofReplicas(l.Replicas-l.ReadyPods) + " unavailable"
+			return judge.Impact{Verb: judge.VerbLeave, Object: object, ObservedObject: "up to " + object}
 		},
-		impactOfValue: valueImpact(judge.VerbLeave, "%g %% of the desired pods unavailable"),
+		impactOfValue: shareImpact(judge.VerbLeave, "%g %% of the desired pods unavailable"),
 	},
 	GuardNoReadyPodTraffic: {
 		value: func(l *Load) float64 { return l.NoEndpointPercent },
 		limit: NoReadyPodTrafficLimit, title: "Traffic with no ready pod", unit: "%",
 		doc:           "percentage of traffic that is routed to a version with no ready pod",
 		formula:       "sum of the traffic shares of versions with 0 available pods",
-		impactOfValue: valueImpact(judge.VerbSend, "%g %% of traffic to a version with no ready pod"),
+		impactOfValue: shareImpact(judge.VerbSend, "%g %% of traffic to a version with no ready pod"),
 	},
 }
 
@@ -175,6 +177,15 @@ func valueImpact(verb judge.Verb, format string) func(float64) judge.Impact {
 	}
 }
 
+// shareImpact is like valueImpact for a format that starts with the value.
+func shareImpact(verb judge.Verb, format string) func(float64) judge.Impact {
+	return func(value float64) judge.Impact {
+		impact := valueImpact(verb, format)(value)
+		impact.ObservedObject = "up to " + impact.Object
+		return impact
+	}
+}
+
 func tenths(value float64) float64 { return math.Round(10*value) / 10 }
 
 func (l *Load) trafficImpact(s Share) judge.Impact {
@@ -182,7 +193,8 @@ func (l *Load) trafficImpact(s Share) judge.Impact {
 	if s.Pods == 0 { // the overload lasts longer than the moment without any pod
 		target = "too few pods (at worst " + target + ")"
 	}
-	return judge.Impact{Verb: judge.VerbSend, Object: fmt.Sprintf("%.0f %% of traffic to %s", s.Percent, target)}
+	share := fmt.Sprintf("%.0f %% of traffic to ", s.Percent)
+	return judge.Impact{Verb: judge.VerbSend, Object: share + target, ObservedObject: share + "as few as " + l.ofReplicas(s.Pods)}
 }
 
 // ofReplicas returns a phrase such as "1 of 20 pods".

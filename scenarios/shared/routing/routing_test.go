@@ -152,7 +152,7 @@ func TestTrafficFollowsTheRoutes(t *testing.T) {
 		{"qualified hosts", func(r *tape) {
 			r.canary(istio)
 			r.route("stable.shop", 50, "canary.shop.svc.cluster.local", 50)
-		}, 2, 0, "sent 50 % of traffic to 1 of 4 pods"},
+		}, 2, 0, "sent 50 % of traffic to as few as 1 of 4 pods"},
 		{"tcp route", func(r *tape) {
 			r.canary(istio)
 			r.put(virtualServices, "web", "spec: {tcp: [{%s}]}", split("stable", 0, "canary", 100))
@@ -180,12 +180,12 @@ func TestTrafficFollowsTheRoutes(t *testing.T) {
 			r.service("old", "c")
 			r.service("new", "d")
 			r.route("stable", 20, "canary", 0, "old", 40, "new", 40)
-		}, 1.6, 0, "80 % of traffic to 2 of 4 pods"},
+		}, 1.6, 0, "80 % of traffic to as few as 2 of 4 pods"},
 		{"two Services for the same pods", func(r *tape) {
 			r.canary(istio)
 			r.service("stable", "b")
 			r.route("stable", 50, "canary", 50)
-		}, 4, 0, "100 % of traffic to 1 of 4 pods"},
+		}, 4, 0, "100 % of traffic to as few as 1 of 4 pods"},
 		{"NGINX", func(r *tape) {
 			r.canary("nginx: {}")
 			r.ingress("web", "stable", "")
