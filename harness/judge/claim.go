@@ -153,7 +153,7 @@ func (p Prediction) SeriesDescription(name string) string {
 		return ""
 	}
 	text, unit := p.SeriesDefinitions[i].Description, p.SeriesDefinitions[i].Unit
-	if unit == "" || unit == "x" || strings.Contains(text, unit) {
+	if unit == "" || unit == "x" || unit == UnitYesNo || strings.Contains(text, unit) {
 		return text
 	}
 	return text + ", in " + unit

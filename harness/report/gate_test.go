@@ -188,3 +188,17 @@ func TestGateStartsWithItsDecisionAndEndsWithItsExitCode(t *testing.T) {
 		})
 	}
 }
+
+func TestGateWithAnIncompleteSweepIsNotPassed(t *testing.T) {
+	t.Parallel()
+	const coverage = "2 of 180 cases passed"
+	d := gate.Decision{Outcome: judge.Pass, Cells: []gate.CellResult{{CellID: compare.CellID{Cell: "chaos sweep"},
+		Class: gate.Unchanged, IsIncomplete: true, Reasons: []string{coverage}, PairIndex: -1}}}
+	var text strings.Builder
+	if err := report.WriteGateText(&text, report.GateResult{Decision: d}, report.TextOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if lines := strings.Split(text.String(), "\n"); !strings.HasPrefix(lines[0], "INCOMPLETE") || !strings.Contains(lines[1], coverage) {
+		t.Errorf("got\n%s", &text)
+	}
+}
