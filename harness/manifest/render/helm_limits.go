@@ -81,7 +81,7 @@ type usage struct {
 	mu             sync.Mutex
 	cpu            time.Duration
 	bytes, objects int
-	parents        int
+	calls, parents int
 	exceeded       error
 }
 
@@ -97,6 +97,7 @@ func (u *usage) err() error {
 func (u *usage) addCall(cpu, timeout time.Duration, err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	u.calls++
 	if limit, ok := errors.AsType[*sandbox.LimitError](err); ok {
 		if limit.CPUTimeExceeded {
 			err = withTimeoutHint(err)

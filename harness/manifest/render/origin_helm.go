@@ -1,7 +1,6 @@
 package render
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -55,28 +54,12 @@ func (t *trace) originOf(want []string) Origin {
 		found, _ := t.lastWriter(slices.Concat(from, want[depth:]), len(from))
 		return found
 	}
-	return t.lastOrigin(t.findInputs(want), t.lines.of(want[:there]))
-}
-
-// lastOrigin returns the line with the highest precedence that sets one of the given Helm value
-// paths. If none of them is set, it returns the argument none.
-func (t *trace) lastOrigin(paths [][]string, none Origin) Origin {
-	var common []string
-	layer := -1
-	for _, path := range paths {
-		found, i := t.lastWriter(path, len(path))
-		switch {
-		case found.File == "" || i < layer:
-		case i > layer:
-			common, layer, none = path, i, found
-		default:
-			if same := commonPrefixLength(common, path); same > len(t.subchartPath) {
-				common = path[:same]
-				none, _ = t.lastWriter(common, same)
-			}
+	if inputs := t.findInputs(want); inputs != nil {
+		if found, _ := t.lastWriter(inputs, len(inputs)); found.File != "" {
+			return found
 		}
 	}
-	return none
+	return t.lines.of(want[:there])
 }
 
 // findCopySource returns the path of the Helm value that a field, or one of its ancestors, is
@@ -106,16 +89,17 @@ func (t *trace) findEqualValue(want []string, v any) []string {
 		}
 	})
 	slices.SortStableFunc(same, func(a, b []string) int { return commonSuffixLength(b, want) - commonSuffixLength(a, want) })
-	for _, path := range same {
-		if len(t.affectingPaths(want, [][]string{path})) > 0 {
-			return path
-		}
+	search := t.newInputSearch(want)
+	likeliest := min(1, len(same))
+	if path := search.first(same[:likeliest]); path != nil {
+		return path
 	}
-	return nil
+	return search.first(same[likeliest:])
 }
 
-// findInputs finds the values that a field is computed from, or that make the template omit it.
-func (t *trace) findInputs(want []string) [][]string {
+// findInputs finds the values that a field is computed from, or that make the template omit it. It
+// returns the path that encloses those with the highest precedence, or nil.
+func (t *trace) findInputs(want []string) []string {
 	_, there := valueAt(t.object, want)
 	var plain, switches [][]string
 	t.eachValue(func(path []string, value any) {
@@ -128,50 +112,10 @@ func (t *trace) findInputs(want []string) [][]string {
 			plain = append(plain, path)
 		}
 	})
-	if out := t.affectingPaths(want, plain); len(out) > 0 {
+	if out := t.newInputSearch(want).enclosingPath(plain); out != nil {
 		return out
 	}
-	return t.affectingPaths(want, switches)
-}
-
-// maxTests limits how often a chart is rendered to trace one field.
-const maxTests = 300
-
-// affectingPaths returns those Helm value paths whose change alters the field at want. It bisects
-// the list, and caches the results by template line for all releases.
-func (t *trace) affectingPaths(want []string, paths [][]string) [][]string {
-	line := t.lines.of(want)
-	name := func(path []string) string {
-		return fmt.Sprintf("%s:%d %q %q", line.File, line.Line, want, path[len(t.subchartPath):])
-	}
-	var open [][]string
-	for _, path := range paths {
-		if _, known := t.charts.affects.Load(name(path)); !known {
-			open = append(open, path)
-		}
-	}
-	tests := 0
-	var halve func(paths [][]string)
-	halve = func(paths [][]string) {
-		if len(paths) == 0 || tests == maxTests {
-			return
-		}
-		tests++
-		result := t.test(want, paths)
-		if result == unchanged || len(paths) == 1 {
-			for _, path := range paths {
-				t.charts.affects.Store(name(path), result == changed)
-			}
-			return
-		}
-		halve(paths[:len(paths)/2])
-		halve(paths[len(paths)/2:])
-	}
-	halve(open)
-	return slices.DeleteFunc(slices.Clone(paths), func(path []string) bool {
-		affects, _ := t.charts.affects.Load(name(path))
-		return affects != true
-	})
+	return t.newInputSearch(want).enclosingPath(switches)
 }
 
 // The effects of changed values on a field.
