@@ -86,7 +86,8 @@ func (p *planner) hasObjects(file string) bool {
 func (p *planner) planEnvironments(l *loadedChart) {
 	var shared []*values
 	var own []environmentFile
-	for _, e := range p.environmentFiles(l.dir) {
+	files := p.environmentFiles(l.dir)
+	for _, e := range files {
 		switch v, err := p.values(e.file); {
 		case p.owner(e.file) != l.dir:
 		case err != nil:
@@ -95,7 +96,7 @@ func (p *planner) planEnvironments(l *loadedChart) {
 				why = causePartialValues
 			}
 			p.report(why.at(e.file, "", oneLine(err), text))
-		case sharedName.MatchString(e.name) || e.name == "values":
+		case sharedName.MatchString(e.name) && !p.namesItself(e, v, files) || e.name == "values":
 			shared = append(shared, v)
 		default:
 			own = append(own, e)
@@ -118,6 +119,20 @@ func (p *planner) planEnvironments(l *loadedChart) {
 		}
 		p.add(r)
 	}
+}
+
+// namesItself reports whether a file is an environment like the others, although it is called "base" or
+// similar: it gives its name in a value in which another file gives its own.
+func (p *planner) namesItself(e environmentFile, v *values, all []environmentFile) bool {
+	for key, value := range v.content {
+		if value == e.name && slices.ContainsFunc(all, func(other environmentFile) bool {
+			theirs, err := p.values(other.file)
+			return err == nil && other.name != e.name && theirs.content[key] == other.name
+		}) {
+			return true
+		}
+	}
+	return false
 }
 
 // reportUnusedValues notes a chart's values files that no release was rendered with, because

@@ -79,6 +79,10 @@ func TestChartsThatNothingDeploys(t *testing.T) {
 			files: map[string]string{"base/values/common.yaml": "name: shop", "base/envs/prod/values.yaml": "replicas: 4"},
 			want:  []string{"default/shop 4 (base with envs/prod/values.yaml)"},
 		},
+		"an environment that is called base": {
+			files: map[string]string{"base/values-base.yaml": "env: base\nreplicas: 7", "base/values-prod.yaml": "env: prod"},
+			want:  []string{"default/base 2 (base with values-prod.yaml)", "default/base 7 (base with values-base.yaml)"},
+		},
 		"defaults that need an environment": {
 			files: map[string]string{"base/templates/x.yaml": `# {{ required "set team" .Values.team }}`, "base/values-dev.yaml": "team: a"},
 			want:  []string{"default/base 2 (base with values-dev.yaml)"},
