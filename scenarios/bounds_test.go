@@ -52,3 +52,31 @@ func TestInvalidProxyParametersAreRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestDurationsOfMovesAreLimitedExceptInRecordings(t *testing.T) {
+	t.Parallel()
+	const tooLong = "script[1]: wait 99999h0m0s is too long, expected a duration up to 168h"
+	for _, c := range []struct{ scenario, move, want string }{
+		{"rollout", `"wait 168h"`, ""},
+		{"rollout", `"wait 99999h"`, tooLong},
+		{"rollout", `{"wait": "99999h"}`, tooLong},
+		{"rollout", `{"steps": [50, "pause 99999h"]}`, "script[1]: pause 99999h0m0s is too long"},
+		{"deployment", `"wait 99999h"`, tooLong},
+		{"statefulset", `"wait 99999h"`, tooLong},
+	} {
+		s, err := scenarios.Get(c.scenario)
+		if err != nil {
+			t.Fatal(err)
+		}
+		params, err := scenario.WithParam(s.Defaults(), "script", []byte(`["update", `+c.move+`]`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := scenario.CheckBounds(params); (err == nil) != (c.want == "") || err != nil && !strings.HasPrefix(err.Error(), c.want) {
+			t.Errorf("%s, %s: got %v, want %q", c.scenario, c.move, err, c.want)
+		}
+		if err := scenario.CheckRecordedBounds(params); err != nil {
+			t.Errorf("%s, %s in a recording: %v", c.scenario, c.move, err)
+		}
+	}
+}

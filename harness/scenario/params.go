@@ -153,9 +153,18 @@ func CheckBounds(params any) error { return checkFields(params, true) }
 // that.
 func CheckRecordedBounds(params any) error { return checkFields(params, false) }
 
+// DurationChecker is implemented by parameter types that contain durations, such as scripts.
+// CheckDurations returns a FieldError for the first one that is out of bounds.
+type DurationChecker interface{ CheckDurations() error }
+
 func checkFields(params any, all bool) error {
 	value := reflect.Indirect(reflect.ValueOf(params))
 	for _, f := range typeOf(value).fields {
+		if all && f.containsDurations {
+			if err := value.FieldByIndex(f.Index).Interface().(DurationChecker).CheckDurations(); err != nil {
+				return err
+			}
+		}
 		if t := f.StructField.Type; f.Bounds == "" || !all && (isDuration(t) || t.Kind() == reflect.Float64) {
 			continue
 		}
@@ -213,6 +222,8 @@ type paramField struct {
 	reflect.StructField
 	Param
 	derived bool
+	// containsDurations is set if the type implements DurationChecker.
+	containsDurations bool
 	// low and high are infinite if the field has no such bound.
 	low, high float64
 	enum      []string
@@ -229,6 +240,7 @@ func typeOf(params reflect.Value) *paramType {
 	for _, f := range fields(params.Type()) {
 		one := &paramField{StructField: f, derived: f.Tag.Get("derived") != "", low: math.Inf(-1), high: math.Inf(1),
 			Param: Param{Name: fieldName(f), Type: typeName(f.Type), Bounds: bounds(f), Doc: f.Tag.Get("doc")}}
+		one.containsDurations = f.Type.Implements(reflect.TypeFor[DurationChecker]())
 		if n, ok := limit(f, "min"); ok {
 			one.low = float64(n)
 		}

@@ -48,6 +48,27 @@ func (m ScriptMove) shared() moves.Move {
 
 func (s Script) shared() moves.Script { return lists.Map(s, ScriptMove.shared) }
 
+// CheckDurations implements scenario.DurationChecker.
+func (s Script) CheckDurations() error {
+	for i, m := range s {
+		if err := moves.CheckDuration(i, moves.Wait, m.Wait); err != nil {
+			return err
+		}
+		if m.Steps == nil {
+			continue
+		}
+		for _, step := range *m.Steps {
+			if step.Pause == nil || step.Pause.Duration == nil {
+				continue
+			}
+			if err := moves.CheckDuration(i, "pause", &step.Pause.Duration.Duration); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // Grammar parses and formats the moves of moveTable.
 var Grammar = &moves.Grammar[ScriptMove]{
 	Get: func(m *ScriptMove) moves.Move { return m.shared() },

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/recording"
@@ -65,6 +66,28 @@ func (s Script) CheckReplicas(sizes []int) error {
 		}
 	}
 	return nil
+}
+
+// maxDuration limits a duration in a move. A week outlasts the timers of real manifests. Parsing does
+// not enforce it, because stored recordings may exceed it.
+const maxDuration = 7 * 24 * time.Hour
+
+// CheckDurations implements scenario.DurationChecker.
+func (s Script) CheckDurations() error {
+	for i, m := range s {
+		if err := CheckDuration(i, Wait, m.Wait); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckDuration returns an error if a duration of the move at an index is too long. d may be nil.
+func CheckDuration(index int, name string, d *scenario.Duration) error {
+	if d == nil || d.AsTimeDuration() <= maxDuration {
+		return nil
+	}
+	return scriptError(index, "%s %s is too long, expected a duration up to %.0fh, such as 30s or 10m", name, d, maxDuration.Hours())
 }
 
 func scriptError(index int, format string, args ...any) error {
