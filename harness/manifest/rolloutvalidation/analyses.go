@@ -49,11 +49,14 @@ func (r *rollout) templateReference(name string, clusterScope bool, at string) r
 	return ref
 }
 
-// maxExpandedSize limits the text that substituting arguments into templates may produce, in bytes.
-const maxExpandedSize = 16 << 20
+// MaxExpandedSize limits the text that substituting arguments into templates may produce, in bytes.
+const MaxExpandedSize = 16 << 20
+
+// ErrOversized is the error for an analysis that may exceed MaxExpandedSize.
+var ErrOversized = fmt.Errorf("with its arguments, the analysis may be larger than the limit of %d MiB", MaxExpandedSize>>20)
 
 // templatesOf returns the templates of an analysis, including nested ones, as objects and decoded. It
-// returns none if one is unknown, or if they are too large.
+// returns none if one is unknown, and only the objects if they are too large.
 func (r *rollout) templatesOf(a *v1alpha1.RolloutAnalysis) (objects []manifest.Object, templates []*v1alpha1.AnalysisTemplate) {
 	pending, seen := slices.Clone(a.Templates), map[manifest.Reference]bool{}
 	for i := 0; i < len(pending); i++ {
@@ -70,8 +73,8 @@ func (r *rollout) templatesOf(a *v1alpha1.RolloutAnalysis) (objects []manifest.O
 		objects, templates, pending = append(objects, *found), append(templates, &template), append(pending, template.Spec.Templates...)
 	}
 	text, err := json.Marshal([]any{templates, a.Args})
-	if err != nil || len(text)*(1+strings.Count(string(text), "{{")) > maxExpandedSize {
-		return nil, nil
+	if err != nil || len(text)*(1+strings.Count(string(text), "{{")) > MaxExpandedSize {
+		return objects, nil
 	}
 	return objects, templates
 }

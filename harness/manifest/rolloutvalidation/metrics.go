@@ -22,6 +22,8 @@ type Metric struct {
 	// Template holds the metric at Field, such as "spec.metrics[0]".
 	Template manifest.Object
 	Field    string
+	// Oversized is ErrOversized if the arguments were not substituted. The metric then has only its name.
+	Oversized error
 }
 
 // Metrics returns the metrics that can abort an update of a valid Rollout. It omits dry-run metrics,
@@ -48,8 +50,11 @@ func Metrics(f *manifest.Set, o manifest.Object) (out []Metric) {
 
 func (r *rollout) metrics(a *v1alpha1.RolloutAnalysis) (out []Metric) {
 	objects, templates := r.templatesOf(a)
+	if templates == nil {
+		return oversizedMetrics(objects)
+	}
 	merged, err := analysisutil.FlattenTemplates(templates, nil)
-	if len(templates) == 0 || err != nil {
+	if err != nil {
 		return nil
 	}
 	args, err := analysisutil.MergeArgs(r.arguments(a.Args), merged.Spec.Args)
@@ -70,12 +75,24 @@ func (r *rollout) metrics(a *v1alpha1.RolloutAnalysis) (out []Metric) {
 	for i, template := range templates {
 		for j, written := range template.Spec.Metrics {
 			if resolved, err := analysisutil.ResolveMetricArgs(written, args); err == nil && !isDryRun(*resolved) {
-				out = append(out, Metric{*resolved, written, objects[i], fmt.Sprintf("spec.metrics[%d]", j)})
+				out = append(out, Metric{Metric: *resolved, Written: written, Template: objects[i], Field: metricField(j)})
 			}
 		}
 	}
 	return out
 }
+
+func oversizedMetrics(templates []manifest.Object) (out []Metric) {
+	for _, o := range templates {
+		for i, m := range manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "metrics") {
+			out = append(out, Metric{Metric: v1alpha1.Metric{Name: manifest.StringAt(m, "name")}, Template: o, Field: metricField(i),
+				Oversized: ErrOversized})
+		}
+	}
+	return out
+}
+
+func metricField(index int) string { return fmt.Sprintf("spec.metrics[%d]", index) }
 
 const unknownArgument = "${ARGUMENT}"
 

@@ -51,6 +51,10 @@ func scalar(value float64) Result {
 // EvaluateWithoutRequests derives from a query's text what it returns for a service that gets no
 // requests. It treats each vector as having at most one element, and returns false for an invalid query.
 func EvaluateWithoutRequests(text string, data Data) (Result, bool) {
+	if !isHarmless(text) {
+		d, err := sandboxed.Call(text)
+		return d.WithoutRequests[data], err == nil && !d.IsSyntaxError
+	}
 	expr, err := metricsql.Parse(text)
 	if err != nil {
 		return Result{}, false

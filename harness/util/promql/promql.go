@@ -37,6 +37,9 @@ type Matcher struct {
 // Parse parses a query. It also accepts MetricsQL, a superset of PromQL, so only Prometheus can tell
 // whether a query is valid.
 func Parse(text string) (Query, error) {
+	if !isHarmless(text) {
+		return parseInSandbox(text)
+	}
 	expr, err := metricsql.Parse(text)
 	if err != nil {
 		return Query{}, fmt.Errorf("invalid query: %w", err)
@@ -85,12 +88,6 @@ func newSelector(filters []metricsql.LabelFilter) (Selector, error) {
 	var out Selector
 	for _, f := range filters {
 		m := Matcher{Label: f.Label, Operator: "=", Value: f.Value}
-		if f.IsRegexp {
-			var err error
-			if m.pattern, err = regexp.Compile("^(?s:" + f.Value + ")$"); err != nil {
-				return nil, fmt.Errorf("invalid query: label %s: %w", f.Label, err)
-			}
-		}
 		switch {
 		case f.IsRegexp && f.IsNegative:
 			m.Operator = "!~"
@@ -99,9 +96,25 @@ func newSelector(filters []metricsql.LabelFilter) (Selector, error) {
 		case f.IsNegative:
 			m.Operator = "!="
 		}
+		if err := m.compile(); err != nil {
+			return nil, err
+		}
 		out = append(out, m)
 	}
 	return out, nil
+}
+
+// compile sets the pattern if the operator takes a regular expression.
+func (m *Matcher) compile() error {
+	if !strings.HasSuffix(m.Operator, "~") {
+		return nil
+	}
+	pattern, err := regexp.Compile("^(?s:" + m.Value + ")$")
+	if err != nil {
+		return fmt.Errorf("invalid query: label %s: %w", m.Label, err)
+	}
+	m.pattern = pattern
+	return nil
 }
 
 // Matches reports whether a label value satisfies m. A missing label has the empty value.

@@ -1,22 +1,20 @@
 package check
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/antonmedv/expr/parser"
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"github.com/argoproj/argo-rollouts/utils/defaults"
-	"github.com/argoproj/argo-rollouts/utils/evaluate"
-	"github.com/expr-lang/expr"
-	"github.com/sirupsen/logrus"
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/metriceval"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -50,6 +48,7 @@ type condition struct {
 // metricCheck evaluates the conditions of one metric with the controller's own evaluator.
 type metricCheck struct {
 	rolloutvalidation.Metric
+	evaluator  *metriceval.Evaluator
 	conditions []condition
 	// samples are results of the type that the provider returns. They have both types if it is unknown.
 	samples []any
@@ -58,7 +57,7 @@ type metricCheck struct {
 }
 
 func newMetricCheck(m rolloutvalidation.Metric) metricCheck {
-	c := metricCheck{Metric: m, conditions: lists.Filter([]condition{
+	c := metricCheck{Metric: m, evaluator: &metriceval.Evaluator{}, conditions: lists.Filter([]condition{
 		{successField, m.SuccessCondition, m.Written.SuccessCondition}, {failureField, m.FailureCondition, m.Written.FailureCondition},
 	}, func(c condition) bool { return c.text != "" })}
 	scalars, vectors := []any{0.0, 1.0}, []any{[]float64{0}, slices.Repeat([]float64{1}, 100)}
@@ -81,7 +80,7 @@ func (w *reportBuilder) conditionFindings(f *manifest.Set, ro manifest.Object) (
 		if p := m.Provider; p.Job != nil || p.Kayenta != nil || p.Plugin != nil {
 			continue // the controller does not evaluate their conditions
 		}
-		for _, found := range w.checkMetric(ro, newMetricCheck(m)) {
+		for _, found := range w.checkMetricWithinLimits(ro, m) {
 			if !slices.ContainsFunc(out, func(o ruleFinding) bool { return o.Rule == found.Rule && o.CauseKey == found.CauseKey }) {
 				out = append(out, found)
 			}
@@ -130,13 +129,12 @@ func (w *reportBuilder) checkMetric(ro manifest.Object, m metricCheck) (out []ru
 // permanentError returns the error of a condition that cannot be evaluated for any result with data.
 func (m metricCheck) permanentError(text string) (err error) {
 	for _, sample := range m.samples {
-		if _, err = evaluate.EvalCondition(sample, text); err == nil {
+		if _, err = m.evaluator.Condition(sample, text); err == nil {
 			return nil
 		}
 	}
 	// The result of another provider can have any type, so only errors that do not depend on it count.
-	if _, syntaxErr := parser.Parse(text); m.Provider.Prometheus == nil && syntaxErr == nil &&
-		!strings.HasPrefix(err.Error(), "unknown name") {
+	if m.Provider.Prometheus == nil && !errors.As(err, new(metriceval.SyntaxError)) && !strings.HasPrefix(err.Error(), "unknown name") {
 		return nil
 	}
 	return err
@@ -156,20 +154,17 @@ func (m metricCheck) mayWorkIn(version, text string, results ...any) bool {
 		return false
 	}
 	return addedInExpr117.MatchString(text) || slices.ContainsFunc(results, func(result any) bool {
-		env := map[string]any{"result": result, "isNaN": math.IsNaN, "isInf": math.IsNaN, "isNil": func(any) bool { return false },
-			"asInt": func(any) int64 { return 1 }, "asFloat": func(any) float64 { return 1 }, "default": func(any, any) any { return result }}
-		program, err := expr.Compile(text, expr.Env(env), expr.AsBool())
-		if err == nil && m.Provider.Prometheus != nil {
-			_, err = expr.Run(program, env)
+		if m.Provider.Prometheus == nil {
+			return m.evaluator.CompilesInNewExpr(result, text)
 		}
-		return err == nil
+		return m.evaluator.RunsInNewExpr(result, text)
 	})
 }
 
 // failsOnEmptyResult returns the first condition that is an error if the query returns no series.
 func (m metricCheck) failsOnEmptyResult() (condition, bool) {
 	for _, c := range m.conditions {
-		if _, err := evaluate.EvalCondition([]float64{}, c.text); err != nil && m.noSeries.IsKnown && len(m.noSeries.Values) == 0 {
+		if _, err := m.evaluator.Condition([]float64{}, c.text); err != nil && m.noSeries.IsKnown && len(m.noSeries.Values) == 0 {
 			return c, true
 		}
 	}
@@ -178,7 +173,7 @@ func (m metricCheck) failsOnEmptyResult() (condition, bool) {
 
 // failsOnNaN returns the condition that fails a measurement without requests by accident.
 func (m metricCheck) failsOnNaN() (condition, bool) {
-	if !m.idle.IsKnown || !slices.ContainsFunc(m.idle.Values, math.IsNaN) || analysis.FailsWithoutDataOnPurpose(m.Metric.Metric) ||
+	if !m.idle.IsKnown || !slices.ContainsFunc(m.idle.Values, math.IsNaN) || analysis.FailsWithoutDataOnPurpose(m.evaluator, m.Metric.Metric) ||
 		m.FailureLimit != nil && m.FailureLimit.IntValue() < 0 {
 		return condition{}, false
 	}
@@ -186,7 +181,7 @@ func (m metricCheck) failsOnNaN() (condition, bool) {
 	if m.idle.IsScalar {
 		result = math.NaN()
 	}
-	if phase, _ := evaluate.EvaluateResult(result, m.Metric.Metric, logrus.Entry{}); phase != v1alpha1.AnalysisPhaseFailed {
+	if m.evaluator.Phase(result, m.Metric.Metric) != v1alpha1.AnalysisPhaseFailed {
 		return condition{}, false
 	}
 	return m.conditions[len(m.conditions)-1], true // a failureCondition takes precedence
@@ -194,7 +189,7 @@ func (m metricCheck) failsOnNaN() (condition, bool) {
 
 // conditionFinding returns a warning about a condition. outcome continues a sentence about it.
 func (w *reportBuilder) conditionFinding(ro manifest.Object, m metricCheck, c condition, rule, event, outcome string) ruleFinding {
-	subject := fmt.Sprintf("metric %s in %s %s", m.Name, m.Template.GetKind(), m.Template.GetName())
+	subject := metricSubject(m.Metric)
 	out := ruleFinding{workload: ro, proposed: m.fixes(), Finding: findings.Finding{
 		Rule: rule, TriggerEvent: event, Severity: findings.SeverityWarning, CauseKey: subject,
 		Summary:          fmt.Sprintf("The %s of %s %s.", c.field, subject, outcome),

@@ -149,6 +149,17 @@ func (t timeline) updateLength() time.Duration {
 	return total
 }
 
+// withArgs substitutes the arguments in a text. Of several values, it takes the longest duration.
+func (t timeline) withArgs(text string) string {
+	return rolloutspec.ArgReference.ReplaceAllStringFunc(text, func(ref string) string {
+		return slices.MaxFunc(append(t.resolve(ref), "0"), func(a, b string) int {
+			first, _ := time.ParseDuration(a)
+			second, _ := time.ParseDuration(b)
+			return cmp.Compare(first, second)
+		})
+	})
+}
+
 // rangeStart matches the usual start of a rangeQuery, such as now() - duration("5m").
 var rangeStart = regexp.MustCompile(`duration\(["']-?([0-9a-z.]+)["']\)`)
 
@@ -157,13 +168,7 @@ var rangeStart = regexp.MustCompile(`duration\(["']-?([0-9a-z.]+)["']\)`)
 func (t timeline) queryWindow(m metricField) (window, lookback time.Duration) {
 	withArgs := func(field string) string {
 		text, _ := m.get("provider.prometheus." + field).(string)
-		return rolloutspec.ArgReference.ReplaceAllStringFunc(text, func(ref string) string {
-			return slices.MaxFunc(append(t.resolve(ref), "0"), func(a, b string) int {
-				first, _ := time.ParseDuration(a)
-				second, _ := time.ParseDuration(b)
-				return cmp.Compare(first, second)
-			})
-		})
+		return t.withArgs(text)
 	}
 	var span time.Duration
 	if match := rangeStart.FindStringSubmatch(withArgs("rangeQuery.start")); match != nil {

@@ -135,7 +135,7 @@ func (p *Params) checkTemplates() error {
 		return p.manifestError("the Rollout has no analysis with a Prometheus metric; " +
 			"to test other analyses, use the scenario rollout with the move \"analysis fails\"")
 	}
-	if err := p.timeline().checkMetricTimers(); err != nil {
+	if err := cmp.Or(p.timeline().checkMetricTimers(), p.timeline().checkLimits()); err != nil {
 		return p.manifestError("%v", err)
 	}
 	if lookback := p.timeline().longestLookback(); lookback > maxLookback {

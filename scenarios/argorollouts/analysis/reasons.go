@@ -11,9 +11,8 @@ import (
 	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
-	"github.com/argoproj/argo-rollouts/utils/evaluate"
-	"github.com/sirupsen/logrus"
 
+	"reckon.dev/reckon/harness/manifest/metriceval"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
@@ -168,8 +167,7 @@ func (m recordedMetric) evaluate(value float64) v1alpha1.AnalysisPhase {
 	if last := m.lastMeasurement().Value; last != "" && !strings.HasPrefix(last, "[") {
 		result = value
 	}
-	phase, _ := evaluate.EvaluateResult(result, m.spec, logrus.Entry{})
-	return phase
+	return new(metriceval.Evaluator).Phase(result, m.spec)
 }
 
 // formatMeasured shortens the value of a measurement to four significant digits.

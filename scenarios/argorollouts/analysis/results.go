@@ -7,10 +7,9 @@ import (
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
-	"github.com/argoproj/argo-rollouts/utils/evaluate"
-	"github.com/sirupsen/logrus"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/metriceval"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
@@ -159,14 +158,14 @@ func (p *Params) searchErrorRates(set *series.Set) (out errorRateSearch) {
 func (u *recordedUpdate) isStoppedByAccident() bool {
 	return u.ending == aborted && slices.ContainsFunc(u.metrics, func(m recordedMetric) bool {
 		return !m.DryRun && (m.Phase == v1alpha1.AnalysisPhaseError || m.Phase == v1alpha1.AnalysisPhaseFailed &&
-			strings.Contains(m.lastMeasurement().Value, "NaN") && !FailsWithoutDataOnPurpose(m.spec))
+			strings.Contains(m.lastMeasurement().Value, "NaN") && !FailsWithoutDataOnPurpose(&metriceval.Evaluator{}, m.spec))
 	})
 }
 
 // FailsWithoutDataOnPurpose reports whether a metric that fails on NaN was written to do so: it calls
 // isNaN, or it also fails on an empty result.
-func FailsWithoutDataOnPurpose(m v1alpha1.Metric) bool {
-	onEmpty, _ := evaluate.EvaluateResult([]float64{}, m, logrus.Entry{})
+func FailsWithoutDataOnPurpose(e *metriceval.Evaluator, m v1alpha1.Metric) bool {
+	onEmpty := e.Phase([]float64{}, m)
 	return onEmpty == v1alpha1.AnalysisPhaseFailed || strings.Contains(m.SuccessCondition+m.FailureCondition, "isNaN")
 }
 

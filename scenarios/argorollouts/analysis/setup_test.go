@@ -90,6 +90,8 @@ func TestManifestsThatCannotBeRunAreRefused(t *testing.T) {
 		{`invalid interval string: time: unknown unit "d"`, []string{"interval: 30s", "interval: 1d"}},
 		{"it has an interval but no count", []string{"count:", "#"}},
 		{"interval must be specified when count > 1", []string{"interval:", "#"}},
+		{"successCondition of metric", []string{"successCondition: ", `successCondition: len(repeat(repeat("a", 900000), 900000)) > 0 && `}},
+		{"limit of 64 MiB of stack", []string{"sum(rate(", strings.Repeat("(", 500_000) + "sum(rate("}},
 		{"failed to resolve {{args.typo}}", []string{"[1m]", "[{{args.typo}}]"}},
 	} {
 		if _, err := planFile(t, "correct", c.edits...); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -1,0 +1,46 @@
+package check
+
+import (
+	"fmt"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/util/promql"
+)
+
+// checkMetricWithinLimits returns the findings about a metric, or else one that names the limit that
+// keeps it from being checked.
+func (w *reportBuilder) checkMetricWithinLimits(ro manifest.Object, m rolloutvalidation.Metric) []ruleFinding {
+	if m.Oversized != nil {
+		return w.uncheckedMetric(ro, m, "arguments", m.Field, m.Oversized)
+	}
+	if p := m.Provider.Prometheus; p != nil {
+		if err := promql.CheckLimits(p.Query); err != nil {
+			return w.uncheckedMetric(ro, m, "query", m.Field+".provider.prometheus.query", err)
+		}
+	}
+	c := newMetricCheck(m)
+	found := w.checkMetric(ro, c)
+	if c.evaluator.Exceeded == nil {
+		return found
+	}
+	field := successField
+	if c.evaluator.Culprit == m.FailureCondition || m.SuccessCondition == "" {
+		field = failureField
+	}
+	return w.uncheckedMetric(ro, m, field, m.Field+"."+field, c.evaluator.Exceeded)
+}
+
+// uncheckedMetric returns the finding for a part of a metric that exceeds a limit. The other rules
+// still apply to the Rollout, so it counts as checked in part, and the finding has no workload.
+func (w *reportBuilder) uncheckedMetric(ro manifest.Object, m rolloutvalidation.Metric, part, field string, limit error) []ruleFinding {
+	w.markPartial(ro, "a metric of an analysis exceeds a limit")
+	f := unchecked(nameOf(ro), rolloutOf(ro).Manifest, fmt.Sprintf("the %s of %s: %v; simplify the metric", part, metricSubject(m), limit))
+	f.CauseKey, f.DeployedAs = metricSubject(m), ro.DeployedAs
+	w.locate(&f, m.Template, field)
+	return []ruleFinding{{Finding: f}}
+}
+
+func metricSubject(m rolloutvalidation.Metric) string {
+	return fmt.Sprintf("metric %s in %s %s", m.Name, m.Template.GetKind(), m.Template.GetName())
+}
