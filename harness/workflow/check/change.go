@@ -33,6 +33,37 @@ func predictUpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeE
 	return out
 }
 
+const changeAppliedEvent = "this change is applied"
+
+// workloadChange is a workload that two revisions have.
+type workloadChange struct {
+	was, now                 manifest.Object
+	wasRevision, nowRevision *revision
+}
+
+// addChangeFindings adds the findings to after that come from the step between two revisions, and not
+// from either of them. before and after are the reports of the revisions.
+func addChangeFindings(old, now *revision, before, after *findings.Report) {
+	pairs, previous := after.PairWorkloads(before), byReference(workloadsOf(old.objects))
+	add := func(f ruleFinding, field string) {
+		if at := now.source.FieldOrigin(f.workload, field); at.File != "" {
+			f.FixLocation, f.FixLineIsShared = findings.Location{File: at.File, Line: max(at.Line, 1)}, at.SharedByReleases
+		}
+		f.identify()
+		after.Add(f.Finding)
+	}
+	for _, o := range workloadsOf(now.objects) {
+		was, existed := previous[pairs[rolloutOf(o)]]
+		if !existed {
+			continue
+		}
+		c := workloadChange{was: was, now: o, wasRevision: old, nowRevision: now}
+		if f, violated := changedSelectorFinding(c, after.ArgoRolloutsVersion); violated {
+			add(f, changedSelectorField(was, o))
+		}
+	}
+}
+
 // diffRollouts returns the Rollouts that differ between two revisions of the manifests, grouped by
 // identical changes. before and after are the check reports of the revisions, which show whether a
 // change affects the findings.

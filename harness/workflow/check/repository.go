@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
-	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -24,7 +21,7 @@ type Request struct {
 	Version string
 	// FromVersion, if set, is an older version. Only what Version adds to its findings is new.
 	FromVersion string
-	// Against, if set, is a Git revision or a directory with an older state of the files.
+	// Against, if set, is a Git revision, a directory or a manifest file with an older state of the files.
 	Against string
 	// BaselineFile, if set, is a JSON report whose findings are accepted.
 	BaselineFile        string
@@ -38,7 +35,7 @@ type Request struct {
 // result with the older state or version. Its errors carry an exit code.
 func Repository(ctx context.Context, q Request) (*findings.Report, error) {
 	oldDir := q.Against
-	if info, err := os.Stat(oldDir); oldDir != "" && (err != nil || !info.IsDir()) {
+	if info, err := os.Stat(oldDir); oldDir != "" && (err != nil || !info.IsDir() && !isManifestFile(oldDir)) {
 		state, err := render.Checkout(ctx, q.Render.BaseDir, q.Against)
 		if ctx.Err() != nil && err != nil {
 			return nil, exit.ErrInterrupted
@@ -85,7 +82,7 @@ func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, erro
 		if !q.Strict { // otherwise every source that is not rendered is an error already
 			r.FailChangedSources(was)
 		}
-		addSelectorChanges(old, now, was, r)
+		addChangeFindings(old, now, was, r)
 	}
 	setWrittenNames(r, now)
 	r.AcceptAnnotated(findings.RuleIDs(), now.fileContent)
@@ -104,6 +101,7 @@ func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, erro
 		r.Compare(was, q.Against, "here")
 		r.Diff.EditedRollouts = diffRollouts(old.objects, now.objects, was, r)
 		r.Notes = append(r.Notes, old.notes...)
+		r.AddCaveats(findings.Location{}, q.nestedStateCaveats(oldDir)...)
 	}
 	return r, nil
 }
@@ -127,18 +125,13 @@ func readRevision(ctx context.Context, paths []string, o render.Options) (*revis
 	return &revision{objects: source.Objects, source: source}, nil
 }
 
-// readOldRevision reads the requested paths that exist in dir. If they cannot be read, the
+// readOldRevision reads the older state of the requested paths. If it cannot be read, the
 // revision is empty, so that a change can repair them and every error counts as new.
 func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, error) {
-	paths := slices.DeleteFunc(slices.Clone(q.Paths), func(path string) bool {
-		_, err := os.Lstat(filepath.Join(dir, path))
-		return errors.Is(err, fs.ErrNotExist)
-	})
+	paths, o := q.oldPaths(dir)
 	if len(paths) == 0 {
 		return &revision{objects: &manifest.Set{}}, nil
 	}
-	o := q.Render
-	o.BaseDir = dir
 	old, err := readRevision(ctx, paths, o)
 	if err != nil && ctx.Err() == nil {
 		return &revision{objects: &manifest.Set{},

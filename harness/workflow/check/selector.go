@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/mod/semver"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -18,36 +19,23 @@ const selectorRuleID = "selector-changed"
 // immutableSelectorSince is the first minor release whose Rollout CRD rejects a changed selector.
 const immutableSelectorSince = "v1.9"
 
-// addSelectorChanges adds a finding to after for each workload whose spec.selector differs between
-// two revisions. before and after are the reports of the revisions.
-func addSelectorChanges(old, now *revision, before, after *findings.Report) {
-	pairs, previous := after.PairWorkloads(before), byReference(workloadsOf(old.objects))
-	for _, o := range workloadsOf(now.objects) {
-		was, existed := previous[pairs[rolloutOf(o)]]
-		if !existed {
-			continue
-		}
-		from, to := selectorOf(was), selectorOf(o)
-		if from == "" || to == "" || from == to {
-			continue
-		}
-		severity, outcome := selectorOutcome(o, after.ArgoRolloutsVersion)
-		f := ruleFinding{workload: o, Finding: findings.Finding{
-			Rule: selectorRuleID, TriggerEvent: "this change is applied", Severity: severity,
-			Summary:    fmt.Sprintf("spec.selector changes from %q to %q, so %s.", from, to, outcome),
-			Violations: []findings.Violation{{BadOutcome: outcome}},
-			Fixes: []findings.Fix{
-				{Description: "keep the selector, and add new labels only to the pod template", Unverified: true},
-				{Description: "deploy it under a new name, and delete the old " + o.GetKind() + " afterwards",
-					Cost: "both run at full size for a while", Unverified: true},
-			},
-		}}
-		if at := now.source.FieldOrigin(o, changedSelectorField(was, o)); at.File != "" {
-			f.FixLocation, f.FixLineIsShared = findings.Location{File: at.File, Line: max(at.Line, 1)}, at.SharedByReleases
-		}
-		f.identify()
-		after.Add(f.Finding)
+// changedSelectorFinding reports a workload whose spec.selector differs between two revisions.
+func changedSelectorFinding(c workloadChange, version string) (out ruleFinding, violated bool) {
+	from, to := selectorOf(c.was), selectorOf(c.now)
+	if from == "" || to == "" || from == to {
+		return out, false
 	}
+	severity, outcome := selectorOutcome(c.now, version)
+	return ruleFinding{workload: c.now, Finding: findings.Finding{
+		Rule: selectorRuleID, TriggerEvent: changeAppliedEvent, Severity: severity,
+		Summary:    fmt.Sprintf("spec.selector changes from %q to %q, so %s.", from, to, outcome),
+		Violations: []findings.Violation{{BadOutcome: outcome}},
+		Fixes: []findings.Fix{
+			{Description: "keep the selector, and add new labels only to the pod template", Unverified: true},
+			{Description: "deploy it under a new name, and delete the old " + c.now.GetKind() + " afterwards",
+				Cost: "both run at full size for a while", Unverified: true},
+		},
+	}}, true
 }
 
 // selectorOutcome returns what happens when a workload is applied with another selector.
@@ -63,15 +51,19 @@ func selectorOutcome(o manifest.Object, version string) (findings.Severity, stri
 
 // selectorOf returns a workload's selector as text, or "" if it has none or an invalid one.
 func selectorOf(o manifest.Object) string {
-	var selector metav1.LabelSelector
-	if runtime.DefaultUnstructuredConverter.FromUnstructured(manifest.MapAt(o.Object, "spec", "selector"), &selector) != nil {
-		return ""
-	}
-	parsed, err := metav1.LabelSelectorAsSelector(&selector)
+	parsed, err := parseSelector(manifest.MapAt(o.Object, "spec", "selector"))
 	if err != nil {
 		return ""
 	}
 	return parsed.String()
+}
+
+func parseSelector(written map[string]any) (labels.Selector, error) {
+	var selector metav1.LabelSelector
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(written, &selector); err != nil {
+		return nil, err
+	}
+	return metav1.LabelSelectorAsSelector(&selector)
 }
 
 // changedSelectorField returns the path of the first selector field that was added or edited.
