@@ -49,7 +49,7 @@ func TestRejectedSpecHasCommand(t *testing.T) {
 				t.Fatalf("findings without a command: %+v", found)
 			}
 			for spec, want := range map[string]string{
-				rejectedRollout: "1 object cannot be deployed",
+				rejectedRollout: "a manifest is rejected",
 				strings.Replace(rejectedRollout, "      - setCanaryScale: {replicas: 1}\n", "", 1): "PREDICTED SAFE shop/pay",
 			} {
 				write(map[string]string{c.file: spec})

@@ -90,7 +90,7 @@ func TestFindingsAboutAutoscalers(t *testing.T) {
 		"another one works": {inOneFile(cartRollout("", cartPod, "canary: {}"), hpaFor("old", wrongGroup, 3, 10),
 			hpaFor("cart", cartAsRollout, 3, 10)), "", "", ""},
 		"a size that is reached":       {inOneFile(unsafeWhenLarge, hpaFor("cart", cartAsRollout, 1, 20)), "error rollback", "1 of 20 pods", ""},
-		"a size that is never reached": {inOneFile(unsafeWhenLarge, hpaFor("cart", wrongGroup, 1, 20)), missed, "stays at 1 pod", ""},
+		"a size that is never reached": {inOneFile(unsafeWhenLarge, hpaFor("cart", wrongGroup, 1, 20)), missed, "stays at 1 pod", "argoproj.io/v1alpha1"},
 		"nor with two autoscalers": {inOneFile(unsafeWhenLarge, hpaFor("cart", cartAsRollout, 1, 20), hpaFor("b", cartAsRollout, 1, 20)),
 			missed, "stays at 1 pod", ""},
 

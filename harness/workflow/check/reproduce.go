@@ -32,6 +32,9 @@ func (w *reportBuilder) reproduceArgs(s *rule, m rolloutEntry, replicas int) []s
 	}
 	out := []string{"run", s.Scenario, "--version", scenario.ArgoRollouts + "=" + w.version,
 		"--rollout", w.ReferenceTo(m.Object).String(), "--set", fmt.Sprintf("replicas=%d", replicas)}
+	if s.OptionalGuard != "" {
+		out = append(out, guardFlag(s.OptionalGuard, 0)...)
+	}
 	return append(withSets(out, sets), s.relaxedLimits(m.normalizedSpec, replicas)...)
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
 // rule tests one event that every workload meets sooner or later, such as a rollback. It evaluates
@@ -31,6 +32,9 @@ type rule struct {
 	ExtraGuards []string
 	// IgnoredGuards lists the IDs in defaultGuards that this rule does not check.
 	IgnoredGuards []string
+	// OptionalGuard names a safety limit that a run needs to fail on a wrong final value, and that is not
+	// enabled by default.
+	OptionalGuard string
 	// Precondition describes a hypothetical change of the manifest, such as "spec.rollbackWindow is
 	// set". A rule that has one applies only to Rollouts without that change, and its findings do
 	// not fail the check.
@@ -57,7 +61,7 @@ var rolloutRules = append([]rule{
 	},
 	{
 		ID: "size", Subject: "an update",
-		TriggerEvent: "an update has created all its pods", Scenario: "canary-sizes",
+		TriggerEvent: "an update has created all its pods", Scenario: "canary-sizes", OptionalGuard: outcome.GuardSurplusPods,
 		FinalValues: []finalValue{
 			{ClaimID: "final-promoted", Value: "1", FailureText: "the new version is never promoted"},
 			{ClaimID: "canary-sizes", Value: "{replicas}",

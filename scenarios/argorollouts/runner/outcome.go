@@ -20,6 +20,7 @@ func (p *RolloutPlan) addOutcomeGuards(out *judge.Prediction, limits map[string]
 		HasAnalyses:     p.UserRollout != nil && p.UserRollout.Analyses != nil,
 		SelfHealsRoutes: p.SharedMoves.HasSelfHeal() && p.names().virtualService != "" && p.Spec.Routing != rollouts.RoutingNone,
 	}
+	o.Predicted.SurplusPods = p.predictSurplusPods()
 	o.TakesWebhookDown, o.MeshNote = p.SharedMoves.TakesWebhookDown(), p.SharedMoves.MeshNote()
 	for i := range p.MoveResults {
 		o.Moves = append(o.Moves, p.MoveResults[i].PhaseTitle)
@@ -31,6 +32,18 @@ func (p *RolloutPlan) addOutcomeGuards(out *judge.Prediction, limits map[string]
 		o.Window.LastStep, o.HasRealAnalyses = "", true
 	}
 	outcome.Add(out, o)
+}
+
+// predictSurplusPods returns how many pods beyond spec.replicas the promoted version has at the end.
+func (p *RolloutPlan) predictSurplusPods() int {
+	if len(p.Rows) == 0 {
+		return 0
+	}
+	r := &p.Rows[len(p.Rows)-1]
+	if r.StableVersion != r.CurrentVersion {
+		return 0
+	}
+	return max(0, r.SizeByVersion.Of(r.CurrentVersion)-r.Replicas)
 }
 
 func (p *RolloutPlan) predictAbortedPods() int {

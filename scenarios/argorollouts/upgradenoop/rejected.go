@@ -1,12 +1,11 @@
 package upgradenoop
 
 import (
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
@@ -16,8 +15,8 @@ import (
 const GuardRejected = "rejected"
 
 const (
-	rejectedDescription = "number of objects that the API server or the old controller rejects; checked only if a limit is set"
-	seriesRejectedSum   = "objects rejected"
+	rejectedDescription = "yes (1) if the API server or the old controller rejects a manifest; checked only if a limit is set"
+	seriesAnyRejected   = "manifest rejected"
 )
 
 // addRejectedGuard adds GuardRejected to a prediction if it has a limit.
@@ -27,12 +26,15 @@ func (k *predictor) addRejectedGuard(p *judge.Prediction, limits map[string]floa
 		return
 	}
 	window := runner.StepWindow(k.upgrades[0].step(stepStop))
-	predicted := lists.Count(k.predictions, func(c rolloutPrediction) bool { return c.Rejected })
+	predicted := 0.0
+	if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.Rejected }) {
+		predicted = 1
+	}
 	p.Guards = append(p.Guards, judge.Guard{
-		ID: GuardRejected, Title: "Rejected objects", Sentence: rejectedDescription, Series: seriesRejectedSum,
-		Limit: limit, PredictedWorst: new(float64(predicted)), Window: window,
+		ID: GuardRejected, Title: "Rejected manifest", Unit: judge.UnitYesNo, Sentence: rejectedDescription, Series: seriesAnyRejected,
+		Limit: limit, PredictedWorst: &predicted, Window: window,
 		Impact: func(peak judge.Peak) judge.Impact {
-			object := "that " + plural.Count(int(peak.Value), "object") + " cannot be deployed"
+			object := "that a manifest is rejected"
 			if peak.Text != "" {
 				object += " (" + peak.Text + ")"
 			}
@@ -40,12 +42,12 @@ func (k *predictor) addRejectedGuard(p *judge.Prediction, limits map[string]floa
 		},
 	})
 	earlier := p.ComputeExtraSeries
-	p.ComputeExtraSeries = func(set *series.Set) []*series.Series { return append(earlier(set), k.countRejected(set, window)) }
+	p.ComputeExtraSeries = func(set *series.Set) []*series.Series { return append(earlier(set), k.findRejection(set, window)) }
 }
 
-// countRejected returns the number of objects that are rejected at the start of a window, with the first reason.
-func (k *predictor) countRejected(set *series.Set, window series.Window) *series.Series {
-	out := &series.Series{Name: seriesRejectedSum, Unit: "objects", Description: rejectedDescription, Resources: []string{rolloutResource}}
+// findRejection returns whether a manifest is rejected at the start of a window, with the first reason.
+func (k *predictor) findRejection(set *series.Set, window series.Window) *series.Series {
+	out := &series.Series{Name: seriesAnyRejected, Unit: judge.UnitYesNo, Description: rejectedDescription, Resources: []string{rolloutResource}}
 	in, ok := set.ResolveWindow(window)
 	refused, err := set.Get(bulkapply.SeriesRejected)
 	if !ok || err != nil {
@@ -63,10 +65,9 @@ func (k *predictor) countRejected(set *series.Set, window series.Window) *series
 			reasons = append(reasons, message.Value.Text)
 		}
 	}
-	value := series.Number(float64(len(reasons)))
+	out.Points = []series.Point{{Time: in.From}}
 	if len(reasons) > 0 {
-		value.Text = reasons[0]
+		out.Points[0].Value = series.Value{Num: 1, Text: reasons[0]}
 	}
-	out.Points = []series.Point{{Time: in.From, Value: value}}
 	return out
 }

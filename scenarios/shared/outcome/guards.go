@@ -21,6 +21,7 @@ const (
 	GuardErrorLoop       = "controller-error-loop"
 	GuardRefusedPods     = "refused-pods"
 	GuardWeightDelay     = "weight-delay"
+	GuardSurplusPods     = "surplus-pods"
 )
 
 var guards = map[string]struct {
@@ -43,6 +44,8 @@ var guards = map[string]struct {
 	GuardReconverge: {"Time to reconverge", "s",
 		"longest time that the workload takes to settle after a move, in seconds; checked only if a limit is set",
 		judge.Verb{Past: "took", Base: "take"}},
+	GuardSurplusPods: {"Surplus pods", "pods",
+		"number of pods beyond spec.replicas that the promoted version keeps; checked only if a limit is set", judge.VerbLeave},
 	GuardRefusedPods: {"Refused pods", "pods", RefusedPodsDescription, judge.VerbLeave},
 	GuardWeightDelay: {"Delay of a new weight", "s",
 		"longest time until all proxies have a weight that was written to a VirtualService, in seconds; checked if the script evicts istiod",
@@ -63,7 +66,7 @@ func ReadsObjects(id string) bool { return IsGuard(id) && id != GuardPanic && id
 func Descriptions(kind recording.WorkloadKind) map[string]string {
 	if kind == recording.KindRollout {
 		return describe(GuardStuck, GuardReconverge, GuardAborted, GuardAbortedPods, GuardIgnoredAnalysis, GuardLostRoute,
-			GuardPanic, GuardErrorLoop, GuardRefusedPods, GuardWeightDelay)
+			GuardPanic, GuardErrorLoop, GuardRefusedPods, GuardWeightDelay, GuardSurplusPods)
 	}
 	return describe(GuardStuck, GuardReconverge, GuardRefusedPods)
 }
@@ -110,6 +113,8 @@ type Predicted struct {
 	Stuck string
 	// AbortedPods is the predicted value of GuardAbortedPods.
 	AbortedPods int
+	// SurplusPods is the predicted value of GuardSurplusPods.
+	SurplusPods int
 	// IgnoresAnalysis is the predicted value of GuardIgnoredAnalysis.
 	IgnoresAnalysis bool
 	// Panic describes why the controller panics, or is "" if it does not.
@@ -120,10 +125,11 @@ type Predicted struct {
 // setting p.ComputeExtraSeries.
 func Add(p *judge.Prediction, o Options) {
 	isRollout := o.Workload.Kind == recording.KindRollout
-	var stuck, abortedPods, ignoredAnalysis *finding
+	var stuck, abortedPods, ignoredAnalysis, surplusPods *finding
 	if o.Predicted != nil {
 		stuck, abortedPods = new(stuckFinding(o.Predicted.Stuck)), new(abortedPodsFinding(o.Predicted.AbortedPods))
 		ignoredAnalysis = new(ignoredAnalysisFinding(o.Predicted.IgnoresAnalysis))
+		surplusPods = new(surplusPodsFinding(o.Predicted.SurplusPods))
 	}
 	addGuard(p, GuardStuck, o.Limits, stuck)
 	if isRollout {
@@ -134,6 +140,9 @@ func Add(p *judge.Prediction, o Options) {
 	}
 	if _, requested := o.Limits[GuardIgnoredAnalysis]; isRollout && (requested || o.HasAnalyses) {
 		addGuard(p, GuardIgnoredAnalysis, o.Limits, ignoredAnalysis)
+	}
+	if _, requested := o.Limits[GuardSurplusPods]; isRollout && requested {
+		addGuard(p, GuardSurplusPods, o.Limits, surplusPods)
 	}
 	if _, requested := o.Limits[GuardReconverge]; requested {
 		addGuard(p, GuardReconverge, o.Limits, nil)

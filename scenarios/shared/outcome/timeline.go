@@ -132,11 +132,12 @@ func (t *timeline) findings() map[string]finding {
 		skipped := finding{skipReason: fmt.Sprintf("the %s was not recorded", t.Workload.Kind)}
 		return map[string]finding{
 			GuardStuck: skipped, GuardAborted: skipped, GuardAbortedPods: skipped, GuardReconverge: skipped, GuardIgnoredAnalysis: skipped,
+			GuardSurplusPods: skipped,
 		}
 	}
 	return map[string]finding{
 		GuardStuck: t.findStuck(), GuardAborted: t.findControllerAbort(), GuardAbortedPods: t.findAbortedPods(),
-		GuardReconverge: t.findSlowestMove(), GuardIgnoredAnalysis: t.findIgnoredAnalysis(),
+		GuardReconverge: t.findSlowestMove(), GuardIgnoredAnalysis: t.findIgnoredAnalysis(), GuardSurplusPods: t.findSurplusPods(),
 	}
 }
 
