@@ -59,7 +59,7 @@ var rolloutRules = []Rule{
 	{
 		ID: "scaled", Title: "Scaling during an update harms traffic",
 		Explanation: "Reckon raises the replica count by 50 % while an update is at its last weight below 100 %, as an " +
-			"autoscaler does. The rule reports overloaded pods and traffic that reaches no ready pod.",
+			"autoscaler does, and within its bounds. The rule reports overloaded pods and traffic that reaches no ready pod.",
 		Remedy: "Apply the fix in the finding, or upgrade Argo Rollouts if the finding names a release.",
 	},
 	{

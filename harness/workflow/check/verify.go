@@ -37,7 +37,7 @@ type fixTrial struct {
 }
 
 // verifyFixes sets the Fixes of each finding to those of its proposed fixes that remove it and cause
-// no new error.
+// no new error, except for those that a working autoscaler reveals.
 func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 	var trials []*fixTrial
 	var byKey map[string]*fixTrial
@@ -56,7 +56,7 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 			switch t := byKey[trialKey(one, p)]; {
 			case t == nil || t.err == nil && !t.reproduces(one):
 				fix.Unverified = true
-			case t.err != nil || !t.removes(one) || t.addsError():
+			case t.err != nil || !t.removes(one) || len(t.newErrors()) > 0 && !revealsErrors(one):
 				continue
 			default:
 				fix.Diff, fix.Cost = t.patch.Diff, t.costOf(one, p.cost)
@@ -112,6 +112,9 @@ func (t *fixTrial) costOf(f ruleFinding, proposed string) string {
 	if t.leavesWarning(f) {
 		parts = append(parts, "a warning remains at "+plural.Count(sameRule(f, t.after)[0].Replicas, "replica"))
 	}
+	if rules := t.newErrors(); len(rules) > 0 {
+		parts = append(parts, "the check then reports "+strings.Join(rules, " and "))
+	}
 	if files := t.patch.SharedFiles; len(files) > 0 {
 		parts = append(parts, "other releases or overlays also use "+strings.Join(files, " and "))
 	}
@@ -147,12 +150,17 @@ func (t *fixTrial) leavesWarning(f ruleFinding) bool {
 	return len(left) == 1 && f.Severity == findings.SeverityError && left[0].Severity != f.Severity && left[0].Replicas < f.Replicas
 }
 
-// addsError reports whether a rule has more errors for a workload after the edits than before.
-func (t *fixTrial) addsError() bool {
+// revealsErrors reports whether new errors after a fix of f were only hidden before. A workload whose
+// autoscaler starts to work is checked at sizes that it was always meant to have.
+func revealsErrors(f ruleFinding) bool { return f.Rule == autoscalerTargetRuleID }
+
+// newErrors returns the IDs of the rules that have more errors for a workload after the edits than before.
+func (t *fixTrial) newErrors() []string {
 	isError := func(f ruleFinding) bool { return f.Severity == findings.SeverityError }
-	return slices.ContainsFunc(t.after, func(f ruleFinding) bool {
+	added := lists.Filter(t.after, func(f ruleFinding) bool {
 		return lists.Count(sameRule(f, t.after), isError) > lists.Count(sameRule(f, t.before), isError)
 	})
+	return lists.Unique(lists.Map(added, func(f ruleFinding) string { return f.Rule }))
 }
 
 // fixVerifier runs trials for one set of manifests.

@@ -30,7 +30,7 @@ When an update has created all its pods, the new version is never promoted. Argo
 Fix: lower minPodsPerReplicaSet to 1. Cost: a canary may run with only 1 pod; other releases or overlays also use base/values.yaml.
 -  minPodsPerReplicaSet: 2
 +  minPodsPerReplicaSet: 1
-Reproduce: reckon run canary-sizes --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/mail' --set replicas=1 --fail-on unsafe]]></failure>
+Reproduce: reckon run canary-sizes --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/mail' --set replicas=1 --guard surplus-pods=0 --fail-on unsafe]]></failure>
     </testcase>
     <testcase name="default/pay" classname="services/pay/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 12 pods (12x the normal load)." type="rollback"><![CDATA[error rollback at services/pay/values.yaml:3
