@@ -97,7 +97,7 @@ The last two lines of the report tell how much of that was checked.
 	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
 	flags.Lookup("deep").NoOptDefVal = "30s"
 	flags.StringVar(&f.failOn, "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
-	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool")
+	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
 	flags.StringVar(&f.explain, "explain", "", "describe the rule with this ID, or all rules, and exit")
 	complete(cmd, "fail-on", failingSeverities)
 	complete(cmd, "explain", append(findings.RuleIDs(), allRules))

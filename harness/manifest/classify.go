@@ -84,9 +84,6 @@ func (f *Set) classify(all []Object, namespace string) {
 		case slices.Contains(unneededKinds, o.GetKind()):
 			f.UnneededObjects = append(f.UnneededObjects, Remark{o.Location(), o.String() +
 				": skipped, because simulated pods do not need it"})
-		case o.GroupVersionKind().Group == argo && strings.EqualFold(strings.Trim(o.GetKind(), ".s"), "Rollout"):
-			f.Problems = append(f.Problems,
-				invalidObject(o, o.Location(), fmt.Sprintf(`%s: unknown kind %q; did you mean "Rollout"?`, o, o.GetKind())))
 		default:
 			f.UnknownKindObjects = append(f.UnknownKindObjects,
 				Remark{o.Location(), fmt.Sprintf("%s (%s): skipped, because Reckon does not load this kind", o, o.GetAPIVersion())})

@@ -48,6 +48,8 @@ type reader struct {
 	repo  *repofs.FS
 	files []*file
 	size  bounded.Size // of all files
+	// skipped are the files and directories that were not read.
+	skipped []Input
 	// skipCharts is set if the caller renders charts, so that their files are not read. See
 	// ReadPaths.
 	skipCharts bool
@@ -61,8 +63,8 @@ type reader struct {
 
 // file is a manifest file and the objects parsed from it.
 type file struct {
-	name string
-	text []byte
+	name, realPath string
+	text           []byte
 	// namesOnly limits parsing to the metadata of objects that do not affect a workload's
 	// behaviour.
 	namesOnly bool
@@ -89,7 +91,9 @@ func (r *reader) parseAll() *ParseResult {
 	}
 	for _, f := range r.files {
 		all.Objects, all.Problems = append(all.Objects, f.Objects...), append(all.Problems, f.Problems...)
+		all.Inputs = append(all.Inputs, f.inputs()...)
 	}
+	all.Inputs = append(all.Inputs, r.skipped...)
 	return all
 }
 
@@ -101,7 +105,7 @@ func (r *reader) open(name string) error {
 		if err != nil {
 			return fmt.Errorf("standard input: %w", err)
 		}
-		r.add(StdinName, text)
+		r.add(StdinName, "", text)
 		return nil
 	}
 	info, err := r.repo.Stat(name)
@@ -126,7 +130,7 @@ func (r *reader) open(name string) error {
 	defer file.Close()
 	text, err := bounded.ReadAll(file, "the file", MaxFileSize)
 	if err == nil {
-		r.add(filepath.Clean(name), text)
+		r.add(filepath.Clean(name), real, text)
 	}
 	return repofs.UnwrapPathError(err)
 }
@@ -138,7 +142,7 @@ func (r *reader) missing(name string, err error) error {
 		return err
 	}
 	if text, ok := shippedExample(name); ok {
-		r.add(filepath.Base(name), text)
+		r.add(filepath.Base(name), "", text)
 		return nil
 	}
 	if strings.ContainsAny(name, "~*$") {
@@ -158,9 +162,35 @@ func shippedExample(path string) ([]byte, bool) {
 	return text, err == nil
 }
 
-func (r *reader) add(name string, text []byte) {
+func (r *reader) add(name, realPath string, text []byte) {
 	r.size += bounded.Size(len(text))
-	r.files = append(r.files, &file{name: filepath.ToSlash(name), text: text, namesOnly: r.skipCharts})
+	r.files = append(r.files, &file{name: filepath.ToSlash(name), realPath: realPath, text: text, namesOnly: r.skipCharts})
+}
+
+// skip records that a file or directory is not read, and returns the record.
+func (r *reader) skip(name, reason string) *Input {
+	r.skipped = append(r.skipped, Input{File: filepath.ToSlash(name), RealPath: r.repo.AbsPath(name), State: InputIrrelevant, Reason: reason})
+	return &r.skipped[len(r.skipped)-1]
+}
+
+// skipChartPart records the files of a chart at or below name. The caller renders the chart.
+func (r *reader) skipChartPart(chartDir, name string, entry fs.DirEntry) {
+	if entry.IsDir() {
+		entries, _ := r.repo.ReadDir(name) // loading the chart reports the error
+		for _, below := range entries {
+			r.skipChartPart(chartDir, filepath.Join(name, below.Name()), below)
+		}
+		return
+	}
+	in := r.skip(name, "no release of its chart is rendered")
+	in.Chart = filepath.ToSlash(chartDir)
+	if info, err := r.repo.Stat(name); err == nil && hasManifestExtension(name) {
+		in.IsEmpty = info.Size() == 0
+	}
+}
+
+func hasManifestExtension(name string) bool {
+	return slices.Contains(extensions, strings.ToLower(filepath.Ext(name)))
 }
 
 // readDirectory reads a directory recursively, in order of name.
@@ -168,19 +198,19 @@ func (r *reader) readDirectory(name string) error {
 	from := len(r.files)
 	entries, err := r.repo.ReadDir(name)
 	if r.skipCharts && isReckonOutput(name, entries) {
+		r.skip(name, "the directory holds results of Reckon")
 		return err
 	}
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return slices.Contains(kustomizationFiles, e.Name()) }) {
 		r.kustomizations = append(r.kustomizations, filepath.ToSlash(name))
 	}
 	hasChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
-	if hasChart && r.skipCharts {
-		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
-			return isChartPart(e.Name() + map[bool]string{true: "/"}[e.IsDir()])
-		})
-	}
 	for _, entry := range entries {
-		r.visit(filepath.Join(name, entry.Name()), entry)
+		if hasChart && r.skipCharts && isChartPart(entry.Name()+map[bool]string{true: "/"}[entry.IsDir()]) {
+			r.skipChartPart(name, filepath.Join(name, entry.Name()), entry)
+		} else {
+			r.visit(filepath.Join(name, entry.Name()), entry)
+		}
 	}
 	if hasChart {
 		r.charts = append(r.charts, chart{filepath.ToSlash(name), from, len(r.files)})
@@ -231,9 +261,11 @@ func isChartPart(file string) bool {
 	return strings.HasPrefix(file, chartFile) || strings.HasPrefix(file, "values")
 }
 
+const reasonExtension = "the name does not end with .yaml, .yml or .json"
+
 // visit reads a file or a directory. It follows links and reads nothing twice.
 func (r *reader) visit(name string, entry fs.DirEntry) {
-	manifest := slices.Contains(extensions, strings.ToLower(filepath.Ext(name)))
+	manifest := hasManifestExtension(name)
 	linked := entry.Type()&fs.ModeSymlink != 0
 	if tool := toolOf(filepath.ToSlash(name)); tool != "" && !entry.IsDir() {
 		if r.toolFiles == nil {
@@ -242,35 +274,51 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 		r.toolFiles[tool] = append(r.toolFiles[tool], filepath.ToSlash(name))
 	}
 	if !manifest && !linked && !entry.IsDir() {
+		r.skip(name, reasonExtension)
 		return
 	}
 	info, err := r.repo.Stat(name)
-	if err != nil {
-		// Build tools leave links to their caches, such as bazel-out, which are never committed.
-		if (manifest || mayBeDirectory(entry.Name(), err)) && !(linked && r.repo.IsIgnoredBy(".gitignore", name)) {
-			r.unreadable(name, err)
-		}
-		return
-	}
-	real := r.repo.RealPath(name)
 	switch {
-	case r.seen[real] || info.IsDir() && strings.HasPrefix(entry.Name(), "."):
-	case r.skipCharts && entry.Name() == "node_modules": // packages bring example manifests
-	case info.IsDir():
-		r.seen[real] = true
-		err = r.readDirectory(name)
-	case manifest && r.size > maxTotalSize:
-		err = fmt.Errorf("the manifests together are larger than the limit of %s; read fewer at a time", maxTotalSize)
-	case manifest:
-		r.seen[real] = true
-		var text []byte
-		if text, err = r.repo.ReadFile(name, maxFoundSize); err == nil {
-			r.add(name, text)
-		}
+	case err == nil:
+		err = r.readEntry(name, info)
+	case !manifest && !mayBeDirectory(entry.Name(), err):
+		r.skip(name, reasonExtension)
+		return
+	case linked && r.repo.IsIgnoredBy(".gitignore", name): // build tools leave links to their caches, such as bazel-out
+		r.skip(name, "Git ignores the link")
+		return
 	}
 	if err != nil {
 		r.unreadable(name, err)
 	}
+}
+
+// readEntry reads a file or directory that a search has found, or records why it is skipped.
+func (r *reader) readEntry(name string, info fs.FileInfo) error {
+	real := r.repo.RealPath(name)
+	switch base := filepath.Base(name); {
+	case r.seen[real]:
+		r.skip(name, "it is read under another name")
+	case info.IsDir() && strings.HasPrefix(base, "."):
+		r.skip(name, "the directory is hidden")
+	case r.skipCharts && base == "node_modules": // packages bring example manifests
+		r.skip(name, "the directory holds installed packages")
+	case info.IsDir():
+		r.seen[real] = true
+		return r.readDirectory(name)
+	case !hasManifestExtension(name):
+		r.skip(name, reasonExtension)
+	case r.size > maxTotalSize:
+		return fmt.Errorf("the manifests together are larger than the limit of %s; read fewer at a time", maxTotalSize)
+	default:
+		r.seen[real] = true
+		text, err := r.repo.ReadFile(name, maxFoundSize)
+		if err != nil {
+			return err
+		}
+		r.add(name, real, text)
+	}
+	return nil
 }
 
 // mayBeDirectory reports whether a symlink that could not be followed may point to a directory of
@@ -283,7 +331,7 @@ func mayBeDirectory(link string, err error) bool {
 }
 
 func (r *reader) unreadable(name string, err error) {
-	r.files = append(r.files, &file{ParseResult: ParseResult{Problems: []Problem{UnreadableFile(name, err)}}})
+	r.files = append(r.files, &file{realPath: r.repo.AbsPath(name), ParseResult: ParseResult{Problems: []Problem{UnreadableFile(name, err)}}})
 }
 
 // UnreadableFile returns the Problem for a file that could not be read.

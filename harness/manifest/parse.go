@@ -113,6 +113,11 @@ var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisrup
 	"Service", "DestinationRule", "AnalysisTemplate",
 	"ClusterAnalysisTemplate"}
 
+// isKeptWhole reports whether objects of a kind are always parsed in full.
+func isKeptWhole(kind string) bool {
+	return slices.Contains(behaviourKinds, kind) || slices.Contains(routeKinds, kind)
+}
+
 // kindOf returns the value of a "kind:" line if it is a plain word, or "".
 func kindOf(line []byte) string {
 	_, value, _ := bytes.Cut(line, []byte(":"))
@@ -133,7 +138,7 @@ func (d document) headerOnly(namesOnly bool) document {
 		line := firstLine(d.text[at:])
 		if at += len(line); line[0] != '#' {
 			if field := topLevelKey(line); field != "" {
-				within = field == "apiVersion" || field == "kind" || field == "metadata"
+				within = field == "apiVersion" || field == "kind" || strings.EqualFold(field, "metadata")
 				if field == "kind" {
 					kind = kindOf(line)
 				}
@@ -147,8 +152,7 @@ func (d document) headerOnly(namesOnly bool) document {
 		return d
 	}
 	if slices.Contains(bulkyKinds, kind) ||
-		namesOnly && kind != "" && !slices.Contains(behaviourKinds, kind) && !slices.Contains(routeKinds, kind) &&
-			!strings.HasSuffix(kind, "List") {
+		namesOnly && kind != "" && !isKeptWhole(kind) && !strings.HasSuffix(kind, "List") {
 		return document{d.line, head}
 	}
 	return d
@@ -193,6 +197,9 @@ func (f *file) addDocument(d document, values []any, uniqueKeys bool, err error)
 		if errors.Is(err, errChartFile) && path.Ext(f.name) != "" && path.Base(f.name) != chartFile {
 			err = errNoKind // Helm does not read a copy such as Chart.dev.yaml
 		}
+		if err != nil && isCutOff(d.text) {
+			err = errCutOff
+		}
 		switch {
 		case err != nil:
 			f.Problems = append(f.Problems, d.problem(f.name, err))
@@ -203,7 +210,7 @@ func (f *file) addDocument(d document, values []any, uniqueKeys bool, err error)
 }
 
 func (f *file) keep(o Object, uniqueKeys bool) {
-	if field, err := invalidCompanion(o); err != nil {
+	if field, err := invalidField(o); err != nil {
 		f.Problems = append(f.Problems, invalidObject(o, fmt.Sprintf("%s:%d", f.name, o.FieldPosition(field...).Line), err.Error()))
 		return
 	}
@@ -359,6 +366,9 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 	if !ok {
 		return nil, errNotMapping
 	}
+	if err := miscasedKey(fields); err != nil {
+		return nil, err
+	}
 	o := &unstructured.Unstructured{Object: fields}
 	_, resources := fields["resources"].([]any)
 	switch {
@@ -379,7 +389,7 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 			fields["metadata"] = map[string]any{}
 		}
 		o.SetName("istio")
-	case o.GetName() == "" && !deploymentGroup.MatchString(o.GroupVersionKind().Group):
+	case o.GetName() == "" && !isKnownKind(o.GroupVersionKind()):
 		return nil, &documentError{ProblemUnrelated, o.GetKind() + " has no metadata.name"}
 	case o.GetName() == "":
 		return nil, fmt.Errorf("%s has no metadata.name", o.GetKind())

@@ -1,13 +1,12 @@
 package manifest
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-
-	"reckon.dev/reckon/harness/util/suggest"
 )
 
 // A Problem is a file or document that was not loaded.
@@ -18,11 +17,18 @@ type Problem struct {
 	MentionsMesh bool
 	// digest is the hash of the document, if it was read.
 	digest string
+	// isUnidentified becomes Input.IsUnidentified.
+	isUnidentified bool
 }
 
 // newProblem returns the Problem for a text that cannot be parsed.
 func newProblem(remark Remark, text []byte, err error) Problem {
-	return Problem{Remark: remark, Kind: problemKind(text, err), MentionsMesh: MentionsMesh(text), digest: DigestOf(text)}
+	p := Problem{Remark: remark, digest: DigestOf(text)}
+	text = bytes.ReplaceAll(text, []byte{0}, nil) // as in UTF-16 without a byte order mark
+	p.Kind, p.MentionsMesh = problemKind(text, err), MentionsMesh(text)
+	_, isParsed := errors.AsType[*documentError](err)
+	p.isUnidentified = p.Kind == ProblemUnrelated && !isParsed && !kindKey.Match(text) && !isTemplate(text)
+	return p
 }
 
 // meshMention matches the API version of an Istio or Gateway API resource, and the other kinds that
@@ -38,7 +44,7 @@ func MentionsMesh(text []byte) bool { return meshMention.Match(text) }
 type ProblemKind int
 
 const (
-	// ProblemInvalid is a malformed document that may contain a workload, or an object that affects one.
+	// ProblemInvalid is a malformed document that may contain an object of a kind that Reckon reads.
 	ProblemInvalid ProblemKind = iota
 	// ProblemUnreadable is a file or directory that could not be read.
 	ProblemUnreadable
@@ -87,23 +93,21 @@ var (
 	errNoKind        = &documentError{ProblemUnrelated, "not a Kubernetes object: apiVersion or kind is missing"}
 	errKustomization = &documentError{ProblemKustomization, "this is a kustomization; render it first with kustomize build"}
 	errChartFile     = &documentError{ProblemChart, "this is a Helm chart; render it first with helm template"}
+	errCutOff        = &documentError{ProblemInvalid, "the document ends before its metadata"}
 	errKubectlTable  = &documentError{ProblemInvalid, "this is kubectl's table output; add -o yaml to kubectl get"}
 )
 
 // workloadMention matches the kind of a workload, of an object that affects or deploys one, or a
 // kind that a template fills in. It tolerates broken syntax.
 var workloadMention = regexp.MustCompile(`(?i)\bkind(\W{1,8}(Rollout|Deployment|StatefulSet|HorizontalPodAutoscaler|ScaledObject|` +
-	`PodDisruptionBudget|Application|ApplicationSet|HelmRelease|Kustomization|List)(List|s)?\b|["']?: *["']?(\{\{|\$))`)
+	`PodDisruptionBudget|(Cluster)?AnalysisTemplate|Application|ApplicationSet|HelmRelease|Kustomization|List)(List|s)?\b|["']?: *["']?(\{\{|\$))`)
 
 // MentionsWorkload reports whether a text, such as a template or broken YAML, may define a workload,
-// an autoscaler, a PodDisruptionBudget, or an object that deploys others.
+// an autoscaler, a PodDisruptionBudget, an analysis, or an object that deploys others.
 func MentionsWorkload(text []byte) bool { return workloadMention.Match(text) }
 
-// workloadAPI matches the API version of a workload, an autoscaler or a PodDisruptionBudget.
-var workloadAPI = regexp.MustCompile(`apiVersion\W+(apps|autoscaling|policy|keda\.sh|argoproj\.io)/`)
-
-// deploymentGroup matches the API groups of the kinds in workloadMention.
-var deploymentGroup = regexp.MustCompile(`^(apps|autoscaling|policy|keda\.sh|argoproj\.io|.*\.fluxcd\.io)$`)
+// workloadAPI matches the API version of the kinds in workloadMention.
+var workloadAPI = regexp.MustCompile(`apiVersion\W+(apps|autoscaling|policy|keda\.sh|argoproj\.io|\w+\.toolkit\.fluxcd\.io)/`)
 
 // kindKey matches the key "kind" at the top level of a document.
 var kindKey = regexp.MustCompile(`(?m)^["']?kind["']? *:`)
@@ -113,18 +117,67 @@ func problemKind(text []byte, err error) ProblemKind {
 	if known, ok := errors.AsType[*documentError](err); ok {
 		return known.kind
 	}
+	mayBeWorkload := MentionsWorkload(text) || !kindKey.Match(text) && workloadAPI.Match(text)
 	switch {
-	case !MentionsWorkload(text) && (kindKey.Match(text) || !workloadAPI.Match(text)):
+	case !mayBeWorkload && !(knownKindMention.Match(text) && bytes.Contains(text, []byte("apiVersion"))):
 		return ProblemUnrelated
-	case helmPlaceholder.Match(text) || templateLine.Match(text):
+	case errors.Is(err, errDocumentTooLarge) || !isTemplate(text):
+		return ProblemInvalid
+	case mayBeWorkload:
 		return ProblemTemplate
 	}
-	return ProblemInvalid
+	return ProblemUnrelated
 }
 
-// templateLine matches an action of Go templates, Jinja, ERB or Terraform in a place where it breaks
-// YAML: at the start of a line or of an unquoted value.
-var templateLine = regexp.MustCompile(`(?m)(^[ -]*|^[ -]*[\w./-]+: +)(\{\{|\{%|<%|%\{)|^ *\$\{`)
+var (
+	// templateLine matches an action of Go templates, Jinja, ERB or Terraform in a place where it breaks
+	// YAML: at the start of a line or of an unquoted value.
+	templateLine = regexp.MustCompile(`(^[ -]*|^[ -]*[\w./-]+: +)(\{\{|\{%|<%|%\{)|^ *\$\{`)
+	// blockScalarStart matches a line after which a block scalar begins.
+	blockScalarStart = regexp.MustCompile(`(:|^[ -]*-) +[|>][-+\d]*\s*(#.*\s*)?$`)
+)
+
+// isTemplate reports whether a text that cannot be parsed is the input of a template engine. Actions
+// inside block scalars do not count, because valid ApplicationSets and analyses have them there.
+func isTemplate(text []byte) bool {
+	if helmPlaceholder.Match(text) {
+		return true
+	}
+	blockIndent := -1 // of the line that started the current block scalar
+	for line := range bytes.Lines(text) {
+		rest := bytes.TrimLeft(line, " ")
+		indent := len(line) - len(rest)
+		if blockIndent >= 0 && (indent > blockIndent || len(rest) == 0 || isSpace(rest[0])) {
+			continue
+		}
+		if templateLine.Match(line) {
+			return true
+		}
+		blockIndent = -1
+		if blockScalarStart.Match(line) {
+			blockIndent = len(line) - len(bytes.TrimLeft(line, " -"))
+		}
+	}
+	return false
+}
+
+// cutOffHeader matches a document that has only an apiVersion, or that and one more line. It captures
+// the API group and the second line.
+var cutOffHeader = regexp.MustCompile(`\AapiVersion: *(?:(.*)/)?.*\s*(.*)\s*\z`)
+
+// isCutOff reports whether a document that is not an object is the beginning of one.
+func isCutOff(text []byte) bool {
+	if bytes.HasPrefix([]byte("apiVersion"), bytes.TrimSpace(text)) {
+		return true
+	}
+	found := cutOffHeader.FindSubmatch(text)
+	if found == nil {
+		return false
+	}
+	group, second := string(found[1]), string(found[2])
+	isStartOfKind := func(kind string) bool { return strings.HasPrefix("kind: "+kind, strings.TrimSpace(second)) }
+	return second == "" || groupNamed(group) != nil && slices.ContainsFunc(groupNamed(group).kinds, isStartOfKind)
+}
 
 // TriageProblems splits the problems found while reading manifests into warnings and an error. An
 // unreadable document is an error if it may be the workload's autoscaler or PodDisruptionBudget,
@@ -157,17 +210,11 @@ func IsAutoscalerOrPDB(o Object) bool {
 	return known && group == o.GroupVersionKind().Group
 }
 
-// invalidCompanion returns the field that makes an autoscaler or a PodDisruptionBudget unreadable.
-// Such an object would otherwise be skipped or get default values, and change the result unnoticed.
-func invalidCompanion(o Object) (field []string, err error) {
-	gvk := o.GroupVersionKind()
-	for kind, group := range companionGroups {
-		switch {
-		case gvk.Kind == kind && gvk.Group != group && (gvk.Group == "" || suggest.DidYouMean(gvk.Group, []string{group}) != ""):
-			return []string{"apiVersion"}, fmt.Errorf("%s: apiVersion is %q, expected the group %s", o, o.GetAPIVersion(), group)
-		case gvk.Kind != kind && gvk.Group == group && isMisspelling(gvk.Kind, kind):
-			return []string{"kind"}, fmt.Errorf("unknown kind %q; did you mean %q?", gvk.Kind, kind)
-		}
+// invalidField returns the field that makes an object unreadable. Such an object would otherwise be
+// skipped or get default values, and change the result unnoticed.
+func invalidField(o Object) (field []string, err error) {
+	if name, err := misspelledType(o); err != nil {
+		return []string{name}, err
 	}
 	if s, ok := AsAutoscaler(o); ok {
 		for _, at := range []string{s.MinField, s.MaxField} {
@@ -180,11 +227,4 @@ func invalidCompanion(o Object) (field []string, err error) {
 		}
 	}
 	return nil, nil
-}
-
-// isMisspelling reports whether got looks like a typo of kind, and is not a real kind of the same
-// API group.
-func isMisspelling(got, kind string) bool {
-	others := []string{"ScaledJob", "PodSecurityPolicy"}
-	return !slices.Contains(others, got) && suggest.DidYouMean(got, []string{kind}) != ""
 }

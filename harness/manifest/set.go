@@ -38,6 +38,11 @@ type Object struct {
 	// PartialReason names what is missing from the overlay or release that deploys the object, such as
 	// a remote base. Objects that it refers to may be in the missing part. It is usually empty.
 	PartialReason string
+	// HasOnlyChartDefaults is set if the object was rendered with a chart's default values, because the
+	// repository does not show the values that it is deployed with.
+	HasOnlyChartDefaults bool
+	// IsUndeployed is set if Argo CD or Flux deploys other workloads of the repository, but not this object.
+	IsUndeployed bool
 	// StandInReleaseName is set if the object was rendered with its chart's name as the release name,
 	// and Helm would reject that name. Fields that contain it have other values when deployed.
 	StandInReleaseName string
@@ -114,6 +119,8 @@ type Set struct {
 	// Unrendered lists the sources whose objects are missing from the set. It includes the Problems
 	// that may hide a workload.
 	Unrendered []UnrenderedSource
+	// Inputs accounts for every file and document that was read or skipped.
+	Inputs []Input
 	// Digest is a hash of the loaded objects and their locations. It is empty for the result of
 	// ReadPaths.
 	Digest string
@@ -206,6 +213,7 @@ type ParseResult struct {
 	Objects    []Object
 	Problems   []Problem
 	Unrendered []UnrenderedSource
+	Inputs     []Input
 	// ChartDirs are the directories of Helm charts. Their files were not read; the caller renders
 	// them.
 	ChartDirs []string
@@ -239,7 +247,7 @@ func Parse(name string, text []byte) *ParseResult {
 // GroupIntoSet sorts the objects into a Set. Objects without a namespace get the given one. It fails if
 // there is neither a Rollout, Deployment or StatefulSet nor an unrendered source.
 func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
-	f := &Set{Problems: found.Problems}
+	f := &Set{Problems: found.Problems, Inputs: found.Inputs}
 	objects := lists.Filter(found.Objects, func(o Object) bool { return !isStatusAssertion(o) })
 	f.classify(objects, namespace)
 	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)

@@ -21,6 +21,10 @@ type UnrenderedSource struct {
 	// Remedy tells the user how to get the source checked. Sources with the same Cause share it.
 	Remedy string
 	Risk   Risk
+	// Chart is the name of the chart, if the source is one from another repository.
+	Chart string
+	// Namespace is where the source is deployed, or "" if that is unknown.
+	Namespace string
 	// Digest changes when the repository's part of the source changes. It does not depend on file names.
 	Digest string
 }
@@ -38,7 +42,12 @@ const (
 	// RiskNone is for a source that deploys no workload, such as a Rollout that is switched off. It
 	// gets a note.
 	RiskNone
+	// RiskUndeployed replaces RiskBroken for a source that nothing deploys. It gets a warning.
+	RiskUndeployed
 )
+
+// File returns the source's location without the line.
+func (u UnrenderedSource) File() string { return lineSuffix.ReplaceAllString(u.Location, "") }
 
 // String returns the location, the name and the most specific description of the problem.
 func (u UnrenderedSource) String() string {

@@ -76,6 +76,9 @@ func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) 
 		p.addGroups(v.infos, "", true)
 	}
 	p.addRemarks()
+	if o.Verbose {
+		p.notes = append(p.notes, p.block(func(t *textWriter) { writeInputs(t, v.Coverage.Inputs) }))
+	}
 	p.ending = p.block(func(t *textWriter) {
 		defer t.widenForLogs()()
 		scope := v.scope() + "."

@@ -74,13 +74,7 @@ func (v checkView) scope() string {
 	if len(kinds) == 0 {
 		return "Checked no workloads"
 	}
-	text := "Checked " + joinWithAnd(lists.Map(kinds, func(k findings.KindCoverage) string {
-		text := groupThousands(int64(k.Checked)) + " of " + count(k.Total, k.Kind)
-		if k.Partial > 0 {
-			text += fmt.Sprintf(" (%s only in part)", groupThousands(int64(k.Partial)))
-		}
-		return text
-	}))
+	text := "Checked " + joinWithAnd(lists.Map(kinds, kindScope))
 	if kinds[0].Kind != "Rollout" {
 		return text
 	}
@@ -89,6 +83,25 @@ func (v checkView) scope() string {
 		origin = "from " + v.VersionSource
 	}
 	return fmt.Sprintf("%s against Argo Rollouts %s (%s)", text, v.ArgoRolloutsVersion, origin)
+}
+
+// kindScope tells how many workloads of a kind were checked, and how far. A chart's defaults are not
+// a deployed workload, so they alone never read as full coverage.
+func kindScope(k findings.KindCoverage) string {
+	text := groupThousands(int64(k.Checked)) + " of " + count(k.Total, k.Kind)
+	var limits []string
+	if k.OnlyDefaults == k.Total {
+		text = count(k.Total, k.Kind) + " only with chart defaults"
+	} else if k.OnlyDefaults > 0 {
+		limits = append(limits, groupThousands(int64(k.OnlyDefaults))+" only with chart defaults")
+	}
+	if k.Partial > 0 {
+		limits = append(limits, groupThousands(int64(k.Partial))+" only in part")
+	}
+	if len(limits) > 0 {
+		text += " (" + strings.Join(limits, ", ") + ")"
+	}
+	return text
 }
 
 // totals counts the problems of workloads, and separately the sources that were not rendered.
@@ -169,6 +182,7 @@ const (
 func (v checkView) remarks(each bool) []checkRemark {
 	out := v.sourceRemarks(each, findings.RiskExternal)
 	out = append(out, workloadRemarks("checked in part", v.Coverage.Partial, each)...)
+	out = append(out, workloadRemarks("not deployed", v.Coverage.Undeployed, each)...)
 	for _, c := range v.Caveats {
 		out = append(out, checkRemark{labelCaveat, c.Text, c.Location, true})
 	}
@@ -332,6 +346,9 @@ func statementOf(f findings.Finding) string {
 		text = "Not checked: " + text
 	}
 	text = strings.TrimSuffix(text, ".") + "."
+	if f.Source != nil && f.Source.Risk == findings.RiskUndeployed {
+		text += " Nothing in the repository deploys it."
+	}
 	if f.FixedInVersion != "" && !strings.Contains(text, f.FixedInVersion) {
 		text += fmt.Sprintf(" Argo Rollouts %s fixes this.", f.FixedInVersion)
 	}

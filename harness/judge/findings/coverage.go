@@ -12,14 +12,32 @@ type Coverage struct {
 	Assumed []WorkloadNote `json:"assumed,omitempty"`
 	// Unrendered lists the sources whose objects are unknown. The workloads in them are not counted.
 	Unrendered []UnrenderedSource `json:"unrendered,omitempty"`
+	// Undeployed lists the workloads whose errors count as warnings, because nothing deploys them.
+	Undeployed []WorkloadNote `json:"undeployed,omitempty"`
+	// Inputs gives the state of every file and document.
+	Inputs []Input `json:"inputs,omitempty"`
 }
 
-// KindCoverage counts the workloads of one kind. Checked includes Partial.
+// An Input is a document, or a file or directory that is not split into documents.
+type Input struct {
+	File string `json:"file"`
+	// Line is 0 for a whole file or directory.
+	Line int `json:"line,omitempty"`
+	// Object is the kind and name, if the input is an object.
+	Object string `json:"object,omitempty"`
+	// State is "used", "not-relevant" or "unreadable".
+	State  string `json:"state"`
+	Reason string `json:"reason,omitempty"`
+}
+
+// KindCoverage counts the workloads of one kind. Checked includes Partial and OnlyDefaults.
 type KindCoverage struct {
 	Kind    string `json:"kind"`
 	Total   int    `json:"total"`
 	Checked int    `json:"checked"`
 	Partial int    `json:"partial"`
+	// OnlyDefaults counts those that were rendered with a chart's default values.
+	OnlyDefaults int `json:"onlyDefaults,omitempty"`
 }
 
 // A WorkloadNote qualifies the result for one workload.
@@ -51,6 +69,8 @@ const (
 	RiskExternal Risk = "external"
 	// RiskNone is for a source that deploys no workload.
 	RiskNone Risk = "none"
+	// RiskUndeployed is for a source that fails to render and that nothing deploys. It is also a warning.
+	RiskUndeployed Risk = "undeployed"
 )
 
 // Finding returns the error that the source causes when it fails a check.

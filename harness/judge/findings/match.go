@@ -13,13 +13,19 @@ func (r *Report) Compare(old *Report, from, to string) {
 	known, sources := newKnownFindings(old, pairs), newKnownSources(old.Coverage.Hiding(), r.Coverage.Hiding())
 	// Another version can offer a fix for the same harm, which turns a warning into an error.
 	known.ignoreSeverity = old.ArgoRolloutsVersion != r.ArgoRolloutsVersion
+	isNew := func(f Finding) bool {
+		if f.Source != nil {
+			return !sources.take(*f.Source)
+		}
+		return !known.take(f)
+	}
 	for _, f := range r.Findings {
-		if f.Source != nil && !sources.take(*f.Source) || f.Source == nil && !known.take(f) {
+		if isNew(f) {
 			r.Diff.Added = append(r.Diff.Added, f)
 		}
 	}
 	for _, f := range r.Advisories {
-		if !known.take(f) {
+		if isNew(f) {
 			r.Diff.AddedAdvisories = append(r.Diff.AddedAdvisories, f)
 		}
 	}

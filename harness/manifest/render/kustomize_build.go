@@ -118,8 +118,17 @@ func (o *overlay) loadError() error {
 		if k.err != nil {
 			return k.err
 		}
+		if k.isEmpty && !o.toleratesEmpty(k) {
+			return &templateError{k.locate().String(), errEmptyKustomization.Error()}
+		}
 	}
 	return nil
+}
+
+// toleratesEmpty reports whether a kustomization without fields can be built. Flux and Argo CD add fields
+// to the one that they deploy.
+func (o *overlay) toleratesEmpty(k *kustomization) bool {
+	return k == o.root && o.request.declaredBy != nil
 }
 
 // buildMode tells how a build differs from the kustomizations as they are written.

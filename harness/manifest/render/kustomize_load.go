@@ -73,12 +73,16 @@ type kustomization struct {
 	err error
 	// hasPlaceholders is set if the file is not valid and looks like a template.
 	hasPlaceholders bool
+	// isEmpty is set if the file has at most an apiVersion and a kind.
+	isEmpty bool
 
 	// included is set if another kustomization in the repository includes it, and deployed if an
 	// Application or a Flux Kustomization does.
 	included, deployed bool
 	readers            int
 }
+
+var errEmptyKustomization = errors.New("the kustomization is empty; Kustomize needs at least one field, such as resources: []")
 
 // locate returns where a field of the kustomization is written.
 func (k *kustomization) locate(field ...string) sourcePosition {
@@ -177,6 +181,10 @@ func (l *kustomizeLoader) parse(dir string) *kustomization {
 		}
 	}
 	k.inputs, k.find = []*input{in}, textFinder(in.text, 1)
+	k.isEmpty = k.spec.CheckEmpty() != nil
+	if k.isEmpty && k.spec.Kind == "" {
+		k.fail(k.locate(), errEmptyKustomization)
+	}
 	return k
 }
 

@@ -44,7 +44,9 @@ func remotePart(at sourcePosition, address string, changesOthers bool) *missingP
 }
 
 func chartPart(at sourcePosition, args types.HelmChart, inputs []any) *missingPart {
-	return &missingPart{causeRemoteHelmChart.at(at.String(), "chart "+args.Name, withoutCredentials(args.Repo), inputs), false}
+	source := causeRemoteHelmChart.at(at.String(), "chart "+args.Name, withoutCredentials(args.Repo), inputs)
+	source.Chart = args.Name
+	return &missingPart{source, false}
 }
 
 // secretPlugin matches the kinds of plugins that only decrypt or fetch Secrets, such as ksops.
@@ -78,6 +80,9 @@ func unrenderedOverlays(all []*overlay) []manifest.UnrenderedSource {
 		explained := chartFailed && slices.ContainsFunc(ofCharts, func(u manifest.UnrenderedSource) bool { return u.Risk != manifest.RiskNone })
 		if out = append(out, ofCharts...); o.failure != nil && !explained {
 			out = append(out, o.failedSource())
+		}
+		if o.root.isEmpty && o.failure == nil {
+			out = append(out, causeEmptyFile.at(o.root.locate().String(), "", "it lists no resources"))
 		}
 		for _, part := range o.missing() {
 			key := partKey{part.Location, part.Name}
@@ -120,10 +125,14 @@ func (o *overlay) failedSource() manifest.UnrenderedSource {
 	if located, ok := errors.AsType[*templateError](o.failure); ok {
 		location, detail = located.place, located.text
 	}
+	invalid := o.invalidManifest()
+	if invalid != nil {
+		location, detail = invalid.Location, invalid.Text
+	}
 	var texts []string
-	mayDeploy := false
+	mayDeploy := invalid != nil
 	for _, k := range o.all {
-		mayDeploy = mayDeploy || k.err != nil || k.mayDeployWorkload()
+		mayDeploy = mayDeploy || k.err != nil || k.isEmpty || k.mayDeployWorkload()
 		for _, in := range k.inputs {
 			texts = append(texts, manifest.DigestOf(in.text))
 		}
@@ -134,10 +143,28 @@ func (o *overlay) failedSource() manifest.UnrenderedSource {
 		why = causeUnrelatedBuild
 	case o.request.declaredBy == nil && o.root.isTemplate():
 		why = causeKustomizationTemplate
-	case o.loadError() == nil && slices.ContainsFunc(o.missing(), func(p *missingPart) bool { return p.changesOthers }):
+	case o.loadError() == nil && invalid == nil && slices.ContainsFunc(o.missing(), func(p *missingPart) bool { return p.changesOthers }):
 		why = causeIncompleteBuild
 	}
 	return why.at(location, name, detail, digestOfTexts(texts))
+}
+
+// invalidManifest returns the first problem among the resources of a build, or nil. It has the line,
+// which Kustomize's error lacks.
+func (o *overlay) invalidManifest() *manifest.Problem {
+	if o.loadError() != nil {
+		return nil
+	}
+	for _, k := range o.all {
+		for _, in := range k.manifests {
+			for _, problem := range manifest.Parse(in.name, in.text).Problems {
+				if problem.Kind == manifest.ProblemInvalid {
+					return &problem
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // templateDir matches the directories in which scaffolding tools keep their input.

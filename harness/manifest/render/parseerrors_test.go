@@ -62,7 +62,7 @@ func TestReferenceToBrokenSource(t *testing.T) {
 		t.Errorf("a broken kustomization: got the error %v, want one that names the field", err)
 	}
 	dir = write(t, map[string]string{"app.yaml": app("web", "path: .\nkustomize: 3"), "web.yaml": plain("web")})
-	if set, err := (WorkloadReference{Paths: []string{dir}}).Render(); err != nil || set == nil || len(UnrenderedNotes(set)) != 1 {
+	if set, err := (WorkloadReference{Paths: []string{dir}}).Render(); err != nil || set == nil || len(UnrenderedNotes(set, workloadsOf(set)[0])) != 1 {
 		t.Errorf("a broken Application: got %v, %v; want a set with a note", set, err)
 	}
 }

@@ -148,7 +148,10 @@ func (r WorkloadReference) Render() (*manifest.Set, error) {
 		if isFailedBuildOf(u, r.Paths[0]) { // its files lack the patches
 			return nil, errors.New(u.String())
 		}
-		isBroken, isFile := u.Risk == manifest.RiskBroken, u.Name == ""
+		if u.Cause == causeIncomplete.text {
+			continue
+		}
+		isBroken, isFile := u.Risk == manifest.RiskBroken || u.Risk == manifest.RiskUndeployed, u.Name == ""
 		needsRendering = needsRendering || !isFile
 		hasBrokenSource, hasBrokenFile = hasBrokenSource || isBroken && !isFile, hasBrokenFile || isBroken && isFile
 	}
@@ -171,9 +174,12 @@ func isFailedBuildOf(u manifest.UnrenderedSource, dir string) bool {
 }
 
 // UnrenderedNotes returns a note if sources that may deploy a workload's autoscaler or
-// PodDisruptionBudget were not rendered.
-func UnrenderedNotes(set *manifest.Set) []string {
-	missing := lists.Filter(set.Unrendered, func(u manifest.UnrenderedSource) bool { return u.Risk != manifest.RiskNone })
+// PodDisruptionBudget were not rendered. Those for other namespaces do not count.
+func UnrenderedNotes(set *manifest.Set, workload manifest.Object) []string {
+	missing := lists.Filter(set.Unrendered, func(u manifest.UnrenderedSource) bool {
+		isElsewhere := u.Namespace != "" && u.Namespace != workload.GetNamespace()
+		return u.Risk != manifest.RiskNone && !isElsewhere
+	})
 	if len(missing) == 0 {
 		return nil
 	}

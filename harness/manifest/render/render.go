@@ -6,6 +6,8 @@
 // planned units (unit.go), whose output may deploy more. A source that cannot be rendered is reported
 // with a cause (unrendered.go), and the rest continues. The other files are named by topic:
 //
+//	account      the state of each input
+//	deployed     what is deployed, and so can fail a check
 //	argocd_*     Applications and ApplicationSets
 //	flux*        Flux Kustomizations and HelmReleases
 //	helm_*       charts, values and releases
@@ -160,8 +162,14 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	f, err := found.GroupIntoSet(p.Namespace)
 	if err != nil && len(p.names) > 0 {
 		return nil, fmt.Errorf("no chart produces a Rollout with these values (charts rendered: %d); %w", len(p.names), err)
+	} else if err != nil {
+		return nil, err
 	}
-	return f, err
+	markAddOns(f.Unrendered)
+	p.markUndeployed(f, s.units)
+	p.account(f, s.units)
+	f.Unrendered = append(f.Unrendered, lists.Unique(s.suspectInputs(f, found.Objects))...)
+	return f, nil
 }
 
 // renderAll plans and renders until nothing is left, and returns the planner with its results.
@@ -239,6 +247,7 @@ func (s *Result) render(ctx context.Context, all []unit, found *manifest.ParseRe
 			for item, o := range one.objects {
 				r.identity().mark(&o)
 				o.PartialReason = partial
+				o.HasOnlyChartDefaults = r.hasOnlyDefaults && len(r.values) == 0 || r.lacksParentValues
 				out = append(out, o)
 				s.origins[o.Unstructured] = objectRef{r, one.template, item}
 			}

@@ -39,7 +39,8 @@ func (g *coverageGaps) coverage(f *manifest.Set, found []ruleFinding) findings.C
 			skipped[one.workload.Unstructured] = true
 		}
 	}
-	out := findings.Coverage{Kinds: []findings.KindCoverage{}, Unrendered: lists.Map(f.Unrendered, unrenderedSource)}
+	out := findings.Coverage{Kinds: []findings.KindCoverage{}, Unrendered: lists.Map(f.Unrendered, unrenderedSource),
+		Inputs: lists.Map(f.Inputs, inputOf)}
 	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
 		i := slices.IndexFunc(out.Kinds, func(k findings.KindCoverage) bool { return k.Kind == o.GetKind() })
 		if i < 0 {
@@ -49,6 +50,9 @@ func (g *coverageGaps) coverage(f *manifest.Set, found []ruleFinding) findings.C
 			continue
 		}
 		out.Kinds[i].Checked++
+		if o.HasOnlyChartDefaults {
+			out.Kinds[i].OnlyDefaults++
+		}
 		reasons := slices.Compact(slices.Sorted(slices.Values(g.reasons[o.Unstructured])))
 		if o.PartialReason != "" { // the list of unrendered sources names the part
 			reasons = append(reasons, "a part of the overlay, release or Application was not rendered")
@@ -73,9 +77,15 @@ var workloadKinds = []string{"Rollout", "Deployment", "StatefulSet"}
 
 func unrenderedSource(s manifest.UnrenderedSource) findings.UnrenderedSource {
 	risks := map[manifest.Risk]findings.Risk{
-		manifest.RiskBroken: findings.RiskBroken, manifest.RiskExternal: findings.RiskExternal, manifest.RiskNone: findings.RiskNone}
+		manifest.RiskBroken: findings.RiskBroken, manifest.RiskExternal: findings.RiskExternal, manifest.RiskNone: findings.RiskNone,
+		manifest.RiskUndeployed: findings.RiskUndeployed}
 	return findings.UnrenderedSource{Location: parseLocation(s.Location), Name: s.Name, Cause: s.Cause, Detail: s.Detail,
 		Remedy: s.Remedy, Risk: risks[s.Risk], Digest: s.Digest}
+}
+
+func inputOf(in manifest.Input) findings.Input {
+	return findings.Input{File: in.File, Line: in.Line, Object: strings.TrimSpace(in.Kind + " " + in.Name), State: string(in.State),
+		Reason: in.Reason}
 }
 
 func parseLocation(text string) findings.Location {

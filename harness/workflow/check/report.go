@@ -39,16 +39,29 @@ func (w *reportBuilder) buildReport(f *manifest.Set, found []ruleFinding) *findi
 	out.Rollouts, out.Workloads = lists.Map(slices.Concat(f.Rollouts, f.DuplicateRollouts), rolloutOf), lists.Map(f.Workloads, rolloutOf)
 	out.Coverage, out.Warnings = w.coverage(f, found), w.warnings(f)
 	for _, s := range out.Coverage.Unrendered {
-		if s.Risk == findings.RiskBroken || s.Risk == findings.RiskExternal && w.Strict {
-			out.Add(s.Finding())
+		finding := s.Finding()
+		switch {
+		case s.Risk == findings.RiskBroken || s.Risk != findings.RiskNone && w.Strict:
+			out.Add(finding)
+		case s.Risk == findings.RiskUndeployed:
+			finding.Severity = findings.SeverityWarning
+			out.Add(finding)
 		}
 	}
 	for _, one := range found {
+		if one.workload.IsUndeployed && one.Severity == findings.SeverityError && !w.Strict {
+			one.Severity = findings.SeverityWarning
+			out.Coverage.Undeployed = append(out.Coverage.Undeployed, findings.WorkloadNote{Workload: one.Workload(), Text: undeployedText})
+		}
 		out.Add(one.Finding)
 		describeGuards(out.GuardDescriptions, w.ArgoRolloutsVersion, one.Finding)
 	}
+	out.Coverage.Undeployed = lists.Unique(out.Coverage.Undeployed)
 	return out
 }
+
+const undeployedText = "no Application or Flux object deploys it, so its errors are warnings; " +
+	"if another tool does, name its directory or pass --strict"
 
 // identify fills in what a finding's workload determines, and the severity if the rule set none.
 func (f *ruleFinding) identify() {

@@ -269,8 +269,10 @@ func findRollout(reference, dir string) (f *manifest.Set, ro manifest.Object, no
 	if f, err = ref.Render(); err != nil {
 		return nil, ro, nil, err
 	} else if f != nil {
-		ro, err = ref.SelectRendered(f, "Rollout")
-		return f, ro, render.UnrenderedNotes(f), err
+		if ro, err = ref.SelectRendered(f, "Rollout"); err != nil {
+			return nil, ro, nil, err
+		}
+		return f, ro, render.UnrenderedNotes(f, ro), nil
 	}
 	if f, err = manifest.Read(ref.Paths[0], ""); err != nil {
 		return nil, ro, nil, fmt.Errorf("%s: %w", ref.Paths[0], err)

@@ -217,7 +217,7 @@ func findWorkload(kind, reference, dir string) (*Manifest, error) {
 		if err != nil {
 			return nil, err
 		}
-		return readWithNotes(rendered, o, rendered.PodTemplate(o), rendered.AutoscalerAndPDBsOf(o), render.UnrenderedNotes(rendered))
+		return readWithNotes(rendered, o, rendered.PodTemplate(o), rendered.AutoscalerAndPDBsOf(o), render.UnrenderedNotes(rendered, o))
 	}
 	all, err := manifest.ReadWorkloads(ref.Paths[0], "")
 	if err != nil {

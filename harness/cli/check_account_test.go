@@ -1,0 +1,136 @@
+package cli_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/exit"
+)
+
+func inTree(t *testing.T, trees ...map[string]string) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	for _, files := range trees {
+		if err := writeTree(".", files); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestCheckAccountsForEveryInput(t *testing.T) {
+	inTree(t, repositoriesWithErrors["Application"], withPayBase(map[string]string{
+		"README.md": "", ".github/ci.yaml": "", "base/old.yaml": bystander, "chart/values-ci.yaml": "a: 1\n", "empty.yaml": "# nothing\n",
+		"mixed.yaml": "apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\n---\nlint: true\n---\n\t" + blockingBudget,
+	}))
+	_, r := checkReport(t)
+	got := lists.Map(r.Coverage.Inputs, func(in findings.Input) string { return fmt.Sprint(in.File, ":", in.Line, " ", in.State) })
+	want := []string{
+		".github:0 not-relevant", "README.md:0 not-relevant", "apps/pay.yaml:1 used", "base/kustomization.yaml:1 used",
+		"base/old.yaml:1 not-relevant", "base/pay.yaml:1 used", "chart/Chart.yaml:0 used", "chart/templates/pay.yaml:0 used",
+		"chart/values-ci.yaml:0 not-relevant", "chart/values.yaml:0 used", "empty.yaml:0 not-relevant", "mixed.yaml:1 not-relevant",
+		"mixed.yaml:5 not-relevant", "mixed.yaml:7 unreadable", "values/pay.yaml:1 used",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+	_, text, _ := inProcess(t, "check", ".", "-v")
+	for _, in := range r.Coverage.Inputs {
+		if in.State != "used" && in.Reason == "" || !strings.Contains(text, "  "+in.File) {
+			t.Errorf("%+v has no reason, or is missing from:\n%s", in, text)
+		}
+	}
+}
+
+func TestWhatFailsACheck(t *testing.T) {
+	app := func(source string) string {
+		return manifestOf("argoproj.io/v1alpha1", "Application", applicationSpec(source))
+	}
+	live := map[string]string{"apps/live.yaml": app("path: live"), "live/pay.yaml": safeRollout}
+	with := func(base, more map[string]string) map[string]string {
+		out := maps.Clone(base)
+		maps.Copy(out, more)
+		return out
+	}
+	retired := with(live, map[string]string{"old/a/kustomization.yaml": "resources: [removed.yaml]\n"})
+	unsafeRetired := with(live, map[string]string{"old/a/pay.yaml": unsafeRollout})
+	brokenChart := map[string]string{"pay.yaml": safeRollout, "chart/Chart.yaml": chartFile("c"),
+		"chart/templates/a.yaml": "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: {{ .Values.name }}\n"}
+	plain := func(text string) map[string]string {
+		return map[string]string{"pay.yaml": safeRollout, "a/b.yaml": text}
+	}
+	for _, c := range []struct {
+		name  string
+		files map[string]string
+		args  string
+		code  int
+		want  string
+	}{
+		{"a tab in an analysis", plain(strings.Replace(invalidCondition, "    provider", "\tprovider", 1)), "", exit.CodeFail, "a/b.yaml:9"},
+		{"a Markdown fence", plain("```yaml\n" + invalidCondition + "```\n"), "", exit.CodeFail, "a/b.yaml:1"},
+		{"NUL bytes", plain(strings.Join(strings.Split(invalidCondition, ""), "\x00")), "", exit.CodeFail, "a/b.yaml:1"},
+		{"a tab in an ApplicationSet",
+			plain(strings.Replace(repositoriesWithErrors["ApplicationSet"]["apps/pay.yaml"], "  goTemplate", "\tgoTemplate", 1)), "",
+			exit.CodeFail, "the manifest is not valid"},
+		{"a misspelled Flux kind", plain(manifestOf("kustomize.toolkit.fluxcd.io/v1", "kustomization", "path: a")), "", exit.CodeFail,
+			`unknown kind "kustomization", did you mean "Kustomization"?`},
+		{"the group of another kind", plain(manifestOf("apps/v1", "Rollout", "replicas: 1")), "", exit.CodeFail, "expected the group argoproj.io"},
+		{"a misspelled group", plain(manifestOf("argoproj.oi/v1alpha1", "Application", "a: b")), "", exit.CodeFail, "expected the group argoproj.io"},
+		{"two markers before a kustomization", map[string]string{"pay.yaml": safeRollout, "a/kustomization.yaml": "---\n---\nresources: []\n"},
+			"", exit.CodeFail, "the kustomization cannot be built"},
+
+		{"a Knative Service", plain(manifestOf("serving.knative.dev/v1", "Service", "a: b")), "", exit.CodePass, ""},
+		{"an Argo Workflow", plain(manifestOf("argoproj.io/v1alpha1", "Workflow", "a: b")), "", exit.CodePass, ""},
+		{"Helm values with a kind", plain("kind: Deployment\nreplicas: 2\n"), "", exit.CodePass, ""},
+		{"a kind cluster", plain("apiVersion: kind.x-k8s.io/v1alpha4\nkind: Cluster\n"), "", exit.CodePass, ""},
+		{"a Jinja template", plain(manifestOf("apps/v1", "Deployment", "{% if a %}\nreplicas: 2\n{% endif %}")), "", exit.CodePass, "a template"},
+		{"a kustomization without resources", map[string]string{"pay.yaml": safeRollout, "a/kustomization.yaml": "resources: []\n"},
+			"", exit.CodePass, ""},
+		{"an empty file", plain(""), "", exit.CodePass, "note: the file is empty: a/b.yaml"},
+		{"a Deployment without a selector", plain(manifestOf("apps/v1", "Deployment", "replicas: 2")), "", exit.CodePass, "it has no spec.selector"},
+
+		{"a broken directory that nothing deploys", retired, "", exit.CodePass, "warning unchecked kustomization old/a"},
+		{"the same with --strict", retired, "--strict", exit.CodeFail, "error unchecked kustomization old/a"},
+		{"the same by name", retired, "old/a", exit.CodeFail, "error unchecked kustomization old/a"},
+		{"the same if an ApplicationSet may deploy it", with(retired, map[string]string{"apps/set.yaml": manifestOf("argoproj.io/v1alpha1",
+			"ApplicationSet", "generators: [{pullRequest: {}}]\ntemplate:\n  metadata: {name: a}\n  spec:\n"+
+				indented(applicationSpec("path: 'old/{{branch}}'"), 4))}), "", exit.CodeFail, "error unchecked kustomization old/a"},
+		{"an unsafe Rollout that nothing deploys", unsafeRetired, "", exit.CodePass, "not deployed: shop/pay"},
+		{"the Rollout by name", unsafeRetired, "old/a/pay.yaml", exit.CodeFail, "error rollback"},
+		{"the Rollout if Argo CD deploys no workload", with(unsafeRetired, map[string]string{"live/pay.yaml": fluxSource}), "",
+			exit.CodeFail, "error rollback"},
+		{"a broken chart", brokenChart, "", exit.CodeFail, "error unchecked chart chart"},
+		{"a broken chart for other people", with(brokenChart, map[string]string{"chart/README.md": "Set name."}), "", exit.CodePass,
+			"warning unchecked chart chart"},
+		{"an add-on with --strict", with(live, map[string]string{"apps/b.yaml": app("chart: argo-rollouts")}), "--strict", exit.CodePass,
+			"cluster add-on"},
+		{"another chart with --strict", with(live, map[string]string{"apps/b.yaml": app("chart: cart")}), "--strict", exit.CodeFail,
+			"the chart is in another repository"},
+		{"a chart's defaults", withPayChart(map[string]string{}), "", exit.CodePass, "Checked 1 Rollout only with chart defaults against"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inTree(t, c.files)
+			code, stdout, stderr := inProcess(t, strings.Fields("check . "+c.args)...)
+			if code != c.code || !strings.Contains(unwrap(stdout), c.want) {
+				t.Errorf("exit code %d, want %d and %q:\n%s%s", code, c.code, c.want, stdout, stderr)
+			}
+		})
+	}
+}
+
+func TestOnlySourcesNearAWorkloadMayAffectIt(t *testing.T) {
+	for namespace, affects := range map[string]bool{"shop": true, "monitoring": false} {
+		inTree(t, map[string]string{"live/pay.yaml": safeRollout,
+			"apps/a.yaml": manifestOf("argoproj.io/v1alpha1", "Application", applicationSpec("path: live")),
+			"apps/b.yaml": manifestOf("argoproj.io/v1alpha1", "Application",
+				strings.Replace(applicationSpec("chart: other"), "namespace: shop", "namespace: "+namespace, 1))})
+		code, stdout, stderr := inProcess(t, "predict", "rollout", "--rollout", ".#shop/pay")
+		if code != exit.CodePass || strings.Contains(unwrap(stdout+stderr), "may affect the result") != affects {
+			t.Errorf("%s: exit code %d:\n%s%s", namespace, code, stdout, stderr)
+		}
+	}
+}

@@ -1,0 +1,151 @@
+package manifest
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/suggest"
+)
+
+// A knownGroup is an API group with the kinds in it that can change the result of a check.
+type knownGroup struct {
+	name  string
+	kinds []string
+	// others are all remaining kinds of the group. It is nil if the group has too many to list, or
+	// if several projects add kinds to it.
+	others []string
+}
+
+var knownGroups = []knownGroup{
+	{name: "", kinds: []string{"Service", "PodTemplate", "ConfigMap", "Secret"}},
+	{name: "apps", kinds: []string{"Deployment", "StatefulSet", "ReplicaSet"}, others: []string{"DaemonSet", "ControllerRevision"}},
+	{name: "autoscaling", kinds: []string{"HorizontalPodAutoscaler"}, others: []string{"Scale"}},
+	{name: "policy", kinds: []string{"PodDisruptionBudget"}, others: []string{"PodSecurityPolicy", "Eviction"}},
+	{name: "networking.k8s.io", kinds: []string{"Ingress"}},
+	{name: "extensions", kinds: []string{"Ingress"}},
+	{name: "gateway.networking.k8s.io", kinds: []string{"HTTPRoute", "GRPCRoute"}},
+	{name: istio, kinds: []string{"VirtualService", "DestinationRule"}},
+	{name: "keda.sh", kinds: []string{"ScaledObject"}},
+	{name: argo, kinds: []string{"Rollout", "AnalysisTemplate", "ClusterAnalysisTemplate", "Application", "ApplicationSet"}},
+	{name: "kustomize.toolkit.fluxcd.io", kinds: []string{"Kustomization"}, others: []string{}},
+	{name: "helm.toolkit.fluxcd.io", kinds: []string{"HelmRelease"}, others: []string{}},
+	{name: "source.toolkit.fluxcd.io", kinds: []string{"GitRepository", "HelmRepository", "OCIRepository", "Bucket", "HelmChart"}},
+}
+
+// knownKinds are the kinds of all knownGroups.
+var knownKinds = lists.Unique(slices.Concat(lists.Map(knownGroups, func(g knownGroup) []string { return g.kinds })...))
+
+// groupNamed returns the known group with a name, or nil.
+func groupNamed(name string) *knownGroup {
+	for i := range knownGroups {
+		if knownGroups[i].name == name {
+			return &knownGroups[i]
+		}
+	}
+	return nil
+}
+
+// isKnownKind reports whether objects of a kind can change the result of a check.
+func isKnownKind(gvk schema.GroupVersionKind) bool {
+	group := groupNamed(gvk.Group)
+	return group != nil && slices.Contains(group.kinds, gvk.Kind)
+}
+
+// plainVersion matches the version in an apiVersion, unlike a placeholder or encrypted text.
+var plainVersion = regexp.MustCompile(`^[a-zA-Z0-9.]+$`)
+
+// misspelledType returns the field, apiVersion or kind, that keeps an object from being of a known
+// kind. An API server rejects such an object, and Reckon would otherwise skip it unnoticed.
+func misspelledType(o Object) (field string, err error) {
+	gvk := o.GroupVersionKind()
+	if isKnownKind(gvk) || !plainVersion.MatchString(gvk.Version) || placeholder.MatchString(gvk.Kind) {
+		return "", nil
+	}
+	group := groupNamed(gvk.Group)
+	for _, home := range knownGroups {
+		if slices.Contains(home.kinds, gvk.Kind) && (group != nil || isTypoOf(gvk.Group, home.name)) {
+			expected := "the group " + home.name
+			if home.name == "" {
+				expected = "v1"
+			}
+			return "apiVersion", fmt.Errorf("%s: apiVersion is %q, expected %s", o, o.GetAPIVersion(), expected)
+		}
+	}
+	if group == nil || slices.Contains(group.others, gvk.Kind) || strings.HasSuffix(gvk.Kind, "List") {
+		return "", nil
+	}
+	if similar := lists.Filter(group.kinds, func(kind string) bool { return isTypoOf(gvk.Kind, kind) }); len(similar) > 0 {
+		nearest := slices.MinFunc(similar, func(a, b string) int { return typoCount(gvk.Kind, a) - typoCount(gvk.Kind, b) })
+		return "kind", fmt.Errorf("unknown kind %q, did you mean %q?", gvk.Kind, nearest)
+	}
+	if group.others != nil {
+		return "kind", fmt.Errorf("unknown kind %q; the group %s has %s", gvk.Kind, group.name,
+			strings.Join(slices.Concat(group.kinds, group.others), ", "))
+	}
+	return "", nil
+}
+
+// maxTypos is less than the distance between any two real kinds of one group, and between any two
+// real groups that share a kind.
+const maxTypos = 2
+
+func isTypoOf(got, want string) bool {
+	return want != "" && len(got) <= len(want)+maxTypos && typoCount(got, want) <= maxTypos
+}
+
+func typoCount(got, want string) int {
+	return suggest.Distance(strings.ToLower(got), strings.ToLower(want))
+}
+
+// objectKeys are the top-level keys that identify and define an object.
+var objectKeys = []string{"apiVersion", "kind", "metadata", "spec"}
+
+// miscasedKey returns an error if a document is an object of a known kind, except that one of its
+// objectKeys has the wrong case.
+func miscasedKey(fields map[string]any) error {
+	var wrong error
+	kind, present := "", 0
+	for _, want := range objectKeys {
+		for key, value := range fields {
+			if !strings.EqualFold(key, want) {
+				continue
+			}
+			present++
+			if want == "kind" {
+				kind, _ = value.(string)
+			}
+			if _, alsoRight := fields[want]; !alsoRight && wrong == nil {
+				wrong = &documentError{ProblemInvalid, fmt.Sprintf("unknown field %q, did you mean %q?", key, want)}
+			}
+		}
+	}
+	if present < len(objectKeys)-1 || !slices.Contains(knownKinds, kind) {
+		return nil
+	}
+	return wrong
+}
+
+// knownKindMention matches a top-level kind that is one of knownKinds, in YAML or JSON that may be
+// broken.
+var knownKindMention = regexp.MustCompile(`(?m)^([\t\x{a0}{]*["']?| {1,4}")kind["']? *:[\s\x{a0}]*["']?(` +
+	strings.Join(knownKinds, "|") + `)\b`)
+
+// MissingField returns the field without which no rule reads an object of a known kind, or "". A
+// Rollout or a Flux object that lacks it is reported where it is read.
+func MissingField(o Object) string {
+	gvk := o.GroupVersionKind()
+	switch {
+	case !isKnownKind(gvk) || !isKeptWhole(gvk.Kind) || slices.Contains([]string{"Rollout", "Kustomization", "HelmRelease", "PodTemplate"}, gvk.Kind):
+		return ""
+	case o.Object["spec"] == nil:
+		return "spec"
+	case gvk.Group == "apps" && MapAt(o.Object, "spec", "selector") == nil:
+		return "spec.selector"
+	}
+	return ""
+}

@@ -1,0 +1,145 @@
+package render
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// This file completes the account of all inputs. Package manifest gives each document a state by its
+// content, and rendering shows which further files are used, and which are not deployed.
+
+var (
+	causeEmptyFile    = cause{manifest.RiskNone, "the file is empty", ""}
+	causeUnidentified = cause{manifest.RiskNone, "the file cannot be parsed, and names no Kubernetes kind", ""}
+	causeIncomplete   = cause{manifest.RiskNone, "the object is incomplete, so it counts as a patch and is not checked", ""}
+)
+
+// usedFiles holds the real paths of the files and charts that some units read.
+type usedFiles struct {
+	p             *planner
+	files, charts map[string]bool
+}
+
+func (p *planner) newUsedFiles() usedFiles {
+	return usedFiles{p, map[string]bool{}, map[string]bool{}}
+}
+
+func (f usedFiles) addUnit(u unit) {
+	repo := f.p.charts.repo
+	switch u := u.(type) {
+	case *directory:
+		for _, name := range u.files {
+			f.files[repo.RealPath(name)] = true
+		}
+	case *rendering:
+		f.addChart(u.chart)
+		for _, v := range u.values {
+			f.files[repo.AbsPath(v.from.name)] = true
+		}
+	case *overlay:
+		for _, k := range u.all {
+			f.files[path.Join(k.path, path.Base(k.file))] = true // not among the inputs if it is invalid
+			for _, in := range k.inputs {
+				f.files[in.real] = true
+			}
+			for _, use := range k.charts {
+				f.addUnit(use.release)
+			}
+		}
+	}
+}
+
+func (f usedFiles) addChart(l *loadedChart) {
+	dir := f.p.charts.repo.AbsPath(l.dir)
+	if f.charts[dir] {
+		return
+	}
+	f.charts[dir] = true
+	for _, dependency := range l.used {
+		f.addChart(f.p.charts.load(dependency))
+	}
+}
+
+// account gives each input its final state.
+func (p *planner) account(set *manifest.Set, units map[string]unit) {
+	used := p.newUsedFiles()
+	for _, u := range units {
+		used.addUnit(u)
+	}
+	failures := map[string]manifest.UnrenderedSource{}
+	for _, u := range slices.Backward(set.Unrendered) {
+		if u.Risk == manifest.RiskBroken || u.Risk == manifest.RiskUndeployed {
+			failures[u.File()] = u
+		}
+	}
+	tools := map[string]manifest.Tool{}
+	for tool, files := range p.found.ToolFiles {
+		for _, file := range files {
+			tools[file] = tool
+		}
+	}
+	for i := range set.Inputs {
+		in := &set.Inputs[i]
+		failure, failed := failures[in.File]
+		switch {
+		case in.Kind != "" && !used.files[in.RealPath] && p.isUnlisted(in.RealPath):
+			in.State, in.Reason = manifest.InputIrrelevant, causeUnlistedFile.text
+		case in.Kind != "":
+		case failed && (in.Line == 0 || in.State == manifest.InputUnreadable || used.files[in.RealPath]):
+			in.State, in.Reason = manifest.InputUnreadable, cmp.Or(failure.Detail, failure.Cause)
+		case used.isChartFile(*in):
+			in.State, in.Reason = manifest.InputUsed, "part of a Helm chart"
+		case p.files[in.RealPath] != nil:
+			in.State, in.Reason = manifest.InputUsed, "Helm values"
+		case p.kustomize.inputs[in.RealPath] != nil:
+			in.State, in.Reason = manifest.InputUsed, "part of a kustomization"
+		case tools[in.File] != "":
+			in.State, in.Reason = manifest.InputUnreadable, "Reckon does not run "+string(tools[in.File])
+		case in.Chart != "" && used.charts[p.charts.repo.AbsPath(in.Chart)]:
+			in.Reason = "no release uses the values file"
+		}
+	}
+	slices.SortStableFunc(set.Inputs, func(a, b manifest.Input) int { return strings.Compare(a.File, b.File) })
+}
+
+// isChartFile reports whether an input is a file that every release of a used chart reads.
+func (f usedFiles) isChartFile(in manifest.Input) bool {
+	if in.Chart == "" || !f.charts[f.p.charts.repo.AbsPath(in.Chart)] {
+		return false
+	}
+	name := path.Base(in.File)
+	return path.Dir(in.File) != in.Chart || name == chartFile || name == valuesFile
+}
+
+// isUnlisted reports whether a file that no build reads lies beside a valid kustomization, so that
+// nothing deploys it.
+func (p *planner) isUnlisted(realPath string) bool {
+	k := p.kustomize.kustomizations[path.Dir(realPath)]
+	return k != nil && k.file != k.dir && k.err == nil && !p.kustomize.named[realPath] && p.kustomize.inputs[realPath] == nil
+}
+
+// suspectInputs returns notes about inputs that may be damaged manifests, but may as well be
+// deliberate. Call it after account.
+func (s *Result) suspectInputs(set *manifest.Set, objects []manifest.Object) []manifest.UnrenderedSource {
+	var out []manifest.UnrenderedSource
+	for _, in := range set.Inputs {
+		switch {
+		case in.IsEmpty && in.State != manifest.InputUnreadable:
+			out = append(out, causeEmptyFile.at(in.Location(), "", ""))
+		case in.IsUnidentified && in.State == manifest.InputIrrelevant:
+			out = append(out, causeUnidentified.at(in.Location(), "", in.Reason))
+		}
+	}
+	for _, o := range objects {
+		if field := manifest.MissingField(o); field != "" {
+			at := s.FieldOrigin(o, "kind")
+			out = append(out, causeIncomplete.at(manifest.Input{File: at.File, Line: at.Line}.Location(),
+				o.GetKind()+" "+o.GetName(), "it has no "+field))
+		}
+	}
+	return out
+}

@@ -1,0 +1,200 @@
+package render
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// This file decides what a repository deploys, because only that can fail a check. In doubt, a file
+// counts as deployed.
+
+// deployedFiles holds what Argo CD or Flux deploys or may deploy, and what the user named.
+type deployedFiles struct {
+	usedFiles
+	// units holds the names of the units that Applications and Flux objects declare.
+	units map[string]bool
+	// dirs hold deployed files, and trees hold them at any depth. The keys are absolute paths.
+	dirs, trees map[string]bool
+}
+
+func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deployedFiles {
+	d := deployedFiles{usedFiles: p.newUsedFiles(), units: map[string]bool{}, dirs: map[string]bool{}, trees: map[string]bool{}}
+	for name := range p.kustomize.named {
+		d.files[name], d.dirs[name] = true, true
+	}
+	for name, u := range units {
+		if u.identity().application != nil || p.flux.units[name] != nil {
+			d.units[name] = true
+		}
+		if d.units[name] || d.isStartingPoint(u) {
+			d.addUnit(u)
+		}
+	}
+	for _, in := range set.Inputs {
+		if slices.Contains([]string{"Application", "ApplicationSet", "Kustomization", "HelmRelease"}, in.Kind) {
+			d.dirs[path.Dir(in.RealPath)] = true // someone applies these, probably with their directory
+		}
+	}
+	scanned := map[string]bool{}
+	for _, u := range set.Unrendered {
+		if u.Risk != manifest.RiskNone && u.Chart == "" && !scanned[u.File()] {
+			scanned[u.File()] = true
+			d.addUnresolved(u.File())
+		}
+	}
+	return d
+}
+
+// isStartingPoint reports whether a unit is deployed from outside the repository: it creates
+// Applications or Flux objects, or the user gave its values.
+func (d deployedFiles) isStartingPoint(u unit) bool {
+	switch u := u.(type) {
+	case *rendering:
+		return len(d.p.ValuesFiles) > 0 || mayCreateApplications(u.chart)
+	case *overlay:
+		if !mayCreateDeployers(u.root) {
+			return false
+		}
+		if u.failure != nil {
+			for _, k := range u.all {
+				for _, in := range k.manifests {
+					d.addUnresolved(in.name)
+				}
+			}
+		}
+		return true
+	}
+	return false
+}
+
+var (
+	// deployerMention matches an object that deploys others, also if it is damaged.
+	deployerMention = regexp.MustCompile(`(?i)\bkind\W+Appl|\brepoURL\b|\.toolkit\.fluxcd\.io/`)
+	// sourcePathField captures the fixed start of a relative path, and the rest from its first
+	// wildcard or variable on.
+	sourcePathField = regexp.MustCompile(`\b(?:path|chart)["']?: *["']?([\w.][\w./-]*|)([*?\[{$]?)`)
+)
+
+// addUnresolved adds the directories that an Application or a Flux object in a file may deploy,
+// although it was not rendered.
+func (d deployedFiles) addUnresolved(file string) {
+	p := d.p
+	root := p.charts.repo.AbsPath(p.charts.repositoryOf(file).root)
+	if dir := p.owner(file); dir != "" {
+		if l := p.charts.load(dir); l.err == nil && mayCreateApplications(l) {
+			d.trees[root] = true // the paths are in its values
+			return
+		}
+	}
+	text := p.textOf(file)
+	if !deployerMention.Match(text) {
+		return
+	}
+	d.files[p.charts.repo.RealPath(file)] = true
+	hasFixedPath, hasVariablePath := false, false
+	for _, found := range sourcePathField.FindAllSubmatch(text, -1) {
+		fixed, rest := string(found[1]), string(found[2])
+		switch {
+		case fixed == "" && rest == "":
+		case fixed == "" && strings.ContainsAny(rest, "{$"):
+			hasVariablePath = true
+		case rest == "":
+			d.trees[path.Join(root, fixed)], hasFixedPath = true, true
+		default:
+			d.trees[path.Join(root, path.Dir(fixed))], hasFixedPath = true, true
+		}
+	}
+	if hasVariablePath && !hasFixedPath { // a fixed one is the pattern of a Git generator
+		d.trees[root] = true
+	}
+}
+
+// covers reports whether a file is deployed or may be.
+func (d deployedFiles) covers(file string) bool {
+	real := d.p.charts.repo.RealPath(file)
+	if d.files[real] || d.files[d.p.charts.repo.AbsPath(file)] || d.dirs[path.Dir(real)] {
+		return true
+	}
+	return slices.ContainsFunc(enclosingDirs(real), func(dir string) bool {
+		return d.trees[dir] || d.charts[dir] || d.dirs[dir] && d.p.charts.isChart(dir)
+	})
+}
+
+// markUndeployed marks the workloads and the broken sources that nothing deploys.
+func (p *planner) markUndeployed(set *manifest.Set, units map[string]unit) {
+	d := p.deployedFiles(set, units)
+	covers := memoized(d.covers)
+	isGitOps := len(d.units) > 0
+	for i, u := range set.Unrendered {
+		if u.Risk != manifest.RiskBroken {
+			continue
+		}
+		file := u.File()
+		isUnlisted := u.Name == "" && p.isUnlisted(p.charts.repo.RealPath(file)) && !d.files[p.charts.repo.RealPath(file)]
+		if isUnlisted || (isGitOps || p.isInPublishedChart(file)) && !covers(file) {
+			set.Unrendered[i].Risk = manifest.RiskUndeployed
+		}
+	}
+	// If Argo CD and Flux deploy no workload, another tool does.
+	if !slices.ContainsFunc(workloadsOf(set), func(o manifest.Object) bool { return d.units[o.RenderingID] }) {
+		return
+	}
+	for _, objects := range [][]manifest.Object{set.Rollouts, set.DuplicateRollouts, set.Workloads} {
+		for i, o := range objects {
+			objects[i].IsUndeployed = !d.units[o.RenderingID] && !covers(rootFile(o, units[o.RenderingID]))
+		}
+	}
+}
+
+// rootFile returns the file that would have to be deployed for an object to be deployed. u is nil for a
+// plain manifest.
+func rootFile(o manifest.Object, u unit) string {
+	switch u := u.(type) {
+	case *overlay:
+		return u.root.file
+	case *rendering:
+		return path.Join(u.chart.dir, chartFile)
+	}
+	return o.File
+}
+
+// isInPublishedChart reports whether a file belongs to a chart that is meant for other people to
+// install: one that describes itself to them, and has no values for an environment.
+func (p *planner) isInPublishedChart(file string) bool {
+	dir := p.owner(file)
+	if dir == "" || p.charts.load(dir).err != nil {
+		return false
+	}
+	if slices.ContainsFunc(p.environmentFiles(dir), func(e environmentFile) bool { return environmentName.MatchString(e.name) }) {
+		return false
+	}
+	c := p.charts.load(dir).chart
+	about := c.Metadata
+	return about.Home != "" || about.Icon != "" || len(about.Sources)+len(about.Maintainers)+len(about.Keywords) > 0 ||
+		slices.ContainsFunc(c.Raw, func(f *common.File) bool { return strings.EqualFold(f.Name, "README.md") })
+}
+
+var causeAddOn = cause{manifest.RiskNone, "the chart of a cluster add-on is in another repository, and is not checked", ""}
+
+// addOnCharts are public charts that install a controller or an agent, and none of the user's services.
+var addOnCharts = []string{
+	"alloy", "argo-cd", "argo-events", "argo-rollouts", "argo-workflows", "argocd-image-updater", "aws-ebs-csi-driver", "aws-efs-csi-driver",
+	"aws-load-balancer-controller", "cert-manager", "cilium", "cluster-autoscaler", "descheduler", "external-dns", "external-secrets",
+	"flagger", "fluent-bit", "gatekeeper", "ingress-nginx", "istiod", "karpenter", "keda", "kube-prometheus-stack", "kube-state-metrics",
+	"kyverno", "longhorn", "metallb", "metrics-server", "prometheus-adapter", "promtail", "reloader", "sealed-secrets", "traefik", "velero",
+}
+
+// markAddOns turns the missing charts of cluster add-ons into notes.
+func markAddOns(sources []manifest.UnrenderedSource) {
+	for i := range sources {
+		if u := &sources[i]; u.Risk == manifest.RiskExternal && slices.Contains(addOnCharts, u.Chart) {
+			u.Risk, u.Cause, u.Remedy = causeAddOn.risk, causeAddOn.text, causeAddOn.remedy
+		}
+	}
+}
