@@ -15,6 +15,7 @@ import (
 func inTree(t *testing.T, trees ...map[string]string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
+	trees = append(trees, map[string]string{".git/config": "[remote \"origin\"]\n\turl = https://git.example.com/shop.git\n"})
 	for _, files := range trees {
 		if err := writeTree(".", files); err != nil {
 			t.Fatal(err)
@@ -30,7 +31,7 @@ func TestCheckAccountsForEveryInput(t *testing.T) {
 	_, r := checkReport(t)
 	got := lists.Map(r.Coverage.Inputs, func(in findings.Input) string { return fmt.Sprint(in.File, ":", in.Line, " ", in.State) })
 	want := []string{
-		".github:0 not-relevant", "README.md:0 not-relevant", "apps/pay.yaml:1 used", "base/kustomization.yaml:1 used",
+		".git:0 not-relevant", ".github:0 not-relevant", "README.md:0 not-relevant", "apps/pay.yaml:1 used", "base/kustomization.yaml:1 used",
 		"base/old.yaml:1 not-relevant", "base/pay.yaml:1 used", "chart/Chart.yaml:0 used", "chart/templates/pay.yaml:0 used",
 		"chart/values-ci.yaml:0 not-relevant", "chart/values.yaml:0 used", "empty.yaml:0 not-relevant", "mixed.yaml:1 not-relevant",
 		"mixed.yaml:5 not-relevant", "mixed.yaml:7 unreadable", "values/pay.yaml:1 used",
@@ -103,6 +104,12 @@ func TestWhatFailsACheck(t *testing.T) {
 		{"the Rollout by name", unsafeRetired, "old/a/pay.yaml", exit.CodeFail, "error rollback"},
 		{"the Rollout if Argo CD deploys no workload", with(unsafeRetired, map[string]string{"live/pay.yaml": fluxSource}), "",
 			exit.CodeFail, "error rollback"},
+		{"a broken Application", with(live, map[string]string{"more/a.yaml": app("path: gone")}), "", exit.CodeFail, "no directory gone"},
+		{"the Application among examples", with(live, map[string]string{"examples/a.yaml": app("path: gone")}), "", exit.CodePass,
+			"no directory gone"},
+		{"the Application in an export", with(live, map[string]string{"state.yaml": strings.Replace(app("path: gone"), "name: pay",
+			"name: pay\n  uid: '1'", 1)}), "", exit.CodePass, "no directory gone"},
+		{"another tool's resources", plain("resources: [a]\n"), "", exit.CodePass, ""},
 		{"a broken chart", brokenChart, "", exit.CodeFail, "error unchecked chart chart"},
 		{"a broken chart for other people", with(brokenChart, map[string]string{"chart/README.md": "Set name."}), "", exit.CodePass,
 			"warning unchecked chart chart"},

@@ -37,7 +37,9 @@ func (o Object) FieldWarnings() []FieldWarning {
 	if apiType == nil || o.ExportedFromCluster {
 		return nil
 	}
-	out := UnknownFields(o.Object, apiType, nil)
+	fields := maps.Clone(o.Object)
+	delete(fields, "sops") // decryption removes it
+	out := UnknownFields(fields, apiType, nil)
 	if s, ok := AsAutoscaler(o); ok && s.Target.Name == "" && out == nil {
 		const field = "spec.scaleTargetRef.name"
 		out = append(out, FieldWarning{field, field + " is not set, so this autoscaler is ignored"})

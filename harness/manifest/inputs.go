@@ -23,6 +23,8 @@ type Input struct {
 	RealPath string
 	// Chart is the directory of the Helm chart that the file is a part of, or "".
 	Chart string
+	// IsExported is set for an object that was exported from a cluster.
+	IsExported bool
 	// IsEmpty is set for a YAML or JSON file without content. IsUnidentified is set for a document that
 	// cannot be parsed and does not show what it was meant to be. Both may be damaged manifests.
 	IsEmpty, IsUnidentified bool
@@ -50,7 +52,7 @@ func (in Input) Location() string {
 func (f *file) inputs() []Input {
 	var out []Input
 	for _, o := range f.Objects {
-		in := Input{File: f.name, Line: o.Line, Kind: o.GetKind(), Name: o.GetName(), State: InputUsed}
+		in := Input{File: f.name, Line: o.Line, Kind: o.GetKind(), Name: o.GetName(), State: InputUsed, IsExported: o.GetUID() != ""}
 		if !isKnownKind(o.GroupVersionKind()) && !isKeptWhole(o.GetKind()) {
 			in.State, in.Reason = InputIrrelevant, "no rule reads objects of this kind"
 		}

@@ -345,7 +345,9 @@ func statementOf(f findings.Finding) string {
 	} else if f.Rule == findings.RuleIDUnchecked {
 		text = "Not checked: " + text
 	}
-	text = strings.TrimSuffix(text, ".") + "."
+	if !strings.HasSuffix(text, "?") {
+		text = strings.TrimSuffix(text, ".") + "."
+	}
 	if f.Source != nil && f.Source.Risk == findings.RiskUndeployed {
 		text += " Nothing in the repository deploys it."
 	}

@@ -21,24 +21,31 @@ type deployedFiles struct {
 	units map[string]bool
 	// dirs hold deployed files, and trees hold them at any depth. The keys are absolute paths.
 	dirs, trees map[string]bool
+	// exports holds the files with Applications or Flux objects that were exported from a cluster.
+	exports map[string]bool
 }
 
 func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deployedFiles {
-	d := deployedFiles{usedFiles: p.newUsedFiles(), units: map[string]bool{}, dirs: map[string]bool{}, trees: map[string]bool{}}
+	d := deployedFiles{usedFiles: p.newUsedFiles(), units: map[string]bool{}, dirs: map[string]bool{}, trees: map[string]bool{},
+		exports: map[string]bool{}}
 	for name := range p.kustomize.named {
 		d.files[name], d.dirs[name] = true, true
 	}
+	for _, in := range set.Inputs {
+		switch {
+		case !slices.Contains([]string{"Application", "ApplicationSet", "Kustomization", "HelmRelease"}, in.Kind):
+		case in.IsExported:
+			d.exports[in.File] = true
+		case !d.isAside(in.File):
+			d.dirs[path.Dir(in.RealPath)] = true // someone applies these, probably with their directory
+		}
+	}
 	for name, u := range units {
-		if u.identity().application != nil || p.flux.units[name] != nil {
+		if d.isDeclared(name, units) {
 			d.units[name] = true
 		}
 		if d.units[name] || d.isStartingPoint(u) {
 			d.addUnit(u)
-		}
-	}
-	for _, in := range set.Inputs {
-		if slices.Contains([]string{"Application", "ApplicationSet", "Kustomization", "HelmRelease"}, in.Kind) {
-			d.dirs[path.Dir(in.RealPath)] = true // someone applies these, probably with their directory
 		}
 	}
 	scanned := map[string]bool{}
@@ -51,14 +58,45 @@ func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deploy
 	return d
 }
 
+// asideDir matches the directories for examples and for what is no longer in use.
+var asideDir = regexp.MustCompile(`(?i)(^|/)_?(examples?|samples?|demos?|docs|archived?|deprecated|backups?)/`)
+
+// isAside reports whether a file is an example or a record, and was not named by the user. Nobody is
+// assumed to apply such a file.
+func (d deployedFiles) isAside(file string) bool {
+	repo, named := d.p.charts.repo, d.p.kustomize.named
+	if d.exports[file] {
+		return !named[repo.RealPath(file)]
+	}
+	return asideDir.MatchString(file) && asideDir.MatchString(d.p.pathInRepository(file)) &&
+		!named[repo.RealPath(file)] && !named[repo.RealPath(path.Dir(file))]
+}
+
+// isDeclared reports whether an Application or a Flux object deploys a unit, and the chain of such
+// objects does not start in a file that is aside.
+func (d deployedFiles) isDeclared(name string, units map[string]unit) bool {
+	var first *manifest.Object
+	for range maxRounds { // an Application may deploy itself
+		if u := d.p.flux.units[name]; u != nil {
+			first = &u.object
+		} else if u := units[name]; u != nil && u.identity().application != nil {
+			first = u.identity().application
+		} else {
+			break
+		}
+		name = first.RenderingID
+	}
+	return first != nil && (!d.isAside(first.File) || d.p.argo.claimed[d.p.charts.repo.AbsPath(first.File)])
+}
+
 // isStartingPoint reports whether a unit is deployed from outside the repository: it creates
 // Applications or Flux objects, or the user gave its values.
 func (d deployedFiles) isStartingPoint(u unit) bool {
 	switch u := u.(type) {
 	case *rendering:
-		return len(d.p.ValuesFiles) > 0 || mayCreateApplications(u.chart)
+		return len(d.p.ValuesFiles) > 0 || mayCreateApplications(u.chart) && !d.isAside(path.Join(u.chart.dir, chartFile))
 	case *overlay:
-		if !mayCreateDeployers(u.root) {
+		if !mayCreateDeployers(u.root) || d.isAside(u.root.file) {
 			return false
 		}
 		if u.failure != nil {
@@ -85,6 +123,9 @@ var (
 // although it was not rendered.
 func (d deployedFiles) addUnresolved(file string) {
 	p := d.p
+	if d.isAside(file) && !d.covers(file) {
+		return
+	}
 	root := p.charts.repo.AbsPath(p.charts.repositoryOf(file).root)
 	if dir := p.owner(file); dir != "" {
 		if l := p.charts.load(dir); l.err == nil && mayCreateApplications(l) {
@@ -118,7 +159,7 @@ func (d deployedFiles) addUnresolved(file string) {
 // covers reports whether a file is deployed or may be.
 func (d deployedFiles) covers(file string) bool {
 	real := d.p.charts.repo.RealPath(file)
-	if d.files[real] || d.files[d.p.charts.repo.AbsPath(file)] || d.dirs[path.Dir(real)] {
+	if d.files[real] || d.files[d.p.charts.repo.AbsPath(file)] || d.dirs[path.Dir(real)] && !d.isAside(file) {
 		return true
 	}
 	return slices.ContainsFunc(enclosingDirs(real), func(dir string) bool {
