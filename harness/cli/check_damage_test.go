@@ -161,7 +161,7 @@ var damages = map[string]damage{
 	},
 	"empty file": func(*rand.Rand, string, string) (string, bool) { return "", false },
 	"oversize": func(_ *rand.Rand, _, text string) (string, bool) {
-		return text + "padding: " + strings.Repeat("x", 33<<20) + "\n", true
+		return text + "padding: " + strings.Repeat("x", 9<<20) + "\n", true
 	},
 }
 

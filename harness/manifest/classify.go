@@ -109,7 +109,7 @@ func duplicateProblem(o, loaded Object) Problem {
 }
 
 func invalidObject(o Object, location, text string) Problem {
-	return Problem{Remark: Remark{location, text}, Kind: ProblemInvalid, digest: DigestOf(o.Object)}
+	return Problem{Remark: Remark{location, text}, Kind: ProblemInvalid, IsObject: true, digest: DigestOf(o.Object)}
 }
 
 // normalize sets an object's default namespace and removes the fields that a server adds.

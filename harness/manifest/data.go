@@ -28,6 +28,19 @@ func (o Object) Whole() (Object, error) {
 	return o, nil
 }
 
+// BodyProblem returns why the rest of an object cannot be parsed, if only its metadata was, or nil.
+func (o Object) BodyProblem() *Problem {
+	if o.unparsed == nil {
+		return nil
+	}
+	_, _, err := decode(*o.unparsed)
+	if err == nil {
+		return nil
+	}
+	problem := document{o.Line, *o.unparsed}.problem(o.File, err)
+	return &problem
+}
+
 // Data returns the entries of a ConfigMap or a Secret. It returns false if they are encrypted with
 // SOPS or malformed.
 func (o Object) Data() (map[string]string, bool) {

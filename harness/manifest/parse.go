@@ -133,12 +133,13 @@ func kindOf(line []byte) string {
 // object's name. Other documents are returned unchanged.
 func (d document) headerOnly(namesOnly bool) document {
 	var head []byte
-	kind, within := "", false
+	kind, within, hasVersion := "", false, false
 	for at := 0; at < len(d.text); {
 		line := firstLine(d.text[at:])
 		if at += len(line); line[0] != '#' {
 			if field := topLevelKey(line); field != "" {
 				within = field == "apiVersion" || field == "kind" || strings.EqualFold(field, "metadata")
+				hasVersion = hasVersion || field == "apiVersion"
 				if field == "kind" {
 					kind = kindOf(line)
 				}
@@ -148,7 +149,7 @@ func (d document) headerOnly(namesOnly bool) document {
 			head = append(head, line...)
 		}
 	}
-	if kind == "Secret" && clusterSecretLabel.Match(head) {
+	if !hasVersion || kind == "Secret" && clusterSecretLabel.Match(head) {
 		return d
 	}
 	if slices.Contains(bulkyKinds, kind) ||

@@ -15,6 +15,8 @@ type Problem struct {
 	Kind ProblemKind
 	// MentionsMesh reports that the document may contain an object that configures a service mesh.
 	MentionsMesh bool
+	// IsObject reports that the document was parsed, and is an object with an invalid field.
+	IsObject bool
 	// digest is the hash of the document, if it was read.
 	digest string
 	// isUnidentified becomes Input.IsUnidentified.

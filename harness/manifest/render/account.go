@@ -88,6 +88,8 @@ func (p *planner) account(set *manifest.Set, units map[string]unit) {
 		switch {
 		case in.Kind != "" && !used.files[in.RealPath] && p.isUnlisted(in.RealPath):
 			in.State, in.Reason = manifest.InputIrrelevant, causeUnlistedFile.text
+		case in.Kind != "" && p.flux.unparsable[in.Location()] != "":
+			in.State, in.Reason = manifest.InputUnreadable, p.flux.unparsable[in.Location()]
 		case in.Kind != "":
 		case failed && (in.Line == 0 || in.State == manifest.InputUnreadable || used.files[in.RealPath]):
 			in.State, in.Reason = manifest.InputUnreadable, cmp.Or(failure.Detail, failure.Cause)

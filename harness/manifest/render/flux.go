@@ -36,11 +36,14 @@ type fluxState struct {
 	// builds are the Kustomize builds so far, by name.
 	builds     map[string]*overlay
 	strictness strictness
+	// unparsable has the errors of the ConfigMaps and Secrets whose data cannot be parsed, by location.
+	unparsable map[string]string
 }
 
 func newFluxState() fluxState {
 	return fluxState{handled: map[*unstructured.Unstructured]bool{}, keys: map[string]bool{}, units: map[string]*fluxUnit{},
-		substitutions: map[string]*substitution{}, labels: map[string]int{}, builds: map[string]*overlay{}}
+		substitutions: map[string]*substitution{}, labels: map[string]int{}, builds: map[string]*overlay{},
+		unparsable: map[string]string{}}
 }
 
 // fluxUnit is a planned Kustomization or HelmRelease.
@@ -239,8 +242,16 @@ func sharedElements(a, b string) int {
 // fluxData returns a ConfigMap or a Secret with its entries. The entries are nil if it is missing or
 // encrypted.
 func (p *planner) fluxData(from manifest.Object, ref fluxReference) (source *manifest.Object, data map[string]string) {
-	if source = p.fluxLookup(from, ref); source != nil {
-		data, _ = source.Data()
+	source = p.fluxLookup(from, ref)
+	if source == nil {
+		return nil, nil
+	}
+	data, readable := source.Data()
+	if !readable {
+		if problem := source.BodyProblem(); problem != nil && !slices.Contains(p.found.Problems, *problem) {
+			p.found.Problems = append(p.found.Problems, *problem)
+			p.flux.unparsable[source.Location()] = problem.Text
+		}
 	}
 	return source, data
 }
@@ -260,5 +271,13 @@ func (p *planner) reportFlux(o manifest.Object, failed *sourceError) {
 		return
 	}
 	label, _ := p.fluxLabel(o)
-	p.report(failed.at(p.fieldLocation(o, failed.field...), label, failed.detail, o.Object["spec"]))
+	source := failed.at(p.fieldLocation(o, failed.field...), label, failed.detail, o.Object["spec"])
+	source.Namespace = manifest.StringAt(o.Object, "spec", "targetNamespace")
+	if isFlux(o, "HelmRelease") {
+		source.Namespace = cmp.Or(source.Namespace, o.GetNamespace())
+	}
+	if failed.cause == causeRemoteChart || failed.cause == causeRemoteRepository {
+		source.Chart = cmp.Or(manifest.StringAt(o.Object, "spec", "chart", "spec", "chart"), manifest.StringAt(o.Object, "spec", "chartRef", "name"))
+	}
+	p.report(source)
 }

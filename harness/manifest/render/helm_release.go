@@ -69,6 +69,11 @@ type missingValueError struct{ *templateError }
 
 func (e missingValueError) Unwrap() error { return e.templateError }
 
+// An invalidObjectError is the error of a template whose output has, for example, a misspelled kind.
+type invalidObjectError struct{ error }
+
+func (e invalidObjectError) Unwrap() error { return e.error }
+
 // missingValue matches Helm's errors for the functions required and fail, and for the use of an
 // unset value. Helm has no error types for these.
 var missingValue = regexp.MustCompile(
@@ -144,6 +149,9 @@ func (r *rendering) output(name, text string) output {
 		first := found.Problems[i]
 		out.err = &templateError{r.templateFile(name),
 			fmt.Sprintf("line %s of the template's output: %s", strings.TrimPrefix(first.Location, name+":"), first.Text)}
+		if first.IsObject {
+			out.err = invalidObjectError{out.err}
+		}
 	}
 	return out
 }

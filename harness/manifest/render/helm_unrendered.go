@@ -77,7 +77,7 @@ func (r *rendering) failure(err error) manifest.UnrenderedSource {
 	}
 	if failed, ok := errors.AsType[*templateError](err); ok {
 		switch location, detail = failed.place, failed.text; {
-		case !r.mayDeployWorkload():
+		case !r.mayDeployWorkload() && !errors.As(err, new(invalidObjectError)):
 			why = causeUnrelatedChart
 		case r.failureCause != nil:
 			why = *r.failureCause
@@ -169,7 +169,9 @@ func (r *rendering) missingDependencies() []manifest.UnrenderedSource {
 				continue
 			}
 			own, _ := valueAt(cloneValue(values), append(strings.Split(c.ChartPath(), ".")[1:], name))
-			out = append(out, d.cause.at(d.location, r.title(), d.detail, d.Name, d.Version, d.Repository, own, values["global"]))
+			source := d.cause.at(d.location, r.title(), d.detail, d.Name, d.Version, d.Repository, own, values["global"])
+			source.Chart = d.Name
+			out = append(out, source)
 		}
 	})
 	return out

@@ -184,6 +184,8 @@ func (l *kustomizeLoader) parse(dir string) *kustomization {
 	k.isEmpty = k.spec.CheckEmpty() != nil
 	if k.isEmpty && k.spec.Kind == "" {
 		k.fail(k.locate(), errEmptyKustomization)
+	} else if wrong := k.spec.EnforceFields(); len(wrong) > 0 {
+		k.fail(k.locate("kind"), errors.New(wrong[0]))
 	}
 	return k
 }
