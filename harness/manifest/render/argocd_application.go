@@ -248,7 +248,12 @@ func (p *planner) reportSource(d *appSource, err error) {
 		e = &sourceError{causeParentDefaults, e.detail, e.field}
 	}
 	d.app.missing = cmp.Or(d.app.missing, "a source of "+d.String())
-	p.report(e.at(d.location(e.field...), d.String(), e.detail, d.layers[0].content, d.destinationNamespace, p.readableValues(d)))
+	source := e.at(d.location(e.field...), d.String(), e.detail, d.layers[0].content, d.destinationNamespace, p.readableValues(d))
+	source.Namespace = d.destinationNamespace
+	if e.cause == causeRemoteChart {
+		source.Chart = cmp.Or(d.Chart, path.Base(d.RepoURL))
+	}
+	p.report(source)
 }
 
 // planSource queues the chart, kustomization or manifests of one source.
