@@ -58,7 +58,7 @@ func TestReview(t *testing.T) {
 		"valid":           {neighbour: hpa},
 		"not a manifest":  {neighbour: "replicas: 3\n"},
 		"large lock file": {neighbour: "packages: " + padding + "\n"},
-		"kustomization":   {neighbour: "resources: [a.yaml]\n", note: "b.yaml:1: this is a kustomization"},
+		"kustomization":   {neighbour: "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [a.yaml]\n", note: "b.yaml:1: this is a kustomization"},
 		"two autoscalers": {neighbour: hpa + "---\n" + hpa,
 			note: "b.yaml:8: HorizontalPodAutoscaler shop/cart is skipped: it is already defined at b.yaml:1"},
 		"syntax error": {neighbour: hpa + "\tminReplicas: 2\n", err: "b.yaml:7: yaml: "},

@@ -232,6 +232,11 @@ func isReckonOutput(dir string, entries []fs.DirEntry) bool {
 // kustomizationFiles are the names that Kustomize accepts for its file.
 var kustomizationFiles = []string{"kustomization.yaml", "kustomization.yml", "Kustomization"}
 
+// mayBeKustomization reports whether a file has a name for a kustomization in any case, or is a stream.
+func mayBeKustomization(name string) bool {
+	return path.Ext(name) == "" || slices.Contains(kustomizationFiles, strings.ToLower(path.Base(name)))
+}
+
 // chartFile marks a directory as a Helm chart.
 const chartFile = "Chart.yaml"
 

@@ -198,8 +198,8 @@ func (f *file) addDocument(d document, values []any, uniqueKeys bool, err error)
 		if errors.Is(err, errChartFile) && path.Ext(f.name) != "" && path.Base(f.name) != chartFile {
 			err = errNoKind // Helm does not read a copy such as Chart.dev.yaml
 		}
-		if errors.Is(err, errKustomization) && path.Ext(f.name) != "" && !slices.Contains(kustomizationFiles, strings.ToLower(path.Base(f.name))) {
-			err = errNoKind // nor does Kustomize read other names
+		if errors.Is(err, errKustomization) && !kindKey.Match(d.text) && !mayBeKustomization(f.name) {
+			err = errNoKind // other tools have the key "resources" too
 		}
 		if err != nil && isCutOff(d.text) {
 			err = errCutOff

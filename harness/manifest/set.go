@@ -119,6 +119,8 @@ type Set struct {
 	// Unrendered lists the sources whose objects are missing from the set. It includes the Problems
 	// that may hide a workload.
 	Unrendered []UnrenderedSource
+	// Suspects are inputs that may be damaged manifests, but may as well be deliberate. Their risk is RiskNone.
+	Suspects []UnrenderedSource
 	// Inputs accounts for every file and document that was read or skipped.
 	Inputs []Input
 	// Digest is a hash of the loaded objects and their locations. It is empty for the result of

@@ -85,6 +85,7 @@ func (p *planner) account(set *manifest.Set, units map[string]unit) {
 	for i := range set.Inputs {
 		in := &set.Inputs[i]
 		failure, failed := failures[in.File]
+		values, isValues := p.files[in.RealPath]
 		switch {
 		case in.Kind != "" && !used.files[in.RealPath] && p.isUnlisted(in.RealPath):
 			in.State, in.Reason = manifest.InputIrrelevant, causeUnlistedFile.text
@@ -95,7 +96,9 @@ func (p *planner) account(set *manifest.Set, units map[string]unit) {
 			in.State, in.Reason = manifest.InputUnreadable, cmp.Or(failure.Detail, failure.Cause)
 		case used.isChartFile(*in):
 			in.State, in.Reason = manifest.InputUsed, "part of a Helm chart"
-		case p.files[in.RealPath] != nil:
+		case isValues && values == nil:
+			in.State, in.Reason = manifest.InputUnreadable, "it is not valid as Helm values"
+		case isValues:
 			in.State, in.Reason = manifest.InputUsed, "Helm values"
 		case p.kustomize.inputs[in.RealPath] != nil:
 			in.State, in.Reason = manifest.InputUsed, "part of a kustomization"
@@ -124,8 +127,7 @@ func (p *planner) isUnlisted(realPath string) bool {
 	return k != nil && k.file != k.dir && k.err == nil && !p.kustomize.named[realPath] && p.kustomize.inputs[realPath] == nil
 }
 
-// suspectInputs returns notes about inputs that may be damaged manifests, but may as well be
-// deliberate. Call it after account.
+// suspectInputs returns the value of manifest.Set.Suspects. Call it after account.
 func (s *Result) suspectInputs(set *manifest.Set, objects []manifest.Object) []manifest.UnrenderedSource {
 	var out []manifest.UnrenderedSource
 	for _, in := range set.Inputs {

@@ -131,7 +131,7 @@ func TestApplicationsAreLocatedInTheirTemplates(t *testing.T) {
 	})
 	files["root/templates/set.yaml"] = strings.ReplaceAll(files["root/templates/set.yaml"], "{{name}}", "a")
 	s := readClone(t, files, Options{}, ".")
-	want := []string{"root/templates/controller.yaml:9: " + causeRemoteChart.text, "root/templates/set.yaml:12: " + causeRemoteChart.text}
+	want := []string{"root/templates/controller.yaml:9: " + causeAddOn.text, "root/templates/set.yaml:12: " + causeRemoteChart.text}
 	if got := gaps(s); !slices.Equal(got, want) {
 		t.Errorf("unrendered %q, want %q", got, want)
 	}

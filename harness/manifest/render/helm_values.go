@@ -77,6 +77,7 @@ func (p *planner) values(name string) (*values, error) {
 	}
 	v, err := readValues(&file{name: name}, text, 1)
 	if err != nil {
+		p.files[real] = nil // for the account of inputs
 		return nil, fmt.Errorf("values file %s", oneLine(err))
 	}
 	v.isWholeFile = true

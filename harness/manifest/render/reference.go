@@ -148,9 +148,6 @@ func (r WorkloadReference) Render() (*manifest.Set, error) {
 		if isFailedBuildOf(u, r.Paths[0]) { // its files lack the patches
 			return nil, errors.New(u.String())
 		}
-		if u.Cause == causeIncomplete.text {
-			continue
-		}
 		isBroken, isFile := u.Risk == manifest.RiskBroken || u.Risk == manifest.RiskUndeployed, u.Name == ""
 		needsRendering = needsRendering || !isFile
 		hasBrokenSource, hasBrokenFile = hasBrokenSource || isBroken && !isFile, hasBrokenFile || isBroken && isFile

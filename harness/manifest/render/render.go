@@ -168,7 +168,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	markAddOns(f.Unrendered)
 	p.markUndeployed(f, s.units)
 	p.account(f, s.units)
-	f.Unrendered = append(f.Unrendered, lists.Unique(s.suspectInputs(f, found.Objects))...)
+	f.Suspects = lists.Unique(s.suspectInputs(f, found.Objects))
 	return f, nil
 }
 
