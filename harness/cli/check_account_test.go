@@ -102,7 +102,7 @@ func TestWhatFailsACheck(t *testing.T) {
 				indented(applicationSpec("path: 'old/{{branch}}'"), 4))}), "", exit.CodeFail, "error unchecked kustomization old/a"},
 		{"an unsafe Rollout that nothing deploys", unsafeRetired, "", exit.CodePass, "not deployed: shop/pay"},
 		{"the Rollout by name", unsafeRetired, "old/a/pay.yaml", exit.CodeFail, "error rollback"},
-		{"the Rollout if Argo CD deploys no workload", with(unsafeRetired, map[string]string{"live/pay.yaml": fluxSource}), "",
+		{"the Rollout if Argo CD deploys no variant of it", with(unsafeRetired, map[string]string{"live/pay.yaml": bystander}), "",
 			exit.CodeFail, "error rollback"},
 		{"a broken Application", with(live, map[string]string{"more/a.yaml": app("path: gone")}), "", exit.CodeFail, "no directory gone"},
 		{"the Application among examples", with(live, map[string]string{"examples/a.yaml": app("path: gone")}), "", exit.CodePass,

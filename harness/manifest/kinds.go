@@ -16,24 +16,25 @@ import (
 type knownGroup struct {
 	name  string
 	kinds []string
-	// others are all remaining kinds of the group. It is nil if the group has too many to list, or
-	// if several projects add kinds to it.
-	others []string
+	// others are further kinds of the group. If isComplete is set, it has no more.
+	others     []string
+	isComplete bool
 }
 
 var knownGroups = []knownGroup{
 	{name: "", kinds: []string{"Service", "PodTemplate", "ConfigMap", "Secret"}},
-	{name: "apps", kinds: []string{"Deployment", "StatefulSet", "ReplicaSet"}, others: []string{"DaemonSet", "ControllerRevision"}},
-	{name: "autoscaling", kinds: []string{"HorizontalPodAutoscaler"}, others: []string{"Scale"}},
-	{name: "policy", kinds: []string{"PodDisruptionBudget"}, others: []string{"PodSecurityPolicy", "Eviction"}},
+	{name: "apps", kinds: []string{"Deployment", "StatefulSet", "ReplicaSet"}, others: []string{"DaemonSet", "ControllerRevision"},
+		isComplete: true},
+	{name: "autoscaling", kinds: []string{"HorizontalPodAutoscaler"}, others: []string{"Scale"}, isComplete: true},
+	{name: "policy", kinds: []string{"PodDisruptionBudget"}, others: []string{"PodSecurityPolicy", "Eviction"}, isComplete: true},
 	{name: "networking.k8s.io", kinds: []string{"Ingress"}},
 	{name: "extensions", kinds: []string{"Ingress"}},
-	{name: "gateway.networking.k8s.io", kinds: []string{"HTTPRoute", "GRPCRoute"}},
+	{name: "gateway.networking.k8s.io", kinds: []string{"HTTPRoute", "GRPCRoute"}, others: []string{"TCPRoute", "TLSRoute", "UDPRoute"}},
 	{name: istio, kinds: []string{"VirtualService", "DestinationRule"}},
 	{name: "keda.sh", kinds: []string{"ScaledObject"}},
 	{name: argo, kinds: []string{"Rollout", "AnalysisTemplate", "ClusterAnalysisTemplate", "Application", "ApplicationSet"}},
-	{name: "kustomize.toolkit.fluxcd.io", kinds: []string{"Kustomization"}, others: []string{}},
-	{name: "helm.toolkit.fluxcd.io", kinds: []string{"HelmRelease"}, others: []string{}},
+	{name: "kustomize.toolkit.fluxcd.io", kinds: []string{"Kustomization"}, isComplete: true},
+	{name: "helm.toolkit.fluxcd.io", kinds: []string{"HelmRelease"}, isComplete: true},
 	{name: "source.toolkit.fluxcd.io", kinds: []string{"GitRepository", "HelmRepository", "OCIRepository", "Bucket", "HelmChart"}},
 }
 
@@ -83,15 +84,15 @@ func misspelledType(o Object) (field string, err error) {
 		nearest := slices.MinFunc(similar, func(a, b string) int { return typoCount(gvk.Kind, a) - typoCount(gvk.Kind, b) })
 		return "kind", fmt.Errorf("unknown kind %q, did you mean %q?", gvk.Kind, nearest)
 	}
-	if group.others != nil {
+	if group.isComplete {
 		return "kind", fmt.Errorf("unknown kind %q; the group %s has %s", gvk.Kind, group.name,
 			strings.Join(slices.Concat(group.kinds, group.others), ", "))
 	}
 	return "", nil
 }
 
-// maxTypos is less than the distance between any two real kinds of one group, and between any two
-// real groups that share a kind.
+// maxTypos is the edit distance up to which a name counts as misspelled. A real kind that is this
+// close to a known one must be among its group's others.
 const maxTypos = 2
 
 func isTypoOf(got, want string) bool {

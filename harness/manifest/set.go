@@ -41,7 +41,7 @@ type Object struct {
 	// HasOnlyChartDefaults is set if the object was rendered with a chart's default values, because the
 	// repository does not show the values that it is deployed with.
 	HasOnlyChartDefaults bool
-	// IsUndeployed is set if Argo CD or Flux deploys other workloads of the repository, but not this object.
+	// IsUndeployed is set for an example, or an unused variant of a workload that Argo CD or Flux deploys.
 	IsUndeployed bool
 	// StandInReleaseName is set if the object was rendered with its chart's name as the release name,
 	// and Helm would reject that name. Fields that contain it have other values when deployed.

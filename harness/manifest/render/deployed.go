@@ -59,7 +59,7 @@ func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deploy
 }
 
 // asideDir matches the directories for examples and for what is no longer in use.
-var asideDir = regexp.MustCompile(`(?i)(^|/)_?(examples?|samples?|demos?|docs|archived?|deprecated|backups?)/`)
+var asideDir = regexp.MustCompile(`(?i)(^|/)_?(examples?|samples?|demos?|docs|archived?|retired|deprecated|backups?)/`)
 
 // isAside reports whether a file is an example or a record, and was not named by the user. Nobody is
 // assumed to apply such a file.
@@ -170,7 +170,6 @@ func (d deployedFiles) covers(file string) bool {
 // markUndeployed marks the workloads and the broken sources that nothing deploys.
 func (p *planner) markUndeployed(set *manifest.Set, units map[string]unit) {
 	d := p.deployedFiles(set, units)
-	covers := memoized(d.covers)
 	isGitOps := len(d.units) > 0
 	for i, u := range set.Unrendered {
 		if u.Risk != manifest.RiskBroken {
@@ -178,17 +177,31 @@ func (p *planner) markUndeployed(set *manifest.Set, units map[string]unit) {
 		}
 		file := u.File()
 		isUnlisted := u.Name == "" && p.isUnlisted(p.charts.repo.RealPath(file)) && !d.files[p.charts.repo.RealPath(file)]
-		if isUnlisted || (isGitOps || p.isInPublishedChart(file)) && !covers(file) {
+		if isUnlisted || (isGitOps || p.isInPublishedChart(file)) && !d.covers(file) {
 			set.Unrendered[i].Risk = manifest.RiskUndeployed
 		}
 	}
-	// If Argo CD and Flux deploy no workload, another tool does.
-	if !slices.ContainsFunc(workloadsOf(set), func(o manifest.Object) bool { return d.units[o.RenderingID] }) {
-		return
+	if isGitOps {
+		d.markUndeployedWorkloads(set, units)
 	}
+}
+
+// markUndeployedWorkloads marks the examples, and the unused variants of deployed workloads. Another
+// tool may well deploy any other workload, so its errors must stay errors.
+func (d deployedFiles) markUndeployedWorkloads(set *manifest.Set, units map[string]unit) {
+	type kindAndName struct{ kind, name string }
+	deployed := map[kindAndName]bool{}
+	for _, o := range workloadsOf(set) {
+		if d.units[o.RenderingID] {
+			deployed[kindAndName{o.GetKind(), o.GetName()}] = true
+		}
+	}
+	covers := memoized(d.covers)
 	for _, objects := range [][]manifest.Object{set.Rollouts, set.DuplicateRollouts, set.Workloads} {
 		for i, o := range objects {
-			objects[i].IsUndeployed = !d.units[o.RenderingID] && !covers(rootFile(o, units[o.RenderingID]))
+			file := rootFile(o, units[o.RenderingID])
+			isSpare := deployed[kindAndName{o.GetKind(), o.GetName()}] || d.isAside(file)
+			objects[i].IsUndeployed = isSpare && !d.units[o.RenderingID] && !covers(file)
 		}
 	}
 }

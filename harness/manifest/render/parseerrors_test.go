@@ -23,7 +23,7 @@ func TestMalformedSourcesGetOneLocatedError(t *testing.T) {
 		"an empty target": {kustomization("resources: [web.yaml]\nreplacements: [{source: {kind: Rollout}, targets: [null]}]"),
 			"k/kustomization.yaml:1", "look for an empty list item"},
 		"a resource without a name": {mergeFiles(kustomization("resources: [web.yaml]"),
-			map[string]string{"k/web.yaml": "apiVersion: apps/v1\nkind: Deployment\n"}), "k/kustomization.yaml:1", ": web.yaml: missing metadata.name"},
+			map[string]string{"k/web.yaml": "apiVersion: apps/v1\nkind: Deployment\n"}), "k/web.yaml:1", "ends before its metadata"},
 		"two kustomization files": {mergeFiles(kustomization("resources: [web.yaml]"),
 			map[string]string{"k/kustomization.yml": "resources: [web.yaml]\n"}), "k/kustomization.yaml:1", "also has kustomization.yml"},
 		"documents in UTF-16": {mergeFiles(kustomization("resources: [web.yaml]"),
