@@ -21,6 +21,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -129,8 +130,11 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	if err := a.newResolver(ctx, false).Replace(scenario.ArgoRollouts, &f.from, &f.version); err != nil {
 		return exit.UsageError(err)
 	}
+	f.Progress = &parallel.Progress{}
+	stopWatching := a.newStatus().Watch(f.Progress)
 	r, err := check.Repository(ctx, check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from,
 		Against: f.against, BaselineFile: f.baseline, FaultSearchDuration: f.deep, FailOn: findings.Severity(f.failOn), Strict: f.strict})
+	stopWatching()
 	if err != nil {
 		return err
 	}

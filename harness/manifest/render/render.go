@@ -61,6 +61,8 @@ type Options struct {
 	// RenderCPULimit is the CPU time that one release or one Kustomize build may take. Zero selects a
 	// default, which depends on the size of a chart.
 	RenderCPULimit time.Duration
+	// Progress, if not nil, receives the steps of reading.
+	Progress *parallel.Progress
 }
 
 // Result holds rendered objects and can trace their fields to files.
@@ -215,7 +217,7 @@ func (s *Result) renderAll(ctx context.Context, paths []string, o Options) (*pla
 func (s *Result) render(ctx context.Context, all []unit, found *manifest.ParseResult) ([]manifest.Object, error) {
 	made := make([][]output, len(all))
 	errs := make([]error, len(all))
-	parallel.For(len(all), func(i int) {
+	s.input.Options.Progress.For("rendering", len(all), func(i int) {
 		if ctx.Err() == nil {
 			made[i], errs[i] = all[i].objects()
 		}

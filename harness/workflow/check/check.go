@@ -37,6 +37,8 @@ type Options struct {
 	ReferenceTo func(o manifest.Object) render.WorkloadReference
 	// FixSource is where the manifests were read. If it is nil, fixes are not verified and have no diffs.
 	FixSource *render.Result
+	// Progress, if not nil, receives the steps of the check.
+	Progress *parallel.Progress
 }
 
 // rolloutEntry is one Rollout to check.
@@ -58,6 +60,7 @@ func Run(f *manifest.Set, o Options) *findings.Report {
 
 // evaluateRules returns the findings of all rules, with fixes that are only proposed.
 func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
+	w.Progress.Begin("checking Rollouts")
 	invalid, f := w.specFindings(f)
 	groups := groupRollouts(f)
 	simulated := w.modelFindings(groups)
@@ -70,6 +73,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 		w.workloadFindings(f),
 	)
 	if w.FaultSearchDuration > 0 {
+		w.Progress.Begin("searching for unsafe sequences")
 		found = append(found, w.searchFindings(groups)...)
 	}
 	for i := range found {

@@ -116,6 +116,7 @@ type revision struct {
 }
 
 func readRevision(ctx context.Context, paths []string, o render.Options) (*revision, error) {
+	o.Progress.Begin("reading files")
 	source, err := render.Read(ctx, paths, o)
 	if errors.As(err, new(manifest.NoWorkloadError)) {
 		return &revision{objects: &manifest.Set{}, emptyErr: err}, nil
@@ -145,7 +146,7 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 	selected := v.selectVersion(version)
 	o := Options{ArgoRolloutsVersion: selected.version, VersionSource: selected.source,
 		FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
-		FixSource: fixSource}
+		FixSource: fixSource, Progress: q.Render.Progress}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 	}

@@ -13,7 +13,6 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/plural"
 )
 
@@ -49,7 +48,7 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 		}
 	}
 	v := &fixVerifier{w, f, sync.OnceValue(func() pdbIndex { return workloadsByPDB(f) })}
-	parallel.For(len(trials), func(i int) { v.run(trials[i]) })
+	w.Progress.For("verifying fixes", len(trials), func(i int) { v.run(trials[i]) })
 	for i, one := range found {
 		for _, p := range one.proposed {
 			fix := findings.Fix{Description: p.description, Cost: p.cost}

@@ -7,7 +7,6 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/parallel"
 )
 
 // warnings returns the unknown and duplicated fields of workloads, autoscalers and
@@ -15,7 +14,7 @@ import (
 func (w *reportBuilder) warnings(f *manifest.Set) []findings.Warning {
 	objects := slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads, f.AutoscalersAndPDBs)
 	found := make([][]findings.Warning, len(objects))
-	parallel.For(len(objects), func(i int) {
+	w.Progress.For("looking for unknown fields", len(objects), func(i int) {
 		for _, field := range objects[i].FieldWarnings() {
 			at := w.LocateField(objects[i], field.Field)
 			found[i] = append(found[i],

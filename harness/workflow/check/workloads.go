@@ -79,7 +79,7 @@ func readPodOwners(f *manifest.Set) []podOwner {
 func (w *reportBuilder) workloadFindings(f *manifest.Set) []ruleFinding {
 	all := readPodOwners(f)
 	found := make([][]ruleFinding, len(all))
-	parallel.For(len(all), func(i int) { found[i] = w.workload(all[i]) })
+	w.Progress.For("checking workloads", len(all), func(i int) { found[i] = w.workload(all[i]) })
 	for _, o := range all {
 		w.report.AddCaveats(rolloutOf(o.Object).Manifest, statefulSetNotes(o)...)
 	}
