@@ -7,38 +7,107 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// RespectIgnoreDifferences makes Argo CD apply ignoreDifferences to syncs. Without it, they only affect the diff
-// (https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/#respect-ignore-differences-configs).
-const RespectIgnoreDifferences = "RespectIgnoreDifferences=true"
+// Ignoring tells whether a GitOps tool ignores a field. A greater value ignores more.
+type Ignoring int
 
-// SyncKeepsReplicas reports whether the Application that deploys a workload leaves spec.replicas alone.
+const (
+	// NotIgnored is for a field that no rule covers.
+	NotIgnored Ignoring = iota
+	// MaybeIgnored is for a field that only a rule which Reckon cannot evaluate may cover.
+	MaybeIgnored
+	// Ignored is for a field that a rule covers.
+	Ignored
+)
+
+// autoscalerManager is the field manager that sets spec.replicas for an autoscaler.
+const autoscalerManager = "kube-controller-manager"
+
+// ReplicasPath is the path of a workload's replica count.
+var ReplicasPath = []string{"spec", "replicas"}
+
+// SyncKeepsReplicas reports whether the GitOps tool that deploys a workload leaves spec.replicas alone.
 func SyncKeepsReplicas(o Object) bool {
-	return o.Application != nil && IgnoresReplicas(o) && slices.Contains(SyncOptions(*o.Application), any(RespectIgnoreDifferences))
+	return SyncPolicyOf(o).KeepsIgnoredFields && IgnoreRulesOf(o).IgnoresReplicas(o) == Ignored
 }
 
-// SyncOptions returns the sync options of an Application.
-func SyncOptions(app Object) []any {
-	options, _ := MapAt(app.Object, "spec", "syncPolicy")["syncOptions"].([]any)
-	return options
+// IgnoreRules are the rules by which a GitOps tool ignores fields of one object.
+type IgnoreRules struct {
+	patterns []fieldPattern
+	// Managers are the field managers whose fields are ignored.
+	Managers []string
 }
 
-// IgnoresReplicas reports whether an entry of the Application's ignoreDifferences covers the
-// workload's spec.replicas.
-func IgnoresReplicas(o Object) bool {
-	return slices.ContainsFunc(IgnoredFieldsOf(o).Paths, func(path []string) bool {
-		return slices.Equal(path, replicasPath) || slices.Equal(path, replicasPath[:1])
-	})
+// IgnoreRulesOf returns the rules that apply to o. They come from its Application and from Argo CD's
+// settings, or from its Flux Kustomization or HelmRelease.
+func IgnoreRulesOf(o Object) (out IgnoreRules) {
+	if o.Application != nil {
+		return argoIgnoreRules(o)
+	} else if o.Flux == nil {
+		return out
+	}
+	spec := MapAt(o.Flux.Object, "spec")
+	if o.Flux.GetKind() == "HelmRelease" {
+		spec = MapAt(spec, "driftDetection")
+	}
+	for _, e := range MapsIn(spec, "ignore") {
+		if fluxTargets(MapAt(e, "target"), o) {
+			out.patterns = append(out.patterns, lists.Map(StringsAt(e, "paths"), parseJSONPointer)...)
+		}
+	}
+	if optsOutOfFlux(o) {
+		out.patterns = append(out.patterns, fieldPattern{})
+	}
+	return out
 }
 
-var replicasPath = []string{"spec", "replicas"}
+func argoIgnoreRules(o Object) (out IgnoreRules) {
+	entries := MapsIn(MapAt(o.Application.Object, "spec"), "ignoreDifferences")
+	if o.ArgoCD != nil {
+		entries = append(entries, o.ArgoCD.ignoreDifferences...)
+	}
+	for _, e := range entries {
+		if !selectsObject(e, o) {
+			continue
+		}
+		for _, pointer := range StringsAt(e, "jsonPointers") {
+			if strings.TrimSpace(pointer) != "" { // only Flux takes the empty pointer for the whole object
+				out.patterns = append(out.patterns, parseJSONPointer(pointer))
+			}
+		}
+		for _, expression := range StringsAt(e, "jqPathExpressions") {
+			out.patterns = append(out.patterns, parseJQPath(expression)...)
+		}
+		out.Managers = append(out.Managers, StringsAt(e, "managedFieldsManagers")...)
+	}
+	return out
+}
+
+// IgnoresPath tells whether the rules' paths cover a field of an object with the given content.
+func (r IgnoreRules) IgnoresPath(content map[string]any, field []string) Ignoring {
+	out := NotIgnored
+	for _, p := range r.patterns {
+		out = max(out, p.covers(content, field))
+	}
+	return out
+}
+
+// IgnoresReplicas tells whether the rules cover the spec.replicas that an autoscaler sets in o.
+func (r IgnoreRules) IgnoresReplicas(o Object) Ignoring {
+	if slices.Contains(r.Managers, autoscalerManager) {
+		return Ignored
+	}
+	return r.IgnoresPath(o.Object, ReplicasPath)
+}
 
 // EveryItem stands for each index of a list in a path of IgnoredFields.
 const EveryItem = "[]"
 
-// IgnoredFields holds what an Application's ignoreDifferences says about one object.
+// IgnoredFields holds the fields of one object that its GitOps tool always ignores.
 type IgnoredFields struct {
 	// Paths holds the keys and list indexes that lead to each field.
 	Paths [][]string `json:"paths"`
@@ -46,31 +115,17 @@ type IgnoredFields struct {
 	AppliesToSyncs bool `json:"appliesToSyncs,omitempty"`
 }
 
-// plainJQPath matches expressions such as .spec.http[].route[0].weight.
-var plainJQPath = regexp.MustCompile(`^(\.[\w-]+|\[[0-9]*\])+$`)
-
-// IgnoredFieldsOf returns the fields of o that its Application ignores. It evaluates JSON pointers and
-// jq expressions that are plain paths. Of the field managers it knows kube-controller-manager, which
-// sets spec.replicas for an autoscaler.
-func IgnoredFieldsOf(o Object) (out IgnoredFields) {
-	if o.Application == nil {
-		return out
+// IgnoredFieldsOf returns the rules of o that are plain paths. Of the field managers it knows the one
+// that sets spec.replicas for an autoscaler.
+func IgnoredFieldsOf(o Object) IgnoredFields {
+	rules, out := IgnoreRulesOf(o), IgnoredFields{AppliesToSyncs: SyncPolicyOf(o).KeepsIgnoredFields}
+	for _, p := range rules.patterns {
+		if keys, isPlain := p.plainPath(); isPlain {
+			out.Paths = append(out.Paths, keys)
+		}
 	}
-	out.AppliesToSyncs = slices.Contains(SyncOptions(*o.Application), any(RespectIgnoreDifferences))
-	for _, e := range MapsIn(MapAt(o.Application.Object, "spec"), "ignoreDifferences") {
-		if !selectsObject(e, o) {
-			continue
-		}
-		for _, pointer := range trimmedItems(e, "jsonPointers") {
-			keys := strings.Split(strings.TrimPrefix(pointer, "/"), "/")
-			out.Paths = append(out.Paths, lists.Map(keys, strings.NewReplacer("~1", "/", "~0", "~").Replace))
-		}
-		for _, expression := range lists.Filter(trimmedItems(e, "jqPathExpressions"), plainJQPath.MatchString) {
-			out.Paths = append(out.Paths, strings.Fields(strings.NewReplacer("[]", " "+EveryItem, ".", " ", "[", " ", "]", "").Replace(expression)))
-		}
-		if slices.Contains(trimmedItems(e, "managedFieldsManagers"), "kube-controller-manager") {
-			out.Paths = append(out.Paths, replicasPath)
-		}
+	if slices.Contains(rules.Managers, autoscalerManager) {
+		out.Paths = append(out.Paths, ReplicasPath)
 	}
 	return out
 }
@@ -86,11 +141,39 @@ func selectsObject(e map[string]any, o Object) bool {
 		cmp.Or(StringAt(e, "namespace"), o.GetNamespace()) == o.GetNamespace()
 }
 
-// trimmedItems returns a list of paths without spaces around them and without jq's optional markers.
-func trimmedItems(e map[string]any, field string) []string {
-	items, _ := e[field].([]any)
-	return lists.Map(items, func(item any) string {
-		text, _ := item.(string)
-		return strings.ReplaceAll(strings.TrimSpace(text), "?", "")
-	})
+// fluxTargets reports whether the target of a Flux ignore rule selects o. Names are regular
+// expressions, and a missing field matches everything.
+func fluxTargets(target map[string]any, o Object) bool {
+	kind := o.GroupVersionKind()
+	if o.WrittenAPIVersion != "" {
+		kind.Version = path.Base(o.WrittenAPIVersion)
+	}
+	for field, value := range map[string]string{
+		"group": kind.Group, "version": kind.Version, "kind": kind.Kind, "name": o.GetName(), "namespace": o.GetNamespace(),
+	} {
+		matches, _ := regexp.MatchString("^(?:"+cmp.Or(StringAt(target, field), ".*")+")$", value) // a malformed one matches nothing
+		if !matches {
+			return false
+		}
+	}
+	selects := func(field string, set labels.Set) bool {
+		selector, err := labels.Parse(StringAt(target, field))
+		return err == nil && selector.Matches(set)
+	}
+	return selects("labelSelector", o.GetLabels()) && selects("annotationSelector", o.GetAnnotations())
+}
+
+// FluxApplyPolicyKey is the annotation or label that tells a Flux Kustomization when to apply an object.
+const FluxApplyPolicyKey = "kustomize.toolkit.fluxcd.io/ssa"
+
+// optsOutOfFlux reports whether a label or annotation stops Flux from correcting an existing object.
+func optsOutOfFlux(o Object) bool {
+	has := func(key, value string) bool {
+		return strings.EqualFold(o.GetLabels()[key], value) || strings.EqualFold(o.GetAnnotations()[key], value)
+	}
+	if o.Flux.GetKind() == "HelmRelease" {
+		return has("helm.toolkit.fluxcd.io/driftDetection", "disabled")
+	}
+	return has(FluxApplyPolicyKey, "IfNotPresent") || has(FluxApplyPolicyKey, "Ignore") ||
+		has("kustomize.toolkit.fluxcd.io/reconcile", "disabled")
 }

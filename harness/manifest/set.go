@@ -33,6 +33,10 @@ type Object struct {
 	DeployedAs string
 	// Application is the Argo CD Application that deploys the object, or nil.
 	Application *Object
+	// ArgoCD holds the settings that apply to the Application. It is nil if the files have none.
+	ArgoCD *ArgoCDSettings
+	// Flux is the Flux Kustomization or HelmRelease that deploys the object, or nil.
+	Flux *Object
 	// IsPlainManifest reports that an Application deploys the object as it is written in File.
 	IsPlainManifest bool
 	// PartialReason names what is missing from the overlay or release that deploys the object, such as

@@ -1,13 +1,29 @@
 package manifest
 
 import (
+	"cmp"
 	"path"
 	"slices"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // referableKinds are the kinds that a Rollout or an autoscaler can refer to.
 var referableKinds = []string{"Service", "Ingress", "VirtualService", "DestinationRule", "AnalysisTemplate",
 	"ClusterAnalysisTemplate", "Rollout", "Deployment", "StatefulSet", "ReplicaSet", "PodTemplate"}
+
+// routerKinds are the further kinds in which a traffic router of Argo Rollouts sets weights.
+var routerKinds = []string{"HTTPRoute", "GRPCRoute", "TCPRoute", "TLSRoute", "TraefikService", "ApisixRoute", "VirtualRouter",
+	"HTTPProxy", "Route", "ServiceSplitter"}
+
+func isFlaggerCanary(o Object) bool {
+	return o.GetKind() == "Canary" && o.GroupVersionKind().Group == "flagger.app"
+}
+
+// isReadOnDemand reports whether a rule may read the spec of an object of which only the metadata is parsed at first.
+func isReadOnDemand(o Object) bool {
+	return slices.Contains(routerKinds, o.GetKind()) || isFlaggerCanary(o) || o.GetKind() == "ArgoCD"
+}
 
 // unit identifies objects that are deployed together: all sources of an Application, one rendering,
 // or the plain manifests of one directory.
@@ -33,26 +49,64 @@ type unitAndKind struct {
 
 type kindAndName struct{ kind, name string }
 
-// referableIndex holds every object of referableKinds, duplicates included.
+// referableIndex holds every object of referableKinds and routerKinds, duplicates included.
 type referableIndex struct {
 	byUnit map[unitAndKind][]Object
 	byName map[kindAndName][]Object
+	// canaries holds Flagger's Canaries by their target.
+	canaries map[kindAndName][]Object
 }
 
 func newReferableIndex(all []Object) referableIndex {
-	index := referableIndex{map[unitAndKind][]Object{}, map[kindAndName][]Object{}}
+	index := referableIndex{map[unitAndKind][]Object{}, map[kindAndName][]Object{}, map[kindAndName][]Object{}}
 	for _, o := range all {
-		kind := o.GetKind()
-		if !slices.Contains(referableKinds, kind) {
-			continue
+		kind, group := o.GetKind(), o.GroupVersionKind().Group
+		if isFlaggerCanary(o) {
+			index.addCanary(o)
 		}
-		if group := o.GroupVersionKind().Group; group != groups[kind] && group != "apps" && group != "extensions" {
-			continue // such as a Knative Service
+		isUsualGroup := group == groups[kind] || group == "apps" || group == "extensions" // unlike that of a Knative Service
+		isReferable := slices.Contains(referableKinds, kind) && isUsualGroup || slices.Contains(routerKinds, kind)
+		if !isReferable {
+			continue
 		}
 		inUnit, named := unitAndKind{unitOf(o), kind}, kindAndName{kind, o.GetName()}
 		index.byUnit[inUnit], index.byName[named] = append(index.byUnit[inUnit], o), append(index.byName[named], o)
 	}
 	return index
+}
+
+func (index referableIndex) addCanary(o Object) {
+	whole, _ := o.Whole() // a Canary that cannot be read has no target
+	ref := MapAt(whole.Object, "spec", "targetRef")
+	target := kindAndName{cmp.Or(StringAt(ref, "kind"), "Deployment"), StringAt(ref, "name")}
+	index.canaries[target] = append(index.canaries[target], o)
+}
+
+// IsManagedByFlagger reports whether a workload is the target of a Flagger Canary.
+func (f *Set) IsManagedByFlagger(w Object) bool {
+	return f.chooseFor(w, w.GetNamespace(), f.referable.canaries[kindAndName{w.GetKind(), w.GetName()}]) != nil
+}
+
+// Find returns the object that a workload means by a reference, or nil. The kind must be one that a
+// Rollout can refer to.
+func (f *Set) Find(w Object, ref Reference) *Object {
+	return f.chooseFor(w, ref.Namespace, f.Named(ref.Kind, ref.Name))
+}
+
+// chooseFor returns the candidate in a namespace that belongs to the environment of a workload, or nil.
+// One from another source belongs to it if the files have only one such object and one such workload.
+func (f *Set) chooseFor(w Object, namespace string, candidates []Object) *Object {
+	of := lists.Filter(candidates, func(o Object) bool { return cmp.Or(o.GetNamespace(), namespace) == namespace })
+	i := nearestObject(len(of), func(i int) Object { return of[i] }, w)
+	if i < 0 {
+		return nil
+	}
+	o := &of[i]
+	isElsewhere := o.Application != nil && w.Application != nil && destinationCluster(o.Application) != destinationCluster(w.Application)
+	if f.sameEnvironment(*o, w) || len(of) == 1 && len(f.filesByName[w.String()]) == 1 && !isElsewhere {
+		return o
+	}
+	return nil
 }
 
 // DeployedWith returns the objects of a kind that are deployed with o, in any namespace. The kind

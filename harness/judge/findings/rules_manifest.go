@@ -74,11 +74,31 @@ var manifestRules = []Rule{
 		Remedy: "Add a replica, use maxUnavailable: 1, or select the pods with only one PodDisruptionBudget.",
 	},
 	{
+		ID: "drain-spread", Title: "A strict topology spread blocks node drains",
+		Explanation: "A cordoned node still counts for a spread over kubernetes.io/hostname with DoNotSchedule. As it empties, the other " +
+			"nodes exceed maxSkew, so replacements stay Pending and the PodDisruptionBudget refuses further evictions. It is a " +
+			"warning, because enough nodes prevent it, and so does a node that is added during the drain. The finding gives the " +
+			"largest number of nodes on which it happens.",
+		Remedy: "Set nodeTaintsPolicy: Honor in the constraint, or use whenUnsatisfiable: ScheduleAnyway.",
+	},
+	{
 		ID: "apply", Title: "Applying the manifest undoes the autoscaler",
 		Explanation: "The manifest sets spec.replicas although an autoscaler manages it. Each apply or sync resets the " +
 			"count, and the remaining pods take all the load until the autoscaler reacts.",
-		Remedy: "Remove spec.replicas when traffic is low: the first apply without it scales to 1 replica. With Argo CD, " +
-			"list /spec/replicas under ignoreDifferences and add the sync option RespectIgnoreDifferences=true instead.",
+		Remedy: "With Argo CD, list /spec/replicas under ignoreDifferences, in the Application or in argocd-cm, and add the sync " +
+			"option RespectIgnoreDifferences=true. With a Flux Kustomization, list it under spec.ignore. Otherwise remove " +
+			"spec.replicas as the rule replicas-removed describes: the first apply without it scales to 1 replica.",
+	},
+	{
+		ID: "self-heal", Title: "Argo CD or Flux resets a Rollout's weights or selectors",
+		Explanation: "Argo Rollouts writes weights and routes into your route objects, and a pod template hash into Service selectors " +
+			"and DestinationRule subsets. It is an error if Argo CD's selfHeal, a Flux Kustomization or a HelmRelease's drift " +
+			"detection reverts them, because the two controllers then fight during every update. The hash counts only if Git sets " +
+			"it, or with server-side apply, which owns a selector as a whole. It is a warning if only an automatic sync of another " +
+			"commit reverts them.",
+		Remedy: "With Argo CD, list the fields under ignoreDifferences and add the sync option RespectIgnoreDifferences=true. If " +
+			"argocd-cm already ignores them, pass it as another path. With Flux, list them under spec.ignore or " +
+			"spec.driftDetection.ignore, or annotate the objects with kustomize.toolkit.fluxcd.io/ssa: IfNotPresent.",
 	},
 	{
 		ID: "stop", Title: "A pod does not stop cleanly",
@@ -95,6 +115,16 @@ var manifestRules = []Rule{
 			"skip all steps, and leave the old ReplicaSet running. Kustomize's commonLabels also edits selectors.",
 		Remedy: "Add new labels only to the pod template, or deploy the workload under a new name and delete the old " +
 			"one afterwards.",
+	},
+	{
+		ID: "replicas-removed", Title: "A change removes spec.replicas from a running workload",
+		Explanation: "With --against, Reckon reports a workload that had spec.replicas and no longer has it. The apply deletes the " +
+			"field, so the workload falls to the default of 1 replica until its autoscaler reacts. With server-side apply it is a " +
+			"warning, because the field stays if the autoscaler wrote it last. It is not reported if Argo CD or Flux keeps the live " +
+			"value, or if spec.replicas was 1.",
+		Remedy: "Let Argo CD or Flux ignore /spec/replicas, as for the rule apply. With kubectl apply, first delete the field with " +
+			"kubectl apply edit-last-applied. With server-side apply, first apply only that field with another --field-manager. " +
+			"Reckon cannot see these two steps, so then accept the finding with the comment # reckon.dev/accept: replicas-removed: REASON.",
 	},
 	{
 		ID: "unchecked", Title: "A workload or source could not be checked",

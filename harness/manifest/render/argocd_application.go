@@ -42,6 +42,8 @@ type argoState struct {
 	// pendingSets are the ApplicationSets that are not expanded yet.
 	pendingSets []manifest.Object
 	clusters    []appset.Cluster
+	// settings is nil unless the files configure Argo CD.
+	settings *manifest.ArgoCDSettings
 	// repositories caches repositoryOf by directory.
 	repositories map[string]repository
 	checkouts    *checkoutCache
@@ -160,9 +162,10 @@ func (p *planner) addObjects(objects []manifest.Object) {
 	}
 }
 
-// observe collects what an object tells about clusters and about the controller's version.
+// observe collects what an object tells about clusters, Argo CD's settings and the controller's version.
 func (p *planner) observe(o manifest.Object) {
 	p.findPinInObject(o)
+	p.findArgoCDInObject(o)
 	p.flux.observeInstallation(o)
 	if c, ok := appset.ClusterOf(o.Unstructured); ok {
 		others := slices.DeleteFunc(p.argo.clusters, func(known appset.Cluster) bool { return known.Name == c.Name })
@@ -194,6 +197,7 @@ func (p *planner) planApplication(app *application) {
 			continue
 		}
 		p.findPinInSource(d)
+		p.findArgoCDInSource(d)
 		if d.Ref != "" && d.Path == "" && d.Chart == "" {
 			continue // this source only provides values files
 		}

@@ -53,6 +53,11 @@ func (m EditedObjects) Of(o manifest.Object) manifest.Object {
 			o.Application = &edited
 		}
 	}
+	if o.Flux != nil {
+		if edited, ok := m[o.Flux.Unstructured]; ok {
+			o.Flux = &edited
+		}
+	}
 	return o
 }
 

@@ -43,6 +43,7 @@ func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner 
 	p.stages = []func() error{
 		func() error {
 			p.findPinsInFiles()
+			p.findArgoCDInFiles()
 			p.load()
 			p.loadKustomizations()
 			p.reportTools()
@@ -65,6 +66,10 @@ func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner 
 		func() error { return p.fluxStage(true) },
 		func() error { return p.planUnclaimed(func(*loadedChart) bool { return true }) },
 		func() error { return p.fluxStage(true) },
+		func() error {
+			p.linkDeployers()
+			return nil
+		},
 	}
 	return p
 }

@@ -61,6 +61,9 @@ func addChangeFindings(old, now *revision, before, after *findings.Report) {
 		if f, violated := changedSelectorFinding(c, after.ArgoRolloutsVersion); violated {
 			add(f, changedSelectorField(was, o))
 		}
+		if f, violated := removedReplicasFinding(c); violated {
+			add(f, "spec.replicas")
+		}
 	}
 }
 

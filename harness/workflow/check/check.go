@@ -71,6 +71,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 		w.autoscalerFindings(f),
 		simulated,
 		w.workloadFindings(f),
+		w.selfHealFindings(f),
 	)
 	if w.FaultSearchDuration > 0 {
 		w.Progress.Begin("searching for unsafe sequences")
@@ -80,6 +81,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 		found[i].identify()
 		found[i].ReproduceArgs = failingIfUnsafe(found[i].ReproduceArgs)
 	}
+	w.qualifyFlaggerTargets(f, found)
 	return found
 }
 

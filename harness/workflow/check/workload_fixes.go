@@ -53,11 +53,12 @@ func (o podOwner) singleBudgetFixes() []proposedFix {
 	return []proposedFix{{description: "select the pods with only one PodDisruptionBudget", cost: "the other budget no longer protects them"}}
 }
 
-const deleteReplicasCost = "the first apply without spec.replicas scales to 1 pod, so do it when traffic is low"
+const deleteReplicasCost = "the first apply without spec.replicas scales to 1 pod, so do it when traffic is low, or as the rule " +
+	replicasRemovedRuleID + " describes"
 
-// keepReplicasFixes prefers Argo CD's setting, which does not scale the workload down once.
+// keepReplicasFixes prefers the setting of Argo CD or Flux, which does not scale the workload down once.
 func (o podOwner) keepReplicasFixes() (out []proposedFix) {
-	if o.Application != nil {
+	if canIgnoreReplicas(o.Object) {
 		out = append(out, ignoreReplicasFix(o.Object))
 	}
 	return append(out, proposedFix{description: "remove spec.replicas", cost: deleteReplicasCost,

@@ -51,7 +51,7 @@ var workloadRules = []workloadRule{
 	},
 	{
 		rule:    rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at maxReplicas", Scenario: "autoscaled-apply"},
-		applies: podOwner.applyParams, summarize: podOwner.applySummary, doubt: podOwner.removedAutoscalerAPI,
+		applies: podOwner.applyParams, summarize: podOwner.applySummary, doubt: podOwner.applyDoubt,
 		remedies: []remedy{
 			{"replicas", "delete it, when traffic is low: the first apply without it scales to 1 replica", []string{"field=absent"},
 				podOwner.keepReplicasFixes},
@@ -154,6 +154,6 @@ func (o podOwner) drainSummary() string {
 
 func (o podOwner) applySummary() string {
 	replicas, upper := o.intParam("replicas"), o.intParam("maxReplicas")
-	return fmt.Sprintf("Each apply or sync resets the autoscaler's count from up to %d to %s (%.3gx the load per pod).",
-		upper, plural.Count(replicas, "pod"), float64(upper)/float64(replicas))
+	return fmt.Sprintf("Each apply or sync resets the autoscaler's count from up to %d to %s (%.3gx the load per pod).%s",
+		upper, plural.Count(replicas, "pod"), float64(upper)/float64(replicas), argoCDSettingsNote(o.Object))
 }

@@ -99,6 +99,9 @@ func (w *reportBuilder) workload(o podOwner) []ruleFinding {
 			out = append(out, f)
 		}
 	}
+	if f, violated := w.checkSpread(o); violated {
+		out = append(out, f)
+	}
 	if f, violated := w.checkStop(o); violated {
 		out = append(out, f)
 	}

@@ -13,7 +13,7 @@ import (
 // Default sizes of a cluster whose nodes a script disrupts. Each node of a kind cluster is a container,
 // so it gets only the control plane, a worker to drain, and a worker for the replacement pods.
 const (
-	defaultSimulatedNodes = 2 * cluster.Zones
+	DefaultSimulatedNodes = 2 * cluster.Zones
 	defaultContainerNodes = 3
 )
 
@@ -24,7 +24,7 @@ func prepareNodeFaults(cell *Cell, s scenario.Scenario, params any, realTime boo
 	if !needs.DisruptsNodes() {
 		return nil
 	}
-	nodes := defaultSimulatedNodes
+	nodes := DefaultSimulatedNodes
 	if holder, ok := params.(userobjects.Holder); ok && holder.UserObjects() != nil {
 		if err := holder.UserObjects().UseScheduler(); err != nil {
 			return scenario.NewFieldError("script", "%v", err)

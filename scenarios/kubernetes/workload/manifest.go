@@ -409,7 +409,7 @@ func (m *Manifest) readAutoscaler() error {
 			m.assumeMinimum()
 		case manifest.SyncKeepsReplicas(m.object):
 			m.set("field", "spec.replicas", "absent")
-			m.Notes = append(m.Notes, "the Argo CD Application ignores spec.replicas, so a sync does not apply it")
+			m.Notes = append(m.Notes, m.object.Deployer().String()+" ignores spec.replicas, so a sync does not apply it")
 			*m = *m.AtAutoscalerMinimum()
 		default:
 			m.Notes = append(m.Notes,
