@@ -42,10 +42,12 @@ var manifestRules = []Rule{
 			"failureCondition: NaN meets neither, so the measurement is inconclusive.",
 	},
 	{
-		ID: "autoscaler-target", Title: "An autoscaler misses its workload",
+		ID: "autoscaler-target", Title: "An autoscaler misses its workload, or competes for it",
 		Explanation: "The scaleTargetRef of a HorizontalPodAutoscaler or ScaledObject has the wrong kind, API group or name, " +
-			"so the workload keeps a fixed size. This often follows the conversion of a Deployment to a Rollout.",
-		Remedy: "Set scaleTargetRef to the workload's apiVersion, kind and name, and remove the workload's spec.replicas.",
+			"so the workload keeps a fixed size. This often follows the conversion of a Deployment to a Rollout. " +
+			"The rule also reports several autoscalers with the same target, all of which Kubernetes disables (AmbiguousSelector).",
+		Remedy: "Set scaleTargetRef to the workload's apiVersion, kind and name, and remove the workload's spec.replicas. " +
+			"Keep one autoscaler for each workload.",
 	},
 	{
 		ID: "controller-panic", Title: "The spec makes the controller panic",
@@ -63,15 +65,16 @@ var manifestRules = []Rule{
 	{
 		ID: "restart", Title: "A restart or update stops all pods",
 		Explanation: "The update strategy lets the controller stop every pod before a new one is ready, so each update or " +
-			"restart is an outage. Recreate, and maxSurge: 0 with maxUnavailable: 100%, ask for that and are warnings.",
+			"restart is an outage. Recreate, and maxSurge: 0 with maxUnavailable: 100%, ask for that and are info.",
 		Remedy: "Use RollingUpdate with maxUnavailable: 0 and maxSurge: 1. If two pods must never run together, " +
-			"accept the finding.",
+			"use Recreate.",
 	},
 	{
 		ID: "drain", Title: "A PodDisruptionBudget blocks node drains",
 		Explanation: "The eviction API refuses to evict any pod of the workload, so kubectl drain and node upgrades wait " +
-			"forever. Either the budget allows no disruption, or several budgets select the same pods.",
-		Remedy: "Add a replica, use maxUnavailable: 1, or select the pods with only one PodDisruptionBudget.",
+			"forever. Either the budget allows no disruption, or several budgets select the same pods. A workload with an " +
+			"autoscaler is checked at its minimum.",
+		Remedy: "Add a replica or raise the autoscaler's minimum, use maxUnavailable: 1, or select the pods with only one PodDisruptionBudget.",
 	},
 	{
 		ID: "drain-spread", Title: "A strict topology spread blocks node drains",
