@@ -61,7 +61,7 @@ var knownRules = []knownRule{{
 }, {
 	id: "gateway-upstream-span", title: "Gateways trace each upstream request in a span of its own",
 	releases: []string{"1.28.0"}, reference: notes + "spawn-upstream-span-for-gateway.yaml",
-	restore: "PILOT_SPAWN_UPSTREAM_SPAN_FOR_GATEWAY=false",
+	restore: "PILOT_SPAWN_UPSTREAM_SPAN_FOR_GATEWAY=false in releases that still have it",
 	pattern: pattern{path: `\.tracing\.spawn_upstream_span$`, after: "true"},
 }, {
 	id: "no-remaining-metrics", title: "Circuit breakers no longer report their remaining capacity as metrics",
