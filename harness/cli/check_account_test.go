@@ -107,6 +107,8 @@ func TestWhatFailsACheck(t *testing.T) {
 		{"a broken Application", with(live, map[string]string{"more/a.yaml": app("path: gone")}), "", exit.CodeFail, "no directory gone"},
 		{"the Application among examples", with(live, map[string]string{"examples/a.yaml": app("path: gone")}), "", exit.CodePass,
 			"no directory gone"},
+		{"the example beside an Application with any path", with(live, map[string]string{"examples/a.yaml": app("path: gone"),
+			"apps/any.yaml": app("path: {{ path }}")}), "", exit.CodePass, "no directory gone"},
 		{"the Application in an export", with(live, map[string]string{"state.yaml": strings.Replace(app("path: gone"), "name: pay",
 			"name: pay\n  uid: '1'", 1)}), "", exit.CodePass, "no directory gone"},
 		{"another tool's resources", plain("resources: [a]\n"), "", exit.CodePass, ""},

@@ -158,12 +158,14 @@ func (d deployedFiles) addUnresolved(file string) {
 
 // covers reports whether a file is deployed or may be.
 func (d deployedFiles) covers(file string) bool {
-	real := d.p.charts.repo.RealPath(file)
-	if d.files[real] || d.files[d.p.charts.repo.AbsPath(file)] || d.dirs[path.Dir(real)] && !d.isAside(file) {
+	real, isAside := d.p.charts.repo.RealPath(file), d.isAside(file)
+	if d.files[real] || d.files[d.p.charts.repo.AbsPath(file)] || d.dirs[path.Dir(real)] && !isAside {
 		return true
 	}
 	return slices.ContainsFunc(enclosingDirs(real), func(dir string) bool {
-		return d.trees[dir] || d.charts[dir] || d.dirs[dir] && d.p.charts.isChart(dir)
+		// A guess covers examples only if it names their directory.
+		isGuessed := d.trees[dir] && (!isAside || asideDir.MatchString(d.p.pathInRepository(dir)+"/"))
+		return isGuessed || d.charts[dir] || d.dirs[dir] && d.p.charts.isChart(dir)
 	})
 }
 
