@@ -173,6 +173,7 @@ func (d *appSource) applyOverrides(repo *repofs.FS, replaced replacedFiles) erro
 		layer := sourceLayer{file: name, find: textFinder(text, 1)}
 		if err == nil {
 			err = yaml.Unmarshal(text, &layer.content)
+			respellForceString(layer.content)
 		}
 		if d.layers = append(d.layers, layer); err == nil {
 			err = d.decode()
@@ -182,6 +183,17 @@ func (d *appSource) applyOverrides(repo *repofs.FS, replaced replacedFiles) erro
 		}
 	}
 	return nil
+}
+
+// respellForceString corrects the key that Argo CD Image Updater writes to override files. Argo CD
+// ignores the case of keys in them.
+func respellForceString(override map[string]any) {
+	for _, parameter := range manifest.MapsIn(manifest.MapAt(override, "helm"), "parameters") {
+		if value, ok := parameter["forcestring"]; ok {
+			parameter["forceString"] = value
+			delete(parameter, "forcestring")
+		}
+	}
 }
 
 // withFiles returns the source as it is after files were replaced.

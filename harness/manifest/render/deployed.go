@@ -21,7 +21,7 @@ type deployedFiles struct {
 	units map[string]bool
 	// dirs hold deployed files, and trees hold them at any depth. The keys are absolute paths.
 	dirs, trees map[string]bool
-	// exports holds the files with Applications or Flux objects that were exported from a cluster.
+	// exports holds the files with objects that were exported from a cluster.
 	exports map[string]bool
 }
 
@@ -33,10 +33,9 @@ func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deploy
 	}
 	for _, in := range set.Inputs {
 		switch {
-		case !slices.Contains([]string{"Application", "ApplicationSet", "Kustomization", "HelmRelease"}, in.Kind):
 		case in.IsExported:
 			d.exports[in.File] = true
-		case !d.isAside(in.File):
+		case slices.Contains([]string{"Application", "ApplicationSet", "Kustomization", "HelmRelease"}, in.Kind) && !d.isAside(in.File):
 			d.dirs[path.Dir(in.RealPath)] = true // someone applies these, probably with their directory
 		}
 	}
@@ -58,8 +57,8 @@ func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deploy
 	return d
 }
 
-// asideDir matches the directories for examples and for what is no longer in use.
-var asideDir = regexp.MustCompile(`(?i)(^|/)_?(examples?|samples?|demos?|docs|archived?|retired|deprecated|backups?)/`)
+// asideDir matches the directories for examples, for test data and for what is no longer in use.
+var asideDir = regexp.MustCompile(`(?i)(^|/)_?(examples?|samples?|demos?|docs|tests|testdata|fixtures|archived?|retired|deprecated|backups?)/`)
 
 // isAside reports whether a file is an example or a record, and was not named by the user. Nobody is
 // assumed to apply such a file.

@@ -162,7 +162,7 @@ func describeObject(text []byte) string {
 func (p *planner) reportSkippedObjects() {
 	for _, name := range slices.Sorted(maps.Keys(p.flux.substitutions)) {
 		s := p.flux.substitutions[name]
-		p.reportUndefinedVariables(s)
+		failsBuild := p.reportUndefinedVariables(s)
 		slices.Sort(s.skipped)
 		reason, detail := "the values of its variables", "it is checked with the defaults of its variables"
 		if len(s.skipped) > 0 {
@@ -174,7 +174,7 @@ func (p *planner) reportSkippedObjects() {
 			p.report(causeFluxUnsubstituted.at(s.root.locate().String(), name, detail, s.skippedContent()))
 		case s.root == nil && len(s.skipped) > 0:
 			p.reportFlux(s.kustomization, causeFluxVariables.errorAt("spec.postBuild.substituteFrom", "%s", detail))
-		default:
+		case !failsBuild:
 			continue
 		}
 		for i, o := range p.found.Objects {
@@ -201,9 +201,9 @@ func (s *substitution) skippedContent() string {
 // reportUndefinedVariables reports the variables that no source defines. If the files do not show
 // which Flux runs, only a variable in a workload fails the check: an older Flux empties it, which is
 // seldom intended there, and often goes unnoticed in a dashboard.
-func (p *planner) reportUndefinedVariables(s *substitution) {
+func (p *planner) reportUndefinedVariables(s *substitution) (failsBuild bool) {
 	if len(s.undefined) == 0 {
-		return
+		return false
 	}
 	why := causeEmptiedVariable
 	inWorkload := slices.ContainsFunc(s.undefined, func(use variableUse) bool { return use.inWorkload })
@@ -225,4 +225,5 @@ func (p *planner) reportUndefinedVariables(s *substitution) {
 		uses = append(uses[:maxListed], fmt.Sprintf("and %d more", more))
 	}
 	p.reportFlux(s.kustomization, why.errorAt("spec.postBuild", "%s", strings.Join(uses, "; ")))
+	return why == causeUndefinedVariable
 }

@@ -43,14 +43,14 @@ type workloadChange struct {
 
 // addChangeFindings adds the findings to after that come from the step between two revisions, and not
 // from either of them. before and after are the reports of the revisions.
-func addChangeFindings(old, now *revision, before, after *findings.Report) {
+func addChangeFindings(old, now *revision, before, after *findings.Report, strict bool) {
 	pairs, previous := after.PairWorkloads(before), byReference(workloadsOf(old.objects))
 	add := func(f ruleFinding, field string) {
 		if at := now.source.FieldOrigin(f.workload, field); at.File != "" {
 			f.FixLocation, f.FixLineIsShared = findings.Location{File: at.File, Line: max(at.Line, 1)}, at.SharedByReleases
 		}
 		f.identify()
-		after.Add(f.Finding)
+		addFinding(after, f, strict)
 	}
 	for _, o := range workloadsOf(now.objects) {
 		was, existed := previous[pairs[rolloutOf(o)]]

@@ -49,15 +49,22 @@ func (w *reportBuilder) buildReport(f *manifest.Set, found []ruleFinding) *findi
 		}
 	}
 	for _, one := range found {
-		if one.workload.IsUndeployed && one.Severity == findings.SeverityError && !w.Strict {
-			one.Severity = findings.SeverityWarning
-			out.Coverage.Undeployed = append(out.Coverage.Undeployed, findings.WorkloadNote{Workload: one.Workload(), Text: undeployedText})
-		}
-		out.Add(one.Finding)
+		addFinding(out, one, w.Strict)
 		describeGuards(out.GuardDescriptions, w.ArgoRolloutsVersion, one.Finding)
 	}
-	out.Coverage.Undeployed = lists.Unique(out.Coverage.Undeployed)
 	return out
+}
+
+// addFinding adds a finding to a report. An error in a workload that nothing deploys becomes a
+// warning, unless strict is set.
+func addFinding(r *findings.Report, f ruleFinding, strict bool) {
+	if f.workload.IsUndeployed && f.Severity == findings.SeverityError && !strict {
+		f.Severity = findings.SeverityWarning
+		if note := (findings.WorkloadNote{Workload: f.Workload(), Text: undeployedText}); !slices.Contains(r.Coverage.Undeployed, note) {
+			r.Coverage.Undeployed = append(r.Coverage.Undeployed, note)
+		}
+	}
+	r.Add(f.Finding)
 }
 
 const undeployedText = "no Application or Flux object deploys it, so its errors are warnings; " +

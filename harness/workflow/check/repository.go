@@ -82,7 +82,7 @@ func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, erro
 		if !q.Strict { // otherwise every source that is not rendered is an error already
 			r.FailChangedSources(was)
 		}
-		addChangeFindings(old, now, was, r)
+		addChangeFindings(old, now, was, r, q.Strict)
 	}
 	setWrittenNames(r, now)
 	r.AcceptAnnotated(findings.RuleIDs(), now.fileContent)
