@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -68,12 +69,19 @@ var plainVersion = regexp.MustCompile(`^[a-zA-Z0-9.]+$`)
 // kind. An API server rejects such an object, and Reckon would otherwise skip it unnoticed.
 func misspelledType(o Object) (field string, err error) {
 	gvk := o.GroupVersionKind()
+	if slices.Contains(knownKinds, strings.Trim(o.GetKind(), typographicQuotes)) {
+		for _, field := range []string{"apiVersion", "kind"} {
+			if strings.ContainsAny(StringAt(o.Object, field), typographicQuotes) {
+				return field, fmt.Errorf("%s has typographic quotes; remove them", field)
+			}
+		}
+	}
 	if isKnownKind(gvk) || !plainVersion.MatchString(gvk.Version) || placeholder.MatchString(gvk.Kind) {
 		return "", nil
 	}
 	group := groupNamed(gvk.Group)
 	for _, home := range knownGroups {
-		if slices.Contains(home.kinds, gvk.Kind) && (group != nil || isTypoOf(gvk.Group, home.name)) {
+		if slices.Contains(home.kinds, gvk.Kind) && (group != nil || isMistakenGroup(gvk.Group, home.name)) {
 			expected := "the group " + home.name
 			if home.name == "" {
 				expected = "v1"
@@ -95,6 +103,13 @@ func misspelledType(o Object) (field string, err error) {
 	return "", nil
 }
 
+const typographicQuotes = "“”‘’„"
+
+// isMistakenGroup reports whether got is meant to be the API group want, as in apps.k8s.io.
+func isMistakenGroup(got, want string) bool {
+	return isTypoOf(got, want) || got == want+".k8s.io" || want == argo && strings.HasSuffix(got, "."+argo)
+}
+
 // maxTypos is the edit distance up to which a name counts as misspelled. A real kind that is this
 // close to a known one must be among its group's others.
 const maxTypos = 2
@@ -110,23 +125,22 @@ func typoCount(got, want string) int {
 // objectKeys are the top-level keys that identify and define an object.
 var objectKeys = []string{"apiVersion", "kind", "metadata", "spec"}
 
-// miscasedKey returns an error if a document is an object of a known kind, except that one of its
-// objectKeys has the wrong case.
-func miscasedKey(fields map[string]any) error {
+// misspelledKey returns an error if a document is an object of a known kind, except that one of its
+// objectKeys is misspelled.
+func misspelledKey(fields map[string]any) error {
 	var wrong error
 	kind, present := "", 0
 	for _, want := range objectKeys {
-		for key, value := range fields {
-			if !strings.EqualFold(key, want) {
+		key := want
+		if _, isRight := fields[want]; !isRight {
+			if key = keyResembling(fields, want); key == "" {
 				continue
 			}
-			present++
-			if want == "kind" {
-				kind, _ = value.(string)
-			}
-			if _, alsoRight := fields[want]; !alsoRight && wrong == nil {
-				wrong = &documentError{ProblemInvalid, fmt.Sprintf("unknown field %q, did you mean %q?", key, want)}
-			}
+			wrong = &documentError{ProblemInvalid, fmt.Sprintf("unknown field %q, did you mean %q?", key, want)}
+		}
+		present++
+		if want == "kind" {
+			kind, _ = fields[key].(string)
 		}
 	}
 	if present < len(objectKeys)-1 || !slices.Contains(knownKinds, kind) {
@@ -135,22 +149,17 @@ func miscasedKey(fields map[string]any) error {
 	return wrong
 }
 
+// keyResembling returns the first key that is a typo of want, or "".
+func keyResembling(fields map[string]any, want string) string {
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		if isTypoOf(key, want) {
+			return key
+		}
+	}
+	return ""
+}
+
 // knownKindMention matches a top-level kind that is one of knownKinds, in YAML or JSON that may be
 // broken.
 var knownKindMention = regexp.MustCompile(`(?m)^([\t\x{a0}{]*["']?| {1,4}")kind["']? *:[\s\x{a0}]*["']?(` +
 	strings.Join(knownKinds, "|") + `)\b`)
-
-// MissingField returns the field without which no rule reads an object of a known kind, or "". A
-// Rollout or a Flux object that lacks it is reported where it is read.
-func MissingField(o Object) string {
-	gvk := o.GroupVersionKind()
-	switch {
-	case !isKnownKind(gvk) || !isKeptWhole(gvk.Kind) || slices.Contains([]string{"Rollout", "Kustomization", "HelmRelease", "PodTemplate"}, gvk.Kind):
-		return ""
-	case o.Object["spec"] == nil:
-		return "spec"
-	case gvk.Group == "apps" && MapAt(o.Object, "spec", "selector") == nil:
-		return "spec.selector"
-	}
-	return ""
-}

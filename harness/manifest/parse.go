@@ -137,7 +137,11 @@ func (d document) headerOnly(namesOnly bool) document {
 	for at := 0; at < len(d.text); {
 		line := firstLine(d.text[at:])
 		if at += len(line); line[0] != '#' {
-			if field := topLevelKey(line); field != "" {
+			field := topLevelKey(line)
+			if strings.HasPrefix(field, "item") { // a List, whatever its kind says
+				return d
+			}
+			if field != "" {
 				within = field == "apiVersion" || field == "kind" || strings.EqualFold(field, "metadata")
 				hasVersion = hasVersion || field == "apiVersion"
 				if field == "kind" {
@@ -370,7 +374,7 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 	if !ok {
 		return nil, errNotMapping
 	}
-	if err := miscasedKey(fields); err != nil {
+	if err := misspelledKey(fields); err != nil {
 		return nil, err
 	}
 	o := &unstructured.Unstructured{Object: fields}
@@ -386,6 +390,12 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 		return nil, errors.New("the Rollout has no apiVersion; expected " + argo + "/v1alpha1")
 	case (o.GetAPIVersion() == "") != (o.GetKind() == "") && o.GetName() != "" && fields["spec"] != nil:
 		return nil, errors.New("the object has metadata and a spec, but apiVersion or kind is missing")
+	case o.GetAPIVersion() == "v1" && o.GetKind() == "" && o.GetName() != "" && fields["data"] != nil:
+		return nil, &documentError{ProblemInvalid, "kind is missing; expected a kind such as ConfigMap"}
+	case o.GetKind() == "List" && fields["item"] != nil:
+		return nil, &documentError{ProblemInvalid, `unknown field "item", did you mean "items"?`}
+	case o.GetAPIVersion() == "" && o.GetKind() == "" && o.GetName() != "" && fields["spec"] != nil:
+		return nil, errNoHeader
 	case o.GetAPIVersion() == "" || o.GetKind() == "":
 		return nil, errNoKind
 	case o.GetName() == "" && o.GetKind() == "IstioOperator": // istioctl needs no name

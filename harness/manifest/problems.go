@@ -29,7 +29,7 @@ func newProblem(remark Remark, text []byte, err error) Problem {
 	text = bytes.ReplaceAll(text, []byte{0}, nil) // as in UTF-16 without a byte order mark
 	p.Kind, p.MentionsMesh = problemKind(text, err), MentionsMesh(text)
 	_, isParsed := errors.AsType[*documentError](err)
-	p.isUnidentified = p.Kind == ProblemUnrelated && !isParsed && !kindKey.Match(text) && !isTemplate(text)
+	p.isUnidentified = errors.Is(err, errNoHeader) || p.Kind == ProblemUnrelated && !isParsed && !kindKey.Match(text) && !isTemplate(text)
 	return p
 }
 
@@ -93,6 +93,7 @@ func (e *documentError) Error() string { return e.text }
 var (
 	errNotMapping    = &documentError{ProblemUnrelated, "not a Kubernetes object: expected apiVersion, kind and metadata"}
 	errNoKind        = &documentError{ProblemUnrelated, "not a Kubernetes object: apiVersion or kind is missing"}
+	errNoHeader      = &documentError{ProblemUnrelated, "the document has metadata and a spec, but neither apiVersion nor kind"}
 	errKustomization = &documentError{ProblemKustomization, "this is a kustomization; render it first with kustomize build"}
 	errChartFile     = &documentError{ProblemChart, "this is a Helm chart; render it first with helm template"}
 	errCutOff        = &documentError{ProblemInvalid, "the document ends before its metadata"}

@@ -223,7 +223,7 @@ func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
 	}
 	var out []checkRemark
 	for _, same := range groups {
-		r := checkRemark{label: label, at: same[0].Location, limiting: risk != findings.RiskNone}
+		r := checkRemark{label: label, at: same[0].Location, limiting: risk != findings.RiskNone || same[0].IsSuspect}
 		first, remedy := same[0], ""
 		if first.Remedy != "" {
 			remedy = " " + asSentence(first.Remedy)

@@ -55,6 +55,8 @@ type UnrenderedSource struct {
 	Detail string `json:"detail,omitempty"`
 	Remedy string `json:"remedy,omitempty"`
 	Risk   Risk   `json:"risk"`
+	// IsSuspect is set for an input with RiskNone that may be a damaged manifest.
+	IsSuspect bool `json:"suspect,omitempty"`
 	// Digest changes when the repository's part of the source changes.
 	Digest string `json:"digest,omitempty"`
 }

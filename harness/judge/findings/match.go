@@ -30,6 +30,10 @@ func (r *Report) Compare(old *Report, from, to string) {
 		}
 	}
 
+	// A finding that is gone may be in the source that has just become unreadable.
+	if slices.ContainsFunc(r.Diff.Added, func(f Finding) bool { return f.Source != nil && f.Source.Risk == RiskBroken }) {
+		return
+	}
 	reversed := map[WorkloadRef]WorkloadRef{}
 	for now, was := range pairs {
 		reversed[was] = now

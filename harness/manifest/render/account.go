@@ -2,6 +2,7 @@ package render
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -14,8 +15,8 @@ import (
 
 var (
 	causeEmptyFile    = cause{manifest.RiskNone, "the file is empty", ""}
-	causeUnidentified = cause{manifest.RiskNone, "the file cannot be parsed, and names no Kubernetes kind", ""}
-	causeIncomplete   = cause{manifest.RiskNone, "the object is incomplete, so it counts as a patch and is not checked", ""}
+	causeUnidentified = cause{manifest.RiskNone, "the document may be a damaged manifest, but names no Kubernetes kind", ""}
+	causeDefect       = cause{manifest.RiskNone, "an object is not read in full", ""}
 )
 
 // usedFiles holds the real paths of the files and charts that some units read.
@@ -139,11 +140,23 @@ func (s *Result) suspectInputs(set *manifest.Set, objects []manifest.Object) []m
 		}
 	}
 	for _, o := range objects {
-		if field := manifest.MissingField(o); field != "" {
+		if defect := manifest.Defect(o); defect != "" {
+			name := o.GetKind() + " " + o.GetName()
+			if o.DeployedAs != "" && !o.IsPlainManifest { // a patch may be the cause
+				name += " (" + o.DeployedAs + ")"
+			}
 			at := s.FieldOrigin(o, "kind")
-			out = append(out, causeIncomplete.at(manifest.Input{File: at.File, Line: at.Line}.Location(),
-				o.GetKind()+" "+o.GetName(), "it has no "+field))
+			out = append(out, causeDefect.at(manifest.Input{File: at.File, Line: at.Line}.Location(), name, defect))
 		}
+	}
+	return out
+}
+
+// plannedApplications returns the Applications that have a rendered source, which no result holds.
+func (p *planner) plannedApplications() []manifest.Object {
+	var out []manifest.Object
+	for _, name := range slices.Sorted(maps.Keys(p.argo.sources)) {
+		out = append(out, p.argo.sources[name].app.Object)
 	}
 	return out
 }

@@ -218,7 +218,7 @@ func (p *planner) dropOwnedFiles() {
 }
 
 // dropUnlistedFiles removes the manifests that lie beside a kustomization file and that no kustomization
-// lists, because nothing deploys them. Files with a workload get a note.
+// lists, because nothing deploys them. Files with a workload, an autoscaler or a budget get a note.
 func (p *planner) dropUnlistedFiles() {
 	isUnlisted := memoized(func(file string) bool {
 		k := p.kustomize.kustomizations[p.charts.repo.RealPath(path.Dir(file))]
@@ -229,7 +229,7 @@ func (p *planner) dropUnlistedFiles() {
 		if len(p.kustomize.kustomizations) == 0 || o.RenderingID != "" || !isUnlisted(o.File) {
 			return false
 		}
-		if isWorkloadKind(o) {
+		if isWorkloadKind(o) || manifest.IsAutoscalerOrPDB(o) {
 			notes[o.File] = cmp.Or(notes[o.File], causeUnlistedFile.at(o.Location(), o.GetKind()+" "+o.GetName(), ""))
 		}
 		return true

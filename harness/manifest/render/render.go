@@ -170,7 +170,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	markAddOns(f.Unrendered)
 	p.markUndeployed(f, s.units)
 	p.account(f, s.units)
-	f.Suspects = lists.Unique(s.suspectInputs(f, found.Objects))
+	f.Suspects = lists.Unique(s.suspectInputs(f, slices.Concat(found.Objects, p.plannedApplications())))
 	return f, nil
 }
 

@@ -39,8 +39,12 @@ func (g *coverageGaps) coverage(f *manifest.Set, found []ruleFinding) findings.C
 			skipped[one.workload.Unstructured] = true
 		}
 	}
-	out := findings.Coverage{Kinds: []findings.KindCoverage{}, Unrendered: lists.Map(slices.Concat(f.Unrendered, f.Suspects), unrenderedSource),
+	out := findings.Coverage{Kinds: []findings.KindCoverage{}, Unrendered: lists.Map(f.Unrendered, unrenderedSource),
 		Inputs: lists.Map(f.Inputs, inputOf)}
+	for _, s := range lists.Map(f.Suspects, unrenderedSource) {
+		s.IsSuspect = true
+		out.Unrendered = append(out.Unrendered, s)
+	}
 	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
 		i := slices.IndexFunc(out.Kinds, func(k findings.KindCoverage) bool { return k.Kind == o.GetKind() })
 		if i < 0 {
