@@ -118,6 +118,7 @@ var repositoriesWithErrors = map[string]map[string]string{
 
 var (
 	kindLine     = regexp.MustCompile(`(?m)^kind: \w+`)
+	helmAction   = regexp.MustCompile(`\{\{ .*? \}\}`)
 	topLevelKeys = regexp.MustCompile(`(?m)^(apiVersion|kind|metadata|spec):`)
 )
 
@@ -136,7 +137,7 @@ var damages = map[string]damage{
 		cut := text[:r.IntN(len(text))]
 		var content map[string]any
 		// A valid document that still has its spec or values cannot be told from an edit.
-		if yaml.Unmarshal([]byte(cut), &content) == nil && (content["spec"] != nil || content["data"] != nil || !kindLine.MatchString(text) ||
+		if yaml.Unmarshal([]byte(helmAction.ReplaceAllString(cut, "1")), &content) == nil && (content["spec"] != nil || content["data"] != nil || !kindLine.MatchString(text) ||
 			content["resources"] != nil) {
 			return text, false
 		}
@@ -161,7 +162,7 @@ var damages = map[string]damage{
 	},
 	"empty file": func(*rand.Rand, string, string) (string, bool) { return "", false },
 	"oversize": func(_ *rand.Rand, _, text string) (string, bool) {
-		return text + "padding: " + strings.Repeat("x", 9<<20) + "\n", true
+		return text + "# " + strings.Repeat("x", 9<<20) + "\n", true
 	},
 }
 

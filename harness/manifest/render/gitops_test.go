@@ -207,22 +207,23 @@ func TestFluxVariables(t *testing.T) {
 	const misspelled = "{substitute: {REPLICA: '100'}}"
 	dashboard := files{"apps/board.yaml": dataObject("ConfigMap", "board", "data: {a: '${source}'}")}
 	empty := []string{"<nil>" + label}
+	refused := []string{empty[0] + " partial"}
 	fails := []expectedGap{{"k.yaml:8", causeUndefinedVariable, `${REPLICAS} in Rollout web (did you mean "REPLICA"?)`}}
 	noted := []expectedGap{{"k.yaml:8", causeEmptiedVariable, "${"}}
 	overlay := func(replicas string) files {
 		return files{"apps/kustomization.yaml": "resources: [web.yaml]\n", "apps/web.yaml": sizedRollout(replicas)}
 	}
 	runCloneCases(t, nil, map[string]cloneCase{
-		"undefined":            {files: deploy("${REPLICAS}", misspelled), want: empty, gaps: fails},
+		"undefined":            {files: deploy("${REPLICAS}", misspelled), want: refused, gaps: fails},
 		"an old controller":    {files: deploy("${REPLICAS}", misspelled, controller("v1.8.5", "")), want: empty, gaps: noted},
 		"an old Flux instance": {files: deploy("${REPLICAS}", misspelled, operator), want: empty, gaps: noted},
-		"the feature gate is on": {want: empty, gaps: fails,
+		"the feature gate is on": {want: refused, gaps: fails,
 			files: deploy("${REPLICAS}", misspelled, controller("v1.8.5", "--feature-gates=StrictPostBuildSubstitutions=true"))},
 		"the feature gate is off": {want: empty, gaps: noted,
 			files: deploy("${REPLICAS}", misspelled, controller("v1.10.0", "--feature-gates=StrictPostBuildSubstitutions=false"))},
 		"in a dashboard": {files: mergeFiles(deploy("3", misspelled), dashboard), want: []string{"3" + label}, gaps: noted},
 		"in a dashboard with a strict controller": {files: mergeFiles(deploy("3", misspelled, controller("v1.9.0", "")), dashboard),
-			want: []string{"3" + label}, gaps: []expectedGap{{"k.yaml:8", causeUndefinedVariable, "${source} in ConfigMap flux/board"}}},
+			want: []string{"3" + label + " partial"}, gaps: []expectedGap{{"k.yaml:8", causeUndefinedVariable, "${source} in ConfigMap flux/board"}}},
 		"an optional source may define it": {files: deploy("${REPLICAS}", "{substituteFrom: [{kind: ConfigMap, name: a, optional: true}]}"),
 			gaps: []expectedGap{{"k.yaml:8", causeFluxVariables, "ConfigMap a"}}},
 		"always":            {files: deploy("${REPLICAS:=100}", "{substituteStrategy: Always}"), want: []string{"100" + label}},
