@@ -9,7 +9,7 @@ STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' 
 STAMP += -X reckon.dev/reckon/harness/infra/toolchain.defaultModuleProxy=$(shell sed -n 's/^GOPROXY=//p' "$$($(GO) env GOROOT)/go.env")
 COMPONENTS := $(CURDIR)/bin/components
 
-.PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
+.PHONY: snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # Use the same compiler flags as component builds, so that both share the build cache.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
@@ -108,6 +108,11 @@ digests: build
 	$(RECKON) build --cache bin/digests --source release etcd kwok kubernetes argo-rollouts \
 	  $(addprefix kubernetes@,$(call VERSIONS,'v1\.3[0-9]\.[0-9]+')) $(addprefix argo-rollouts@,$(call VERSIONS,'v1\.([7-9]|1[0-9])\.[0-9]+'))
 	sort -k2 bin/digests/releases.sha256 > harness/infra/toolchain/pins/releases.sha256
+
+# Compares the offline output of the working tree with that of the commit BASE (docs/contributing.md).
+EVERY ?= 1
+snapshot:
+	@$(SHARED) $(GO) run -ldflags '-s -w' ./harness/tools/snapshot -base '$(BASE)' -only '$(ONLY)' -every '$(EVERY)'
 
 # The tests that need no cluster.
 unit:

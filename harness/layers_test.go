@@ -10,6 +10,7 @@ import (
 // layers lists the groups that each group may import, apart from itself and those in shared.
 // docs/architecture.md shows the same rules.
 var layers = map[string][]string{
+	"harness/tools":      append([]string{"harness/cli", "harness/workflow", "drills", "scenarios", "results"}, libraries...),
 	"harness/cli":        append([]string{"harness/workflow", "drills", "scenarios", "results"}, libraries...),
 	"harness/reckontest": append([]string{"harness/workflow", "drills", "scenarios"}, libraries...),
 	"harness/workflow":   append([]string{"drills", "scenarios", "results"}, libraries...),

@@ -1,0 +1,3 @@
+// Package tools groups the programs and packages that maintain this repository. The reckon program
+// links none of them.
+package tools
