@@ -78,7 +78,7 @@ test-recordings:
 RANDOM_ON ?= v1.10.1
 RANDOM_SEED ?= 1
 test-random: build
-	$(SHARED) $(GO) run ./drills/random -version $(RANDOM_ON) -seed $(RANDOM_SEED) > bin/random.yaml
+	$(SHARED) $(GO) run ./harness/tools/randomdrill -version $(RANDOM_ON) -seed $(RANDOM_SEED) > bin/random.yaml
 	$(RECKON) run bin/random.yaml --version argo-rollouts=$(RANDOM_ON)
 
 # Runs the concurrent packages with the race detector. It does not cover the programs that they
@@ -153,7 +153,7 @@ expected-results:
 
 # Renews the recordings in results/baselines (see its README). A committed recording is kept if the
 # new run has the same result.
-KEEP = $(SHARED) $(GO) run ./results/renew bin/baselines && $(MAKE) track-record
+KEEP = $(SHARED) $(GO) run ./harness/tools/renew bin/baselines && $(MAKE) track-record
 baselines: baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind
 
 baselines-rollouts: build

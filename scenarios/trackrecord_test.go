@@ -10,9 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"reckon.dev/reckon/harness/tools/pages/catalogue"
+	"reckon.dev/reckon/harness/tools/pages/trackrecord"
 	"reckon.dev/reckon/harness/workflow/engine"
-	"reckon.dev/reckon/harness/workflow/pages/catalogue"
-	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 )
 
 // TestTrackRecord checks that results/track-record.md matches the public issues and the committed

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/tools/pages/trackrecord"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
-	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 	"reckon.dev/reckon/scenarios"
 )
 

@@ -1,4 +1,4 @@
-// Command random prints a drill of random scripts on random Rollouts. `make test-random` uses it to
+// Command randomdrill prints a drill of random scripts on random Rollouts. `make test-random` uses it to
 // compare the model with a real controller in cases that no written drill covers.
 package main
 

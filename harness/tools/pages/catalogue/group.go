@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/tools/pages/trackrecord"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 )
 
 // versionGroup holds the results of a row's versions that behave the same.

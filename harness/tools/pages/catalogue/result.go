@@ -5,8 +5,8 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/tools/pages/trackrecord"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 

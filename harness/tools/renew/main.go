@@ -25,7 +25,7 @@ import (
 
 func main() {
 	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: go run ./results/renew RESULTS")
+		fmt.Fprintln(os.Stderr, "usage: go run ./harness/tools/renew RESULTS")
 		os.Exit(2)
 	}
 	if err := renew(os.Stdout, os.Args[1], results.BaselinesDir); err != nil {

@@ -41,7 +41,7 @@ The normal tests evaluate a quarter of them, and ` + "`make test-wide`" + ` eval
 | --- | --- |
 | Record all drills again, on an idle machine | ` + "`make baselines`" + ` |
 | Record one group of drills | ` + "`make baselines-rollouts`" + `, or another ` + "`baselines-*`" + ` target |
-| Record one drill | ` + "`reckon run DRILL --results bin/baselines && go run ./results/renew bin/baselines && make track-record`" + ` |
+| Record one drill | ` + "`reckon run DRILL --results bin/baselines && go run ./harness/tools/renew bin/baselines && make track-record`" + ` |
 | Update the verdicts after a change to a model, then review their diff | ` + "`make expected-results`" + ` |
 
 A new run replaces a committed one only if its cell, controller version, predictions or results differ. That is why most recordings

@@ -9,8 +9,8 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/workflow/pages/catalogue"
-	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
+	"reckon.dev/reckon/harness/tools/pages/catalogue"
+	"reckon.dev/reckon/harness/tools/pages/trackrecord"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/argorollouts/rollback"
 )

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	baselines = "../baselines"
+	baselines = "../../../results/baselines"
 	name      = "rollback-window-abort-abort-argo-rollouts-v1.8.2-1"
 )
 

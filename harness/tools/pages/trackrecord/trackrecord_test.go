@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
+	"reckon.dev/reckon/harness/tools/pages/trackrecord"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
