@@ -85,9 +85,9 @@ test-random: build
 # start.
 test-race: TIER = long
 test-race: components
-	RECKON_TEST_BINARIES=$(COMPONENTS) $(TEST) -race ./harness/cli ./harness/workflow/executor ./harness/workflow/progress ./harness/workflow/lookup ./harness/workflow/upgrade \
+	RECKON_TEST_BINARIES=$(COMPONENTS) $(TEST) -race ./harness/cli ./harness/workflow/campaignrun ./harness/workflow/progress ./harness/workflow/resolve ./harness/workflow/upgradegate \
 	  ./harness/infra/cluster/... ./harness/infra/component/... ./harness/infra/requestmetrics \
-	  ./harness/workflow/engine ./harness/infra/process ./harness/recording/recorder ./harness/recording ./harness/scenario/driver ./harness/workflow/suite ./harness/infra/toolchain ./harness/infra/traffic/...
+	  ./harness/workflow/engine ./harness/infra/process ./harness/recording/recorder ./harness/recording ./harness/scenario/driver ./harness/workflow/scheduler ./harness/infra/toolchain ./harness/infra/traffic/...
 
 # Tests kind clusters and their components, one package at a time so that two cores are enough.
 WITH_KIND := RECKON_TEST_KIND=$(CURDIR)/$(RECKON)
@@ -134,7 +134,7 @@ nightly:
 
 # Regenerates the reference pages for commands, scenarios and drills.
 pages:
-	$(SHARED) $(TEST) ./harness/cli ./scenarios/argorollouts/rollout -run TestPages -update
+	$(SHARED) $(TEST) ./harness/cli ./scenarios/argorollouts/rolloutscript -run TestPages -update
 
 # Draws docs/images/rollback-timeline.svg from a committed recording.
 pictures:

@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
@@ -95,7 +95,7 @@ func options() (*jsonschema.ForOptions, error) {
 		whole,
 	}}
 	durations.TypeSchemas[reflect.TypeFor[rolloutspec.Step]()] = step
-	return durations, cmp.Or(addMoveSchema(durations, rollout.Grammar, rollout.ScriptMove{}.MappingForm()),
+	return durations, cmp.Or(addMoveSchema(durations, rolloutscript.Grammar, rolloutscript.ScriptMove{}.MappingForm()),
 		addMoveSchema(durations, moves.Shared, moves.Move{}.MappingForm()))
 }
 

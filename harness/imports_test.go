@@ -208,12 +208,12 @@ func TestGinkgoStaysInItsPlace(t *testing.T) {
 	t.Parallel()
 	ginkgo := func(path string) bool { return within(path, "github.com/onsi/ginkgo") }
 	for _, p := range matching(t, "...") {
-		if slices.ContainsFunc(p.Imports, ginkgo) && p.ImportPath != module+"harness/workflow/suite" &&
+		if slices.ContainsFunc(p.Imports, ginkgo) && p.ImportPath != module+"harness/workflow/scheduler" &&
 			p.ImportPath != module+"harness/reckontest" {
 			t.Errorf("%s imports Ginkgo", p.ImportPath)
 		}
 		tests := slices.ContainsFunc(p.TestImports, ginkgo) || slices.ContainsFunc(p.XTestImports, ginkgo)
-		if tests && p.ImportPath != module+"harness/workflow/suite" && p.ImportPath != module+"drills" {
+		if tests && p.ImportPath != module+"harness/workflow/scheduler" && p.ImportPath != module+"drills" {
 			t.Errorf("a test of %s imports Ginkgo", p.ImportPath)
 		}
 	}

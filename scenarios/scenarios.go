@@ -12,9 +12,9 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/bluegreen"
 	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/rollback"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 	"reckon.dev/reckon/scenarios/argorollouts/upgrademidflight"
-	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
 	"reckon.dev/reckon/scenarios/imported"
 	"reckon.dev/reckon/scenarios/istiod/connections"
 	"reckon.dev/reckon/scenarios/istiod/istioconfig"
@@ -25,14 +25,14 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/eviction"
 	"reckon.dev/reckon/scenarios/kubernetes/kubernetesupgrade"
 	"reckon.dev/reckon/scenarios/kubernetes/revisions"
-	"reckon.dev/reckon/scenarios/kubernetes/scripted"
 	"reckon.dev/reckon/scenarios/kubernetes/statefulsetpartition"
+	"reckon.dev/reckon/scenarios/kubernetes/workloadscript"
 )
 
 // All returns every scenario, in the order in which they are listed.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		rollout.Scenario.AsScenario(),
+		rolloutscript.Scenario.AsScenario(),
 		rollback.WindowScenario.AsScenario(),
 		rollback.AbortScenario.AsScenario(),
 		canary.AbortScenario.AsScenario(),
@@ -45,16 +45,16 @@ func All() []scenario.Scenario {
 		canary.SupersededScenario.AsScenario(),
 		canary.EditScenario.AsScenario(),
 		canary.RoutingScenario.AsScenario(),
-		upgradenoop.Scenario.AsScenario(),
+		upgradeidle.Scenario.AsScenario(),
 		upgrademidflight.Scenario.AsScenario(),
 		kubernetesupgrade.Scenario.AsScenario(),
-		scripted.DeploymentScenario.AsScenario(),
+		workloadscript.DeploymentScenario.AsScenario(),
 		deployments.RollingUpdateScenario.AsScenario(),
 		deployments.ScalingScenario.AsScenario(),
 		deployments.SingleReplicaRestartScenario.AsScenario(),
 		deployments.StalledUpdateScenario.AsScenario(),
 		revisions.Scenario.AsScenario(),
-		scripted.StatefulSetScenario.AsScenario(),
+		workloadscript.StatefulSetScenario.AsScenario(),
 		statefulsetpartition.Scenario.AsScenario(),
 		eviction.Scenario.AsScenario(),
 		eviction.SharedBudgetScenario.AsScenario(),

@@ -10,11 +10,11 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/upgrade"
+	"reckon.dev/reckon/harness/workflow/upgradegate"
 )
 
 type bisectFlags struct {
-	upgrade.BisectOptions
+	upgradegate.BisectOptions
 	output string
 }
 
@@ -62,7 +62,7 @@ func (a *app) bisect(ctx context.Context, drill string, f *bisectFlags) error {
 	if f.output == "json" {
 		f.Out = io.Discard
 	}
-	result, err := upgrade.Bisect(ctx, drill, &f.BisectOptions)
+	result, err := upgradegate.Bisect(ctx, drill, &f.BisectOptions)
 	switch {
 	case result == nil:
 		return err

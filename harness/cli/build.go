@@ -20,9 +20,9 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 // buildFlags are the flags of `reckon build`: the drills whose components to get, and the
@@ -107,7 +107,7 @@ func buildRequests(ctx context.Context, args, drills []string, resolver plan.Res
 		out = append(out, req)
 	}
 	for _, drill := range drills {
-		p, err := lookup.PlanDrill(ctx, drill, plan.Overrides{Resolver: resolver})
+		p, err := resolve.PlanDrill(ctx, drill, plan.Overrides{Resolver: resolver})
 		if err != nil {
 			return nil, err
 		}

@@ -7,12 +7,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/workflow/campaign"
-	"reckon.dev/reckon/harness/workflow/executor"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // runPlanFlags and gatePlanFlags are the flags that cannot be combined with --resume, because the
@@ -53,21 +53,21 @@ func campaignToResume(cmd *cobra.Command, args []string, value string, planned [
 }
 
 // newExecutor returns an executor that prints to this command's streams.
-func (a *app) newExecutor(f *runFlags) (*executor.Executor, error) {
+func (a *app) newExecutor(f *runFlags) (*campaignrun.Executor, error) {
 	st := a.newStatus()
 	e, err := a.engine(f.results, f.keep, st)
 	if err != nil {
 		return nil, err
 	}
-	o := executor.Options{
+	o := campaignrun.Options{
 		ResultsDir: f.results, KeepAfterRun: f.keep, Parallel: f.Parallel, FailOn: f.FailOn,
 		JUnitPath: f.junit, PrintGinkgoOutput: f.ginkgo,
 		LabelFilter: f.label, SemVerFilter: f.versions, Shard: f.shard,
 		Job: f.pods.JobSpec, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,
 	}
-	return executor.New(e, progress.NewTracker(st, a.verbose), a.Err, o, executor.Hooks{
+	return campaignrun.New(e, progress.NewTracker(st, a.verbose), a.Err, o, campaignrun.Hooks{
 		BeforeBuild: func(cells []plan.Cell) { a.previewPredictions(e.Builder, st, cells) },
-		PrintResults: func(results []suite.Result, page, resumeHint string, codes ...int) error {
+		PrintResults: func(results []scheduler.Result, page, resumeHint string, codes ...int) error {
 			return a.printResults(results, f.output, page, resumeHint, codes...)
 		},
 		OpenCluster: func(ctx context.Context, w trust.AccessRequest) (*trust.Access, error) {
@@ -78,8 +78,8 @@ func (a *app) newExecutor(f *runFlags) (*executor.Executor, error) {
 }
 
 // planRunner returns a function that runs a plan and writes the runs below results.
-func (a *app) planRunner(results string) executor.RunPlanFunc {
-	return func(ctx context.Context, p *plan.Plan) ([]suite.Result, []int, error) {
+func (a *app) planRunner(results string) campaignrun.RunPlanFunc {
+	return func(ctx context.Context, p *plan.Plan) ([]scheduler.Result, []int, error) {
 		w, err := a.newExecutor(&runFlags{results: results})
 		if err != nil {
 			return nil, nil, err

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 func newCompare(a *app) *cobra.Command {
@@ -51,11 +51,11 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	var sides [2][]report.RunData
 	for i, arg := range names {
 		var err error
-		if sides[i], err = lookup.LoadJudgedRuns(ctx, arg, results); err != nil {
+		if sides[i], err = resolve.LoadJudgedRuns(ctx, arg, results); err != nil {
 			return err
 		}
 	}
-	c, err := lookup.CompareRunSets(names[0], sides[0], names[1], sides[1], compare.Options{})
+	c, err := resolve.CompareRunSets(names[0], sides[0], names[1], sides[1], compare.Options{})
 	if err != nil {
 		return err
 	}

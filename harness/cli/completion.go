@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/campaign"
-	"reckon.dev/reckon/harness/workflow/upgrade"
+	"reckon.dev/reckon/harness/workflow/upgradegate"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -115,5 +115,5 @@ func completeGate(_ *cobra.Command, args []string, _ string) ([]string, cobra.Sh
 	if len(args) == 0 {
 		return []string{scenario.ArgoRollouts, scenario.Kubernetes, "istio"}, cobra.ShellCompDirectiveNoFileComp
 	}
-	return toolchain.ComponentByName(upgrade.ComponentName(args[0])).Known, cobra.ShellCompDirectiveNoFileComp
+	return toolchain.ComponentByName(upgradegate.ComponentName(args[0])).Known, cobra.ShellCompDirectiveNoFileComp
 }

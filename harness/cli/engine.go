@@ -10,8 +10,8 @@ import (
 
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/engine"
-	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/progress"
 )
@@ -37,7 +37,7 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 	if err != nil {
 		return nil, err
 	}
-	e := executor.NewEngine(results, clusters, builder, a.Clock, st)
+	e := campaignrun.NewEngine(results, clusters, builder, a.Clock, st)
 	e.KeepCluster, e.ReckonVersion = keep, ownVersion()
 	return e, nil
 }

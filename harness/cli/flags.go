@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -135,5 +135,5 @@ func addRealTimeFlag(cmd *cobra.Command, realTime *bool) {
 }
 
 func addResultsFlag(cmd *cobra.Command, dir *string) {
-	cmd.Flags().StringVar(dir, "results", lookup.DefaultResultsDir, "directory for results")
+	cmd.Flags().StringVar(dir, "results", resolve.DefaultResultsDir, "directory for results")
 }

@@ -10,11 +10,11 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/upgrade"
+	"reckon.dev/reckon/harness/workflow/upgradegate"
 )
 
 type gateFlags struct {
-	upgrade.Gate
+	upgradegate.Gate
 	recorded, results, output, resume string
 }
 
@@ -203,7 +203,7 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 }
 
 func (a *app) printUpToDate(f *gateFlags) error {
-	return a.gatePrinter(f)(f.UpToDateResult(), upgrade.GateRuns{})
+	return a.gatePrinter(f)(f.UpToDateResult(), upgradegate.GateRuns{})
 }
 
 func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
@@ -216,8 +216,8 @@ func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
 
 // gatePrinter returns a function that prints a gate's result and returns an error with the exit
 // code unless that is 0.
-func (a *app) gatePrinter(f *gateFlags) upgrade.PrintGateFunc {
-	return func(result report.GateResult, sides upgrade.GateRuns) error {
+func (a *app) gatePrinter(f *gateFlags) upgradegate.PrintGateFunc {
+	return func(result report.GateResult, sides upgradegate.GateRuns) error {
 		var err error
 		switch f.output {
 		case "json":

@@ -10,7 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/workflow/upgrade"
+	"reckon.dev/reckon/harness/workflow/upgradegate"
 )
 
 const istioGateHelp = `For istio, the gate loads the manifests in --fleet into both versions of istiod,
@@ -69,7 +69,7 @@ func (f *gateFlags) addIstioDecisionFlags(cmd *cobra.Command) {
 
 // gateArgs requires a component and two versions, or with --against at most one version.
 func gateArgs(cmd *cobra.Command, args []string) error {
-	isIstio := len(args) > 0 && upgrade.ComponentName(args[0]) == scenario.Istiod
+	isIstio := len(args) > 0 && upgradegate.ComponentName(args[0]) == scenario.Istiod
 	switch against := cmd.Flags().Changed("against"); {
 	case against && !isIstio:
 		return errors.New("--against works only with `reckon gate istio`; for workloads, use `reckon check --against`")

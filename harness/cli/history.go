@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/campaignhistory"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
-	"reckon.dev/reckon/harness/workflow/nightly"
 	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 var historyFormats = []string{"text", "json", "markdown", "html"}
@@ -43,7 +43,7 @@ such as a damaged line.
 		Example: examples("reckon history", "reckon history results --summary history.jsonl -o html=history.html"),
 		RunE: func(cmd *cobra.Command, paths []string) error {
 			if len(paths) == 0 && summary == "" {
-				paths = []string{lookup.DefaultResultsDir}
+				paths = []string{resolve.DefaultResultsDir}
 			}
 			return exit.UsageError(a.history(cmd.Context(), paths, summary, outputs))
 		},
@@ -58,7 +58,7 @@ func (a *app) history(ctx context.Context, paths []string, summary string, given
 	if err != nil {
 		return err
 	}
-	h, err := nightly.Load(ctx, paths, summary, func(text string) { progress.PrintError(a.Err, "warning: "+text) })
+	h, err := campaignhistory.Load(ctx, paths, summary, func(text string) { progress.PrintError(a.Err, "warning: "+text) })
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (a *app) history(ctx context.Context, paths []string, summary string, given
 	if i := slices.IndexFunc(outputs, func(o output) bool { return o.format == "html" }); i >= 0 {
 		pageDir = filepath.Dir(outputs[i].file)
 	}
-	if pageDir, err = nightly.RealPath(pageDir); err != nil {
+	if pageDir, err = campaignhistory.RealPath(pageDir); err != nil {
 		return err
 	}
 	return a.writeOutputs(outputs, func(w io.Writer, format string, o report.TextOptions) error {

@@ -20,10 +20,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/importer"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/imported"
 )
 
@@ -165,7 +165,7 @@ func readEvidence(paths []string) ([]importer.File, error) {
 
 func (a *app) importEvidence(ctx context.Context, files []importer.File, f importFlags) error {
 	if f.manifest != "" {
-		p, err := lookup.PlanDrill(ctx, drills.ScenarioPrefix+rollout.Scenario.Name,
+		p, err := resolve.PlanDrill(ctx, drills.ScenarioPrefix+rolloutscript.Scenario.Name,
 			plan.Overrides{RealTime: true, RolloutPath: f.manifest, ParamAssignments: []string{"script=[update]"}, Versions: f.versions})
 		if err != nil {
 			return err

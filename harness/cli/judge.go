@@ -18,8 +18,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 func newJudge(a *app) *cobra.Command {
@@ -74,7 +74,7 @@ func (a *app) judge(dirs []string, output string) error {
 // checkRunDir returns a usage error if dir does not exist or holds a campaign, so that a wrong path
 // is not reported as an invalid run.
 func checkRunDir(dir string) error {
-	if slices.Contains(lookup.EmbeddedRecordings(), engine.RunDir(filepath.Clean(dir))) {
+	if slices.Contains(resolve.EmbeddedRecordings(), engine.RunDir(filepath.Clean(dir))) {
 		return nil
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {

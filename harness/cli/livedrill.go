@@ -21,10 +21,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/livedrill"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // liveDrillFlags are the flags of a drill on an existing cluster.
@@ -61,18 +61,18 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 	}
 	o.RolloutPath, o.Versions = "", nil // both are read from the cluster later
 	o.RealTime = true
-	p, err := lookup.PlanDrill(ctx, arg, o)
+	p, err := resolve.PlanDrill(ctx, arg, o)
 	if err != nil {
 		return nil, err
 	}
-	if len(p.Cells) != 1 || p.Cells[0].Scenario != rollout.Scenario.Name {
+	if len(p.Cells) != 1 || p.Cells[0].Scenario != rolloutscript.Scenario.Name {
 		return nil, exit.UsageError(fmt.Errorf(
 			"--context requires a drill with exactly one cell of scenario %s, but %s has %d, starting with %s; "+
 				"drills on an existing cluster support only Rollouts, not Deployments or StatefulSets",
-			rollout.Scenario.Name, arg, len(p.Cells), p.Cells[0].Scenario))
+			rolloutscript.Scenario.Name, arg, len(p.Cells), p.Cells[0].Scenario))
 	}
 	cell := p.Cells[0]
-	var params rollout.Params
+	var params rolloutscript.Params
 	if err := json.Unmarshal(cell.Params, &params); err != nil {
 		return nil, err
 	}

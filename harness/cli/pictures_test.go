@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/testutil/golden"
-	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -17,7 +17,7 @@ import (
 func TestPictures(t *testing.T) {
 	t.Parallel()
 	const recording = defaultBaselines + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"
-	runs, err := lookup.LoadJudgedRuns(t.Context(), recording, "")
+	runs, err := resolve.LoadJudgedRuns(t.Context(), recording, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 // envOutput is the output format that prints the resolved version queries as an environment variable.
@@ -51,12 +51,12 @@ This needs only read access. -o role prints the RBAC objects for the run.
 				return a.planLiveDrill(cmd.Context(), args[0], live, o, output)
 			}
 			o.Resolver = a.newResolver(cmd.Context(), false)
-			p, err := lookup.PlanDrill(cmd.Context(), args[0], o)
+			p, err := resolve.PlanDrill(cmd.Context(), args[0], o)
 			if err != nil {
 				return err
 			}
 			if output == envOutput {
-				_, err := fmt.Fprintf(a.Out, "%s=%s\n", lookup.ResolvedEnvVar, lookup.FormatResolved(p.Resolved))
+				_, err := fmt.Fprintf(a.Out, "%s=%s\n", resolve.ResolvedEnvVar, resolve.FormatResolved(p.Resolved))
 				return err
 			}
 			if shards != 0 {

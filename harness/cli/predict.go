@@ -12,9 +12,9 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/predict"
+	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/harness/workflow/search"
 	"reckon.dev/reckon/scenarios"
 )
@@ -42,7 +42,7 @@ same arguments checks it against the real controller.
 				name = drills.ScenarioPrefix + name
 			}
 			o.Resolver = a.newResolver(cmd.Context(), false)
-			p, err := lookup.PlanDrill(cmd.Context(), name, o)
+			p, err := resolve.PlanDrill(cmd.Context(), name, o)
 			if err != nil {
 				return err
 			}

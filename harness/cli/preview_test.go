@@ -7,8 +7,8 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 func TestPreviewPredictions(t *testing.T) {
@@ -26,7 +26,7 @@ func TestPreviewPredictions(t *testing.T) {
 			t.Parallel()
 			var out, printed strings.Builder
 			a := &app{Environment: Environment{Out: &out, Err: &printed, Clock: clock.RealClock{}}, quiet: c.quiet}
-			p, err := lookup.PlanDrill(t.Context(), c.drill, plan.Overrides{})
+			p, err := resolve.PlanDrill(t.Context(), c.drill, plan.Overrides{})
 			if err != nil {
 				t.Fatal(err)
 			}

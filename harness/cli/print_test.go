@@ -12,11 +12,11 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/engine"
-	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 func TestLargeCampaignOmitsPathsOfPassingRuns(t *testing.T) {
@@ -62,7 +62,7 @@ func TestLargeCampaignOmitsPathsOfPassingRuns(t *testing.T) {
 
 func TestRunsWithoutVerdictAreReported(t *testing.T) {
 	t.Parallel()
-	results := []suite.Result{{Err: errors.New("no cluster")},
+	results := []scheduler.Result{{Err: errors.New("no cluster")},
 		{Outcome: &engine.RunResult{Dir: engine.RunDir(t.TempDir()), Run: report.RunData{Verdict: judge.Verdict{Outcome: judge.Pass}}}}}
 	for output, want := range map[string]string{"text": "INCOMPLETE  no result for 1 of 2 runs\n",
 		"markdown": "# INCOMPLETE: no result for 1 of 2 runs\n"} {
@@ -81,12 +81,12 @@ func TestRunsWithoutVerdictAreReported(t *testing.T) {
 func TestRunsThatWereNotStartedAreCounted(t *testing.T) {
 	t.Parallel()
 	aborted := &engine.AbortError{Cause: errors.New("interrupt signal received")}
-	results := []suite.Result{
+	results := []scheduler.Result{
 		{Cell: plan.Cell{Name: "a"}, Repetition: 2, Err: aborted, Outcome: &engine.RunResult{}}, // had already started
 		{Cell: plan.Cell{Name: "b"}, Err: aborted}, {Cell: plan.Cell{Name: "c"}, Err: aborted},
 	}
 	var printed strings.Builder
-	executor.PrintRunErrors(&printed, results)
+	campaignrun.PrintRunErrors(&printed, results)
 	if want := "reckon: a, run 2: aborted: interrupt signal received\nreckon: 2 of 3 runs were not started\n"; printed.String() != want {
 		t.Errorf("%q, want %q", printed.String(), want)
 	}
@@ -104,13 +104,13 @@ func TestEachCachedVersionIsListedOnce(t *testing.T) {
 func TestAReportThatCouldNotBeWrittenIsNotNamed(t *testing.T) {
 	t.Parallel()
 	dir := engine.RunDir(t.TempDir())
-	if got, want := executor.FormatReportPath(dir), "report: could not be written to "+string(dir); got != want {
+	if got, want := campaignrun.FormatReportPath(dir), "report: could not be written to "+string(dir); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if err := os.WriteFile(dir.FilePath(engine.HTMLFile), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := executor.FormatReportPath(dir), "report: "+dir.FilePath(engine.HTMLFile); got != want {
+	if got, want := campaignrun.FormatReportPath(dir), "report: "+dir.FilePath(engine.HTMLFile); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

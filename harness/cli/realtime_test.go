@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 // A drill that names a manifest is shortened on a new cluster, but never on an existing one.
@@ -25,7 +25,7 @@ func TestTimeIsNotShortenedOnAnExistingCluster(t *testing.T) {
 		}
 	}
 	drill := filepath.Join(dir, "drill.yaml")
-	if p, err := lookup.PlanDrill(t.Context(), drill, plan.Overrides{}); err != nil || len(p.ShorteningNotes()) == 0 {
+	if p, err := resolve.PlanDrill(t.Context(), drill, plan.Overrides{}); err != nil || len(p.ShorteningNotes()) == 0 {
 		t.Fatalf("the drill is not shortened on a new cluster: %v", err)
 	}
 	a := &app{cache: dir}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 // newResolver returns the resolver of one command's version queries, which prints each release. A shard
@@ -15,16 +15,16 @@ func (a *app) newResolver(ctx context.Context, isShard bool) plan.Resolver {
 	var fromSources plan.Resolver = func(component, query string) (string, error) {
 		if isShard {
 			return "", fmt.Errorf("--shard cannot resolve %s %s, because all shards must use the same release; run `reckon plan DRILL -o env` "+
-				"once, and set the variable %s that it prints for every shard", component, query, lookup.ResolvedEnvVar)
+				"once, and set the variable %s that it prints for every shard", component, query, resolve.ResolvedEnvVar)
 		}
 		b, err := a.builder(st)
 		if err != nil {
 			return "", err
 		}
-		return lookup.NewResolver(ctx, b)(component, query)
+		return resolve.NewResolver(ctx, b)(component, query)
 	}
-	return lookup.ResolveOnce(func(component, query string) (string, error) {
-		known, err := lookup.ParseResolved(a.Getenv(lookup.ResolvedEnvVar))
+	return resolve.ResolveOnce(func(component, query string) (string, error) {
+		known, err := resolve.ParseResolved(a.Getenv(resolve.ResolvedEnvVar))
 		if err != nil {
 			return "", err
 		}

@@ -8,12 +8,12 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/engine"
-	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/progress"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // addFailOnFlag registers --fail-on, which selects the results that give exit code 1.
@@ -33,12 +33,12 @@ func addFailOnFlag(cmd *cobra.Command, on *judge.FailOn) {
 
 // printResults prints the results of a campaign. It returns an error with the most severe exit code
 // among the results and codes, unless that is 0. page is the path of the HTML overview of all runs.
-func (a *app) printResults(results []suite.Result, output, page, resumeHint string, codes ...int) error {
+func (a *app) printResults(results []scheduler.Result, output, page, resumeHint string, codes ...int) error {
 	for _, r := range results {
 		codes = append(codes, exit.CodesForResult(r)...)
 	}
-	executor.PrintRunErrors(a.Err, results)
-	runs, dirs := executor.JudgedRuns(results)
+	campaignrun.PrintRunErrors(a.Err, results)
+	runs, dirs := campaignrun.JudgedRuns(results)
 	end := exit.Summary{Code: exit.MostSevereCode(codes), Verdicts: report.Verdicts(runs), Missing: len(results) - len(runs)}
 	if err := a.printRuns(runs, dirs, page, output, end); err != nil {
 		return err
@@ -78,11 +78,11 @@ func (a *app) printPaths(runs []report.RunData, dirs []engine.RunDir, page strin
 	fmt.Fprintln(a.Out)
 	for i, dir := range dirs {
 		if !many || a.verbose || runs[i].Verdict.Outcome != judge.Pass {
-			fmt.Fprintln(a.Out, executor.FormatReportPath(dir))
+			fmt.Fprintln(a.Out, campaignrun.FormatReportPath(dir))
 		}
 	}
 	if many {
-		for _, note := range lookup.CoverageNotes(runs) { // passing runs were not printed in full
+		for _, note := range resolve.CoverageNotes(runs) { // passing runs were not printed in full
 			fmt.Fprintln(a.Out, "Note: "+note)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/scenariotest"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // rollbackRun describes a rollback with one claim, on the final weight, and one guard, on the load per pod.
@@ -112,11 +112,11 @@ func TestFirstAndLastLinesOfResults(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var results []suite.Result
+			var results []scheduler.Result
 			var codes []int
 			for _, r := range c.runs {
 				run := r.judge(t)
-				results = append(results, suite.Result{Outcome: &engine.RunResult{Dir: engine.RunDir(t.TempDir()), Run: run}})
+				results = append(results, scheduler.Result{Outcome: &engine.RunResult{Dir: engine.RunDir(t.TempDir()), Run: run}})
 				if run.Verdict.StoppedDeliberately {
 					codes = append(codes, exit.CodeAborted)
 				}

@@ -14,9 +14,9 @@ import (
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/job"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 type runFlags struct {
@@ -182,7 +182,7 @@ func (f *runFlags) check() error {
 	if f.output == roleOutput {
 		return errors.New("-o role cannot be combined with --resume")
 	}
-	return suite.CheckFilters(f.label, f.versions)
+	return scheduler.CheckFilters(f.label, f.versions)
 }
 
 func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
@@ -190,7 +190,7 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 		return exit.UsageError(err)
 	}
 	f.Resolver = a.newResolver(ctx, f.shard != "")
-	p, err := lookup.PlanDrill(ctx, arg, f.Overrides)
+	p, err := resolve.PlanDrill(ctx, arg, f.Overrides)
 	if err != nil {
 		return err
 	}
@@ -203,7 +203,7 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 		return exit.UsageError(err)
 	}
 	err = w.Run(ctx, campaign.Manifest{Drill: arg, Overrides: f.Overrides, Plan: p})
-	if errors.Is(err, suite.ErrNoCellSelected) {
+	if errors.Is(err, scheduler.ErrNoCellSelected) {
 		return exit.UsageError(fmt.Errorf("%w: none of the %d cells matches --label-filter %q and --sem-ver-filter %q",
 			err, len(p.Cells), f.label, f.versions))
 	}

@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/search"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
-	"reckon.dev/reckon/scenarios/kubernetes/scripted"
+	"reckon.dev/reckon/scenarios/kubernetes/workloadscript"
 )
 
 // maxMoves is the highest value that `reckon search --moves` accepts. Each additional move, such as
@@ -51,7 +51,7 @@ reported sequence on the real controller.
 
 Moves for a Rollout: ` + rolloutsearch.MovesDescription + `.
 
-Moves for a Deployment: ` + scripted.SearchMovesHelp + `.
+Moves for a Deployment: ` + workloadscript.SearchMovesHelp + `.
 
 ` + exitCodes{
 			exit.CodePass: "no problem was found within --moves moves", exit.CodeFail: "at least one problem was found",

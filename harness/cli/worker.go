@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/engine"
-	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/job"
 )
@@ -32,7 +32,7 @@ func newWorker(a *app) *cobra.Command {
 				return exit.UsageError(fmt.Errorf("%s: expected 0 to %d", job.CompletionIndexEnvVar, len(o.RunsByShard)-1))
 			}
 			a.quiet = true // a container runtime may interleave standard error with a long frame
-			return executor.RunShard(cmd.Context(), a.Out, o.RunsByShard[index], o.Parallel, a.podEngine)
+			return campaignrun.RunShard(cmd.Context(), a.Out, o.RunsByShard[index], o.Parallel, a.podEngine)
 		},
 	}
 }

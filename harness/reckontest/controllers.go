@@ -21,7 +21,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 var (
@@ -142,7 +142,7 @@ func (in *installation) processHost() (*process.Supervisor, string, error) {
 		return nil, "", err
 	}
 	name := filepath.Base(in.cluster.GetKubectlContext())
-	logDir, err := filepath.Abs(filepath.Join(lookup.DefaultResultsDir, "logs", name))
+	logDir, err := filepath.Abs(filepath.Join(resolve.DefaultResultsDir, "logs", name))
 	if err != nil {
 		return nil, "", err
 	}

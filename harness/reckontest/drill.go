@@ -19,11 +19,11 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/engine"
-	"reckon.dev/reckon/harness/workflow/executor"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -92,7 +92,7 @@ func (d Drill) plan(ctx context.Context, kubernetes string) (*plan.Plan, error) 
 		params[name] = string(text)
 	}
 	o.Versions, o.ParamAssignments, o.GuardLimits = assignments(versions), assignments(params), assignments(d.Limits)
-	return lookup.PlanDrill(ctx, d.Name, o)
+	return resolve.PlanDrill(ctx, d.Name, o)
 }
 
 // installedVersions returns the versions of the installed controllers whose version the drill lets one
@@ -139,11 +139,11 @@ func (d Drill) open(ctx context.Context, log io.Writer) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	results, err := filepath.Abs(cmp.Or(d.ResultsDir, lookup.DefaultResultsDir))
+	results, err := filepath.Abs(cmp.Or(d.ResultsDir, resolve.DefaultResultsDir))
 	if err != nil {
 		return nil, err
 	}
-	s.engine = executor.NewEngine(results, m.clustersDir, m.builder, clock.RealClock{}, m.printer)
+	s.engine = campaignrun.NewEngine(results, m.clustersDir, m.builder, clock.RealClock{}, m.printer)
 	if s.plan, err = d.plan(ctx, ""); err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ func (s *session) run(ctx context.Context, cells []plan.Cell) ([]Result, error) 
 	}
 	selected := *s.plan
 	selected.Cells = cells
-	runs, err := (&suite.Suite{Plan: &selected, RunCell: func(ctx context.Context, c plan.Cell, n int) (*engine.RunResult, error) {
+	runs, err := (&scheduler.Suite{Plan: &selected, RunCell: func(ctx context.Context, c plan.Cell, n int) (*engine.RunResult, error) {
 		return s.engine.Run(ctx, c, parts[c.Name], n)
 	}}).RunWithoutGinkgo(ctx)
 	var results []Result

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/e2e-framework/pkg/envconf"
 	"sigs.k8s.io/e2e-framework/pkg/features"
 
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // Feature returns an e2e-framework feature that runs the drill, with one subtest for each run. Every
@@ -50,7 +50,7 @@ func (d Drill) Describe(matchers ...types.GomegaMatcher) bool {
 			ginkgo.DeferCleanup(s.close)
 		})
 		for _, cell := range planned.Cells {
-			ginkgo.It(cell.Name, suite.Decorations(cell), func(ctx context.Context) {
+			ginkgo.It(cell.Name, scheduler.Decorations(cell), func(ctx context.Context) {
 				results, err := s.run(ctx, s.plan.CellsNamed([]string{cell.Name}))
 				if err != nil {
 					ginkgo.Fail(err.Error())

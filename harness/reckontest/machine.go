@@ -13,9 +13,9 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 // machine holds the cache and the cluster directory that tests share with the reckon command.
@@ -56,13 +56,13 @@ var resolved struct {
 // newResolver returns a resolver of version queries such as "latest".
 func newResolver(ctx context.Context) plan.Resolver {
 	return func(component, query string) (string, error) {
-		given, err := lookup.ParseResolved(os.Getenv(lookup.ResolvedEnvVar))
+		given, err := resolve.ParseResolved(os.Getenv(resolve.ResolvedEnvVar))
 		if err != nil {
 			return "", err
 		}
 		resolved.Lock()
 		defer resolved.Unlock()
-		release, err := lookup.NewResolver(ctx, &toolchain.Builder{}).Prefer(append(given, resolved.all...))(component, query)
+		release, err := resolve.NewResolver(ctx, &toolchain.Builder{}).Prefer(append(given, resolved.all...))(component, query)
 		if r := (plan.Resolution{Component: component, Query: query, Version: release}); err == nil && !slices.Contains(resolved.all, r) {
 			resolved.all = append(resolved.all, r)
 		}

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/outcome"
@@ -41,7 +41,7 @@ type RolloutUpdate struct {
 	// an abort. It is "" if there was none.
 	InterferingEvent string `json:"disturbed,omitempty" derived:"yes"`
 	// ManifestParams holds the settings from the manifest, if the user provided one.
-	ManifestParams *rollout.Params `json:"rollout,omitempty" derived:"yes"`
+	ManifestParams *rolloutscript.Params `json:"rollout,omitempty" derived:"yes"`
 }
 
 // RolloutsLogScenario evaluates a RolloutUpdate imported from a controller log.
@@ -152,20 +152,20 @@ func (u *RolloutUpdate) addWeightsClaim(out *judge.Prediction, version string) {
 func (u *RolloutUpdate) simulate(rules rollouts.ReleaseRules) []int {
 	spec := u.ManifestParams.ModelSpec()
 	spec.Replicas, spec.RollbackWindowRevisions = u.Replicas, 1
-	c := rollout.NewSimulation(rules, spec)
+	c := rolloutscript.NewSimulation(rules, spec)
 	do := func(word string) {
-		c.ApplyMove(rollout.ScriptMove{Keyword: word})
+		c.ApplyMove(rolloutscript.ScriptMove{Keyword: word})
 		c.AdvanceAllTimers()
 	}
-	do(rollout.MoveUpdate)
+	do(rolloutscript.MoveUpdate)
 	if u.InRollbackWindow {
-		do(rollout.MovePromoteFull)
+		do(rolloutscript.MovePromoteFull)
 		c.Machine().ResetTrace()
-		do(rollout.MoveRollBack)
+		do(rolloutscript.MoveRollBack)
 	}
 	for range spec.Steps {
 		if c.Machine().Status().Paused {
-			do(rollout.MovePromote)
+			do(rolloutscript.MovePromote)
 		}
 	}
 	return c.Machine().Trace().ValueSequence(func(r rollouts.Row) int { return r.StatusWeight })

@@ -13,7 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
@@ -51,15 +51,15 @@ func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))]
 // opening returns the first moves (user actions) of a random script. Every script starts with an
 // update. Random moves rarely complete the update, so most scripts with a long scale-down delay
 // also promote it. Later moves then run while the old ReplicaSet still has its pods.
-func opening(random *rand.Rand, p *rollout.Params) rollout.Script {
-	script := rollout.Script{{Keyword: rollout.MoveUpdate}}
+func opening(random *rand.Rand, p *rolloutscript.Params) rolloutscript.Script {
+	script := rolloutscript.Script{{Keyword: rolloutscript.MoveUpdate}}
 	if p.ScaleDownDelay < longDelay || random.IntN(4) == 0 {
 		return script
 	}
-	script = append(script, rollout.ScriptMove{Keyword: rollout.MovePromoteFull})
+	script = append(script, rolloutscript.ScriptMove{Keyword: rolloutscript.MovePromoteFull})
 	if random.IntN(2) == 0 {
 		replicas := p.Replicas + pick(random, -1, 1, 2)
-		script = append(script, rollout.MoveWith(moves.Arguments{ScaleTo: &replicas}))
+		script = append(script, rolloutscript.MoveWith(moves.Arguments{ScaleTo: &replicas}))
 	}
 	return script
 }
@@ -69,7 +69,7 @@ func opening(random *rand.Rand, p *rollout.Params) rollout.Script {
 func randomParams(random *rand.Rand, version string) (string, error) {
 	rules, _ := rollouts.RulesFor(version)
 	for {
-		p := &rollout.Params{
+		p := &rolloutscript.Params{
 			Replicas: 2 + random.IntN(5), Routing: pick(random, "services", "services", "subsets", "subsets", "none"),
 			RollbackWindow: pick(random, 0, 1, 3),
 			ScaleDownDelay: pick(random, 5, 5, longDelay, 3600), AbortScaleDownDelay: -1, QuietPeriod: scenario.Duration(5 * time.Second),
@@ -85,8 +85,8 @@ func randomParams(random *rand.Rand, version string) (string, error) {
 		}
 		p.Script = (&rolloutsearch.SearchTarget{Rules: rules, Spec: p.ModelSpec()}).RandomScript(random,
 			opening(random, p), 1+random.IntN(maxMoves-1))
-		if rollout.Scenario.Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
-			return strings.ReplaceAll(strings.Join(scenario.NonDefaultSettings(rollout.Scenario.Defaults(), p), ", "), "=", ": "), nil
+		if rolloutscript.Scenario.Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
+			return strings.ReplaceAll(strings.Join(scenario.NonDefaultSettings(rolloutscript.Scenario.Defaults(), p), ", "), "=", ": "), nil
 		}
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 const (
@@ -81,7 +81,7 @@ func Plan(ctx context.Context, o Options) (campaign.Manifest, error) {
 	o.ParamAssignments = append(defaultAssignments(name, path != ""), o.ParamAssignments...)
 	m := campaign.Manifest{Drill: drills.ScenarioPrefix + name, Overrides: o.Overrides, Chaos: &campaign.ChaosSpec{ChaosOptions: o.ChaosOptions}}
 	// The user's script is planned first, so that errors refer to it as it was written.
-	plain, err := lookup.PlanDrill(ctx, m.Drill, o.Overrides)
+	plain, err := resolve.PlanDrill(ctx, m.Drill, o.Overrides)
 	if err != nil {
 		return m, err
 	}
@@ -92,7 +92,7 @@ func Plan(ctx context.Context, o Options) (campaign.Manifest, error) {
 	written, _ := params["script"].([]any)
 	text, _ := json.Marshal(append([]any{chaos.ProxyMove}, written...)) // the values came from YAML
 	o.ParamAssignments = append(slices.Clone(o.ParamAssignments), "script="+string(text))
-	if m.Plan, err = lookup.PlanDrill(ctx, m.Drill, o.Overrides); err != nil {
+	if m.Plan, err = resolve.PlanDrill(ctx, m.Drill, o.Overrides); err != nil {
 		return m, err
 	}
 	base := &m.Plan.Cells[0]

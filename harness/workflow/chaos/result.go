@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/harness/workflow/search"
 )
 
@@ -103,7 +103,7 @@ func (s *sweep) decide(sweep chaos.Sweep) (report.CommandExit, string) {
 
 func (s *sweep) resumeCommand() string {
 	command, o := "reckon chaos --resume "+s.ID, s.runner.Options()
-	if s.results != lookup.DefaultResultsDir {
+	if s.results != resolve.DefaultResultsDir {
 		command += " --results " + search.ShellQuote(s.results)
 	}
 	if s.Job != nil && o.Kubeconfig != "" {

@@ -15,17 +15,17 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/engine"
-	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // A Runner runs the cells of a sweep. *executor.Executor implements it.
 type Runner interface {
-	RunBatch(context.Context, executor.Batch) ([]suite.Result, []int, error)
-	Options() executor.Options
+	RunBatch(context.Context, campaignrun.Batch) ([]scheduler.Result, []int, error)
+	Options() campaignrun.Options
 	Now() time.Time
 	ReckonVersion() string
 	Printf(format string, args ...any)
@@ -298,7 +298,7 @@ func (s *sweep) runBatch(ctx context.Context, deadline time.Time, runs []campaig
 	}
 	began := s.runner.Now()
 	results, codes, err := s.runner.RunBatch(ctx,
-		executor.Batch{Campaign: s.Campaign, Done: s.reference, Runs: runs, Deadline: deadline, MinRuns: minCases})
+		campaignrun.Batch{Campaign: s.Campaign, Done: s.reference, Runs: runs, Deadline: deadline, MinRuns: minCases})
 	if err != nil {
 		return err
 	}

@@ -15,13 +15,13 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
-	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 const (
@@ -34,7 +34,7 @@ const (
 // fakeRunner answers each cell with an altered copy of one recording. A run takes one second of the budget.
 type fakeRunner struct {
 	t       *testing.T
-	options executor.Options
+	options campaignrun.Options
 	// fails reports whether a cell ends its first move in another state.
 	fails func(plan.Cell) bool
 	// afterRun is called after each run, if it is set.
@@ -43,17 +43,17 @@ type fakeRunner struct {
 }
 
 func newFakeRunner(t *testing.T) *fakeRunner {
-	return &fakeRunner{t: t, options: executor.Options{ResultsDir: t.TempDir()}, fails: func(plan.Cell) bool { return false }}
+	return &fakeRunner{t: t, options: campaignrun.Options{ResultsDir: t.TempDir()}, fails: func(plan.Cell) bool { return false }}
 }
 
-func (f *fakeRunner) Options() executor.Options { return f.options }
-func (f *fakeRunner) Now() time.Time            { return time.Unix(int64(len(f.ran)), 0) }
-func (f *fakeRunner) ReckonVersion() string     { return "test" }
-func (f *fakeRunner) Printf(string, ...any)     {}
+func (f *fakeRunner) Options() campaignrun.Options { return f.options }
+func (f *fakeRunner) Now() time.Time               { return time.Unix(int64(len(f.ran)), 0) }
+func (f *fakeRunner) ReckonVersion() string        { return "test" }
+func (f *fakeRunner) Printf(string, ...any)        {}
 
-func (f *fakeRunner) RunBatch(ctx context.Context, b executor.Batch) (results []suite.Result, _ []int, _ error) {
+func (f *fakeRunner) RunBatch(ctx context.Context, b campaignrun.Batch) (results []scheduler.Result, _ []int, _ error) {
 	for i, p := range b.Runs {
-		r := suite.Result{Cell: p.Cell, Repetition: p.Repetition, Err: ctx.Err()}
+		r := scheduler.Result{Cell: p.Cell, Repetition: p.Repetition, Err: ctx.Err()}
 		if !b.Deadline.IsZero() && i >= b.MinRuns && !f.Now().Before(b.Deadline) {
 			r.Err = exit.ErrRunMissing
 		}
@@ -132,7 +132,7 @@ func TestAFailureIsConfirmedAndWrittenAsADrill(t *testing.T) {
 	if rerun := f.ran[len(f.ran)-1]; len(f.ran) != 2+4+2 || !strings.Contains(string(rerun.Params), `"update","resync","abort"`) {
 		t.Errorf("ran %v, the last with %s", plan.CellNames(f.ran), rerun.Params)
 	}
-	drill := must(lookup.PlanDrill(t.Context(), filepath.Join(r.Dir, r.Sweep.Cases[r.Sweep.Causes[0].Cases[0]].DrillFile), plan.Overrides{}))
+	drill := must(resolve.PlanDrill(t.Context(), filepath.Join(r.Dir, r.Sweep.Cases[r.Sweep.Causes[0].Cases[0]].DrillFile), plan.Overrides{}))
 	got, want := drill.Cells[1], f.ran[slices.Index(plan.CellNames(f.ran), brokenCase)]
 	if string(got.Params) != string(want.Params) || fmt.Sprint(got.Versions) != fmt.Sprint(want.Versions) {
 		t.Errorf("the drill runs %s on %v, but the case ran %s on %v", got.Params, got.Versions, want.Params, want.Versions)

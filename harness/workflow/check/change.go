@@ -13,14 +13,14 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
-	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
+	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 )
 
 // predictUpgradeEffects returns the Rollouts that a controller upgrade changes by itself, grouped by
 // effect.
 func predictUpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
 	var out []findings.UpgradeEffect
-	for _, t := range upgradenoop.PredictImpacts(f, from, to) {
+	for _, t := range upgradeidle.PredictImpacts(f, from, to) {
 		i := slices.IndexFunc(out, func(same findings.UpgradeEffect) bool {
 			return same.Effect == string(t.Effect) && same.Reason == t.Reason
 		})

@@ -9,7 +9,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // Placeholders that a rule can use in its parameters and expected final values. They are expanded
@@ -32,7 +32,7 @@ func expandSizes(text string, replicas int) string {
 		return text
 	}
 	text = strings.ReplaceAll(text, replicasPlaceholder, strconv.Itoa(replicas))
-	text = strings.ReplaceAll(text, resizedPlaceholder, strconv.Itoa(rollout.TypicalResize(replicas)))
+	text = strings.ReplaceAll(text, resizedPlaceholder, strconv.Itoa(rolloutscript.TypicalResize(replicas)))
 	return strings.ReplaceAll(text, scaledUpPlaceholder, strconv.Itoa(scaledUp(replicas)))
 }
 
@@ -50,7 +50,7 @@ func (of *parsedSpec) settingsFor(s *rule) (sets []string, applies bool) {
 		return nil, false
 	}
 	if strings.Contains(expanded, ", until ") && of.hasShortPause {
-		sets = append(sets, fmt.Sprint("minPauseSeconds=", rollout.MinStateSeconds))
+		sets = append(sets, fmt.Sprint("minPauseSeconds=", rolloutscript.MinStateSeconds))
 	}
 	return sets, true
 }
@@ -58,7 +58,7 @@ func (of *parsedSpec) settingsFor(s *rule) (sets []string, applies bool) {
 // isShortPause reports whether a step is a pause that could end before a real run has made its next
 // move. The length of a pause does not affect what that move does.
 func isShortPause(step v1alpha1.CanaryStep) bool {
-	return step.Pause != nil && step.Pause.Duration != nil && step.Pause.DurationSeconds() < rollout.MinStateSeconds
+	return step.Pause != nil && step.Pause.Duration != nil && step.Pause.DurationSeconds() < rolloutscript.MinStateSeconds
 }
 
 // movesReplacer expands the placeholders that depend on the Rollout's steps.

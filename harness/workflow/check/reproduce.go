@@ -15,9 +15,9 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
-	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
+	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 )
 
 // reproduceArgs returns the reckon arguments that run a rule on the real controller. They refer to the
@@ -68,7 +68,7 @@ func guardFlag(guard string, limit float64) []string {
 // expectedShortfall returns how many of the desired pods may be missing by design while a rule's script
 // runs: those that maxUnavailable allows, and those that a scale-up adds.
 func (s *rule) expectedShortfall(of *normalizedSpec, replicas int) (missing, desired int) {
-	if s.Scenario != rollout.Scenario.Name {
+	if s.Scenario != rolloutscript.Scenario.Name {
 		return 0, replicas
 	}
 	largest := replicas
@@ -96,8 +96,8 @@ func (w *reportBuilder) reproduceRejectionArgs(ro manifest.Object) []string {
 	if !plainYAMLText.MatchString(fleet) {
 		fleet = strconv.Quote(fleet)
 	}
-	args := withSets([]string{"run", upgradenoop.Scenario.Name}, []string{"fleet=" + fleet, "from=" + w.version, "to=" + w.version})
-	return append(args, guardFlag(upgradenoop.GuardRejected, 0)...)
+	args := withSets([]string{"run", upgradeidle.Scenario.Name}, []string{"fleet=" + fleet, "from=" + w.version, "to=" + w.version})
+	return append(args, guardFlag(upgradeidle.GuardRejected, 0)...)
 }
 
 // plainYAMLText matches references that --set reads as a string without quotes.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
@@ -106,7 +106,7 @@ var rolloutRules = append([]rule{
 	{
 		ID: "update-and-scale", Subject: "a sync that changes both the pod template and replicas",
 		TriggerEvent: "one sync changes both its pod template and its replicas", Scenario: "rollout",
-		ParamOverrides: []string{"script=[update and scale {resized replicas}]"}, Resize: rollout.TypicalResize,
+		ParamOverrides: []string{"script=[update and scale {resized replicas}]"}, Resize: rolloutscript.TypicalResize,
 		// Any update may overload pods at the new replica count, as far as maxUnavailable allows.
 		IgnoredGuards: []string{"overload"},
 	},

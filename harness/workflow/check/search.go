@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
@@ -94,21 +94,21 @@ func (r replicaRange) forSearch() replicaRange {
 }
 
 // scriptRule returns a rule that evaluates the given sequence of moves.
-func scriptRule(script rollout.Script) *rule {
-	text := strings.Join(lists.Map(script, rollout.ScriptMove.String), ", ")
-	return &rule{ID: searchRulePrefix + text, TriggerEvent: "these moves are made: " + text, Scenario: rollout.Scenario.Name,
+func scriptRule(script rolloutscript.Script) *rule {
+	text := strings.Join(lists.Map(script, rolloutscript.ScriptMove.String), ", ")
+	return &rule{ID: searchRulePrefix + text, TriggerEvent: "these moves are made: " + text, Scenario: rolloutscript.Scenario.Name,
 		ParamOverrides: []string{"script=[" + text + "]"}}
 }
 
 // searchTarget converts a spec to the search's input. It returns nil if the scenario rejects it.
 func (a *evaluator) searchTarget(of *normalizedSpec, replicas int, bounds replicaRange) *rolloutsearch.SearchTarget {
-	s := scriptRule(rollout.Script{{Keyword: rollout.MoveUpdate}})
+	s := scriptRule(rolloutscript.Script{{Keyword: rolloutscript.MoveUpdate}})
 	params, _, err := a.queryFor(s, of).paramsFor(replicas)
 	if err != nil || a.evaluate(s, of, replicas).unsupported != nil {
 		return nil
 	}
 	rules, _ := rollouts.RulesFor(scenario.ModelVersion(a.version))
-	spec := params.(*rollout.Params).ModelSpec()
+	spec := params.(*rolloutscript.Params).ModelSpec()
 	spec.TemplateFromWorkloadRef = of.spec.WorkloadRef != nil
 	out := &rolloutsearch.SearchTarget{Rules: rules, Spec: spec, ViolationLimits: rolloutsearch.DefaultLimits()}
 	if bounds.isBounded {

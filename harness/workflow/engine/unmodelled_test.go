@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/testutil/tier"
-	"reckon.dev/reckon/harness/workflow/lookup"
+	"reckon.dev/reckon/harness/workflow/resolve"
 )
 
 // One binary runs under its own version and under one that no model covers. A gate must not see a change.
@@ -35,7 +35,7 @@ func TestUnmodelledReleaseGetsTheSameMoves(t *testing.T) {
 	r.cell.Versions[scenario.ArgoRollouts] = unmodelled
 	relabelled := r.judged().Run
 
-	c, err := lookup.CompareRunSets("old", []report.RunData{old}, "new", []report.RunData{relabelled}, compare.Options{})
+	c, err := resolve.CompareRunSets("old", []report.RunData{old}, "new", []report.RunData{relabelled}, compare.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

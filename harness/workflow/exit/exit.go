@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/live/trust"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // These are the exit codes of reckon. If several apply, the first in the order 7, 5, 1, 4, 3 is used.
@@ -90,7 +90,7 @@ func CodeForOutcome(o judge.Outcome) int {
 }
 
 // CodesForResult returns all exit codes that apply to a run.
-func CodesForResult(r suite.Result) []int {
+func CodesForResult(r scheduler.Result) []int {
 	var out []int
 	if r.Outcome != nil && r.Outcome.CleanupErr != nil || cluster.AsCleanupError(r.Err) != nil {
 		out = append(out, CodeCleanupFailed)

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 func TestTheWorstCodeWins(t *testing.T) {
@@ -64,20 +64,20 @@ func TestForResult(t *testing.T) {
 	}
 	left := &cluster.CleanupError{Resources: "a process", Err: errors.New("it does not end")}
 	for name, c := range map[string]struct {
-		result suite.Result
+		result scheduler.Result
 		want   int
 	}{
-		"pass":                     {suite.Result{Outcome: outcome(judge.Pass, nil)}, CodePass},
-		"fail":                     {suite.Result{Outcome: outcome(judge.Fail, nil)}, CodeFail},
-		"inconclusive":             {suite.Result{Outcome: outcome(judge.OutcomeInconclusive, nil)}, CodeInconclusive},
-		"invalid":                  {suite.Result{Outcome: outcome(judge.Invalid, nil)}, CodeInvalid},
-		"an error":                 {suite.Result{Err: errors.New("no cluster")}, CodeInvalid},
-		"interrupted":              {suite.Result{Err: fmt.Errorf("step: %w", context.Canceled)}, CodeAborted},
-		"pass, but not cleaned up": {suite.Result{Outcome: outcome(judge.Pass, left)}, CodeCleanupFailed},
-		"error while cleaning up":  {suite.Result{Err: fmt.Errorf("down: %w", left)}, CodeCleanupFailed},
-		"aborted, and not cleaned up": {suite.Result{Outcome: outcome("", left), Err: &engine.AbortError{Cause: context.Canceled}},
+		"pass":                     {scheduler.Result{Outcome: outcome(judge.Pass, nil)}, CodePass},
+		"fail":                     {scheduler.Result{Outcome: outcome(judge.Fail, nil)}, CodeFail},
+		"inconclusive":             {scheduler.Result{Outcome: outcome(judge.OutcomeInconclusive, nil)}, CodeInconclusive},
+		"invalid":                  {scheduler.Result{Outcome: outcome(judge.Invalid, nil)}, CodeInvalid},
+		"an error":                 {scheduler.Result{Err: errors.New("no cluster")}, CodeInvalid},
+		"interrupted":              {scheduler.Result{Err: fmt.Errorf("step: %w", context.Canceled)}, CodeAborted},
+		"pass, but not cleaned up": {scheduler.Result{Outcome: outcome(judge.Pass, left)}, CodeCleanupFailed},
+		"error while cleaning up":  {scheduler.Result{Err: fmt.Errorf("down: %w", left)}, CodeCleanupFailed},
+		"aborted, and not cleaned up": {scheduler.Result{Outcome: outcome("", left), Err: &engine.AbortError{Cause: context.Canceled}},
 			CodeCleanupFailed},
-		"an unknown outcome": {suite.Result{Outcome: outcome("perhaps", nil)}, CodeInvalid},
+		"an unknown outcome": {scheduler.Result{Outcome: outcome("perhaps", nil)}, CodeInvalid},
 	} {
 		if got := MostSevereCode(CodesForResult(c.result)); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)

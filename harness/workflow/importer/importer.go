@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/suggest"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // File is an input file with UTF-8 text.
@@ -30,7 +30,7 @@ type Options struct {
 	RolloutName string
 	Revision    int
 	// Rollout holds the settings read from the Rollout's manifest.
-	Rollout *rollout.Params
+	Rollout *rolloutscript.Params
 	// ArgoRolloutsVersion is the release of Argo Rollouts.
 	ArgoRolloutsVersion string
 	// ConnectionAge is istiod's keepaliveMaxServerConnectionAge setting.

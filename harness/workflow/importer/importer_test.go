@@ -22,7 +22,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/harness/workflow/importer"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
@@ -214,7 +214,7 @@ func logOf(t *testing.T, dir string) ([]string, importer.Options) {
 			lines = append(lines, f.Log.Line)
 		}
 	}
-	opts := importer.Options{Rollout: &rollout.Params{AbortScaleDownDelay: -1}}
+	opts := importer.Options{Rollout: &rolloutscript.Params{AbortScaleDownDelay: -1}}
 	must(0, json.Unmarshal(rec.Header.Params, opts.Rollout))
 	return lines, opts
 }

@@ -21,7 +21,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -99,7 +99,7 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 		found.StopReason, found.Truncated = strings.TrimPrefix(found.StopReason+"; "+cut, "; "), true
 	}
 	return parsedInput{
-		scenario: rollout.Scenario.AsScenario(), params: story.Params, about: about, version: opts.ArgoRolloutsVersion, base: base,
+		scenario: rolloutscript.Scenario.AsScenario(), params: story.Params, about: about, version: opts.ArgoRolloutsVersion, base: base,
 		limits: "events are ordered by resourceVersion; times come from object timestamps (1 s precision); " +
 			"a watch that ended early may go undetected",
 		write: func(w *recording.Writer) error { return story.WriteRecording(rec, namespace, name, w) },

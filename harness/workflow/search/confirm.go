@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/workflow/executor"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/harness/workflow/suite"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // A FaultConfirmation is the result of running a fault's sequence of moves on a real controller.
@@ -46,7 +46,7 @@ func (p FaultConfirmation) String() string {
 // ConfirmFaults runs each fault that the simulation found on a real controller, and adds the
 // results to out. It returns exit codes only for invalid or inconclusive runs: a passing run
 // confirms the fault, and a failing run shows an error in the model.
-func (s *Search) ConfirmFaults(ctx context.Context, runPlan executor.RunPlanFunc, out *Result) ([]int, error) {
+func (s *Search) ConfirmFaults(ctx context.Context, runPlan campaignrun.RunPlanFunc, out *Result) ([]int, error) {
 	p, err := s.PlanFaultRuns(out.Faults)
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (s *Search) PlanFaultRuns(all []HarmfulScript) (*plan.Plan, error) {
 	return out, nil
 }
 
-func (s *Search) confirmationFor(r suite.Result) FaultConfirmation {
+func (s *Search) confirmationFor(r scheduler.Result) FaultConfirmation {
 	out := FaultConfirmation{Version: r.Cell.Versions[s.component], Outcome: judge.Invalid}
 	if r.Err != nil {
 		out.Reasons = []string{r.Err.Error()}
@@ -105,7 +105,7 @@ func (s *Search) confirmationFor(r suite.Result) FaultConfirmation {
 		return out
 	}
 	v := r.Outcome.Run.Verdict
-	out.Outcome, out.Reasons, out.ReportPath = v.Outcome, v.Reasons, executor.FormatReportPath(r.Outcome.Dir)
+	out.Outcome, out.Reasons, out.ReportPath = v.Outcome, v.Reasons, campaignrun.FormatReportPath(r.Outcome.Dir)
 	for _, c := range v.Claims {
 		if c.Status == judge.StatusBroken {
 			out.BrokenClaims = append(out.BrokenClaims, fmt.Sprintf("%s: predicted %s, observed %s", c.Name(),

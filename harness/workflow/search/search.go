@@ -14,13 +14,13 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
-	"reckon.dev/reckon/scenarios/kubernetes/scripted"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/kubernetes/workloadscript"
 )
 
 // Options specify what to search for.
@@ -101,12 +101,12 @@ func New(ctx context.Context, f *Options) (*Search, error) {
 	}
 	o := f.Overrides
 	o.RealTime = true
-	o.ParamAssignments = append(slices.Clone(o.ParamAssignments), "script=["+rollout.MoveUpdate+"]")
+	o.ParamAssignments = append(slices.Clone(o.ParamAssignments), "script=["+rolloutscript.MoveUpdate+"]")
 	versions := []string{f.OldVersion, f.NewVersion}
 	if f.OldVersion != "" {
 		o.Versions = []string{q.component + "=" + f.NewVersion}
 	}
-	p, err := lookup.PlanDrill(ctx, drills.ScenarioPrefix+q.scenario.Name, o)
+	p, err := resolve.PlanDrill(ctx, drills.ScenarioPrefix+q.scenario.Name, o)
 	if err != nil {
 		return nil, err
 	}
@@ -117,6 +117,6 @@ func New(ctx context.Context, f *Options) (*Search, error) {
 	if holder, ok := params.(rolloutspec.ManifestHolder); ok {
 		err = holder.Source().UserRollout.CheckSimulated()
 	}
-	err = cmp.Or(err, scripted.CheckSearchable(params))
+	err = cmp.Or(err, workloadscript.CheckSearchable(params))
 	return &Search{Options: f, target: q, cell: p.Cells[0], params: params, limits: limits, versions: versions}, exit.UsageError(err)
 }

@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
-	"reckon.dev/reckon/scenarios/kubernetes/scripted"
+	"reckon.dev/reckon/scenarios/kubernetes/workloadscript"
 )
 
 // A target is a kind of workload that can be searched.
@@ -43,15 +43,15 @@ func modeledBy[R any](rulesFor func(string) (R, bool)) func(string) bool {
 func targetFor(o plan.Overrides) target {
 	switch {
 	case o.DeploymentPath != "":
-		return workloadTarget(scripted.DeploymentScenario.AsScenario())
+		return workloadTarget(workloadscript.DeploymentScenario.AsScenario())
 	case o.StatefulSetPath != "":
-		return workloadTarget(scripted.StatefulSetScenario.AsScenario())
+		return workloadTarget(workloadscript.StatefulSetScenario.AsScenario())
 	}
 	return rolloutTarget()
 }
 
 func rolloutTarget() target {
-	q := target{scenario: rollout.Scenario.AsScenario(), component: scenario.ArgoRollouts, title: "Argo Rollouts",
+	q := target{scenario: rolloutscript.Scenario.AsScenario(), component: scenario.ArgoRollouts, title: "Argo Rollouts",
 		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(),
 		find: findInRollout}
 	q.all[runner.GuardMissingPodsAlias] = runner.MissingPodsLimit
@@ -61,7 +61,7 @@ func rolloutTarget() target {
 
 func findInRollout(ctx context.Context, s *Search) Result {
 	on := func(version string, params any) *rolloutsearch.SearchTarget {
-		return &rolloutsearch.SearchTarget{Rules: rulesOf(version), Spec: params.(*rollout.Params).ModelSpec(), ViolationLimits: s.limits}
+		return &rolloutsearch.SearchTarget{Rules: rulesOf(version), Spec: params.(*rolloutscript.Params).ModelSpec(), ViolationLimits: s.limits}
 	}
 	var result rolloutsearch.SearchResult
 	if r := on(s.versions[0], s.params); len(s.versions) == 1 {
@@ -71,7 +71,7 @@ func findInRollout(ctx context.Context, s *Search) Result {
 	}
 	convert := func(f rolloutsearch.HarmfulScript) HarmfulScript {
 		w := HarmfulScript{NearestUnaffectedReleases: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
-			Moves: lists.Map(f.Script, rollout.ScriptMove.String), moves: f.MoveCount()}
+			Moves: lists.Map(f.Script, rolloutscript.ScriptMove.String), moves: f.MoveCount()}
 		// Workarounds are tested on a single release, so skip faults that consist only of a
 		// difference between two releases.
 		if slices.ContainsFunc(f.Violations, func(one rolloutsearch.Violation) bool { return one.ID != rolloutsearch.ViolationDiverges }) {
@@ -102,12 +102,12 @@ func (w *HarmfulScript) add(what, description string, basis ...rollouts.Basis) {
 
 func workloadTarget(of scenario.Scenario) target {
 	return target{scenario: of, component: scenario.Kubernetes, title: "Kubernetes", isModeled: modeledBy(statefulset.RulesFor),
-		all: scripted.DefaultSearchLimits(), defaults: scripted.DefaultSearchLimits(),
+		all: workloadscript.DefaultSearchLimits(), defaults: workloadscript.DefaultSearchLimits(),
 		find: findInWorkload}
 }
 
 func findInWorkload(ctx context.Context, s *Search) Result {
-	search := scripted.FaultSearch{Params: s.params, FaultLimits: s.limits, Releases: lists.Map(s.versions, scenario.ModelVersion)}
+	search := workloadscript.FaultSearch{Params: s.params, FaultLimits: s.limits, Releases: lists.Map(s.versions, scenario.ModelVersion)}
 	result := search.Run(ctx, s.MaxMoves)
 	out := Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited,
 		AllStatesExplored: result.Exhausted, Faults: []HarmfulScript{}}
@@ -120,7 +120,7 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 		if i < 0 {
 			w := HarmfulScript{Moves: f.ShortestMoves, moves: len(f.ShortestMoves)}
 			w.occursWith = func(params any) bool {
-				return scripted.FaultSearch{Params: params, Releases: search.Releases, FaultLimits: s.limits}.HasFault(what, f.ShortestMoves)
+				return workloadscript.FaultSearch{Params: params, Releases: search.Releases, FaultLimits: s.limits}.HasFault(what, f.ShortestMoves)
 			}
 			w.AffectedReleases, w.NearestUnaffectedReleases = affectedReleases(search, what, f.ShortestMoves)
 			i, out.Faults = len(out.Faults), append(out.Faults, w)
@@ -132,7 +132,7 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 
 // affectedReleases returns the Kubernetes release ranges that have a fault, and those that do not.
 // It uses the ranges of the StatefulSet model, because Deployments behave the same on all.
-func affectedReleases(search scripted.FaultSearch, what string, script []string) (on []string, not string) {
+func affectedReleases(search workloadscript.FaultSearch, what string, script []string) (on []string, not string) {
 	var without []string
 	searched := search.Releases[len(search.Releases)-1]
 	confirmed := func(version string) bool { return scenario.UnconfirmedNote(scenario.Kubernetes, version) == "" }

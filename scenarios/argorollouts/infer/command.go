@@ -8,26 +8,26 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // detectCommand returns the kubectl plugin command, if any, that explains the change between two
 // states of a Rollout, and the path of the field it wrote. A command changes only its own status
 // field. The controller writes the same fields, but always changes others in the same write.
-func detectCommand(was, next *v1alpha1.Rollout, body json.RawMessage) (move rollout.ScriptMove, path []string, ok bool) {
+func detectCommand(was, next *v1alpha1.Rollout, body json.RawMessage) (move rolloutscript.ScriptMove, path []string, ok bool) {
 	a, b := was.Status.DeepCopy(), next.Status.DeepCopy()
 	word := ""
 	switch {
 	case !a.Abort && b.Abort:
-		word, a.Abort, path = rollout.MoveAbort, true, []string{"status", "abort"}
+		word, a.Abort, path = rolloutscript.MoveAbort, true, []string{"status", "abort"}
 	// The controller removes status.abort instead of writing false, so an explicit false comes from
 	// a retry command.
 	case a.Abort && !b.Abort && strings.Contains(strings.ReplaceAll(string(body), " ", ""), `"abort":false`):
-		word, a.Abort, path = rollout.MoveRetry, false, []string{"status", "abort"}
+		word, a.Abort, path = rolloutscript.MoveRetry, false, []string{"status", "abort"}
 	case !a.PromoteFull && b.PromoteFull:
-		word, a.PromoteFull, path = rollout.MovePromoteFull, true, []string{"status", "promoteFull"}
+		word, a.PromoteFull, path = rolloutscript.MovePromoteFull, true, []string{"status", "promoteFull"}
 	case len(a.PauseConditions) > 0 && len(b.PauseConditions) == 0:
-		word, a.PauseConditions = rollout.MovePromote, nil
+		word, a.PauseConditions = rolloutscript.MovePromote, nil
 	case a.CurrentStepIndex != nil && b.CurrentStepIndex != nil && *b.CurrentStepIndex > *a.CurrentStepIndex:
 		path = []string{"status", "currentStepIndex"}
 		who := lastWriter(body, path...)
@@ -37,7 +37,7 @@ func detectCommand(was, next *v1alpha1.Rollout, body json.RawMessage) (move roll
 	if len(b.PauseConditions) == 0 {
 		b.PauseConditions = a.PauseConditions // treat nil and empty as equal
 	}
-	return rollout.ScriptMove{Keyword: word}, path, word != "" && equality.Semantic.DeepEqual(a, b)
+	return rolloutscript.ScriptMove{Keyword: word}, path, word != "" && equality.Semantic.DeepEqual(a, b)
 }
 
 // skipCommand returns the command that advanced the step index, or "" if the controller did. The
@@ -46,11 +46,11 @@ func skipCommand(was *v1alpha1.Rollout, to int32, byOtherManager bool) string {
 	index, paused := *was.Status.CurrentStepIndex, len(was.Status.PauseConditions) > 0
 	switch {
 	case to > index+1:
-		return rollout.MoveSkipAll
+		return rolloutscript.MoveSkipAll
 	case paused:
-		return rollout.MoveSkipStep
+		return rolloutscript.MoveSkipStep
 	case byOtherManager:
-		return rollout.MovePromote
+		return rolloutscript.MovePromote
 	}
 	return ""
 }

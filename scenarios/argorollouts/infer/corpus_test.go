@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // judgeAsObserved infers a script from a run's recording and judges it as if Reckon had only
@@ -70,7 +70,7 @@ var expectedScripts = map[string]string{
 	"canary-autoscaled-at-a-pause":                                  "update, scale 16, until 20, promote, promote",
 }
 
-func script(s rollout.Script) string {
+func script(s rolloutscript.Script) string {
 	var out []string
 	for _, m := range s {
 		out = append(out, m.String())

@@ -14,7 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -22,7 +22,7 @@ import (
 
 // ObservedMove is a move that a user or another client made on the Rollout.
 type ObservedMove struct {
-	Move rollout.ScriptMove
+	Move rolloutscript.ScriptMove
 	// ObservedAt is when the move was first observed. ResourceVersion is the Rollout's resourceVersion
 	// after it.
 	ObservedAt      time.Duration
@@ -207,7 +207,7 @@ func (r *MoveDetector) observeRollout(at time.Duration, o recording.Object) erro
 // detectMoves records the moves that explain the change between two states of the Rollout.
 func (r *MoveDetector) detectMoves(at time.Duration, o recording.Object, was, next *v1alpha1.Rollout) {
 	observed := ObservedMove{ObservedAt: at, ResourceVersion: o.ResourceVersion, before: r.now.clone()}
-	add := func(move rollout.ScriptMove, path ...string) {
+	add := func(move rolloutscript.ScriptMove, path ...string) {
 		one := observed
 		one.Move, one.FieldManager = move, lastWriter(o.Body, path...)
 		r.moves = append(r.moves, one)
@@ -226,14 +226,14 @@ func (r *MoveDetector) detectMoves(at time.Duration, o recording.Object, was, ne
 // detectSpecChanges records the moves that changed the spec. A template change stays pending until
 // the controller reports its hash.
 func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Object, was, next *v1alpha1.Rollout,
-	add func(rollout.ScriptMove, ...string)) {
+	add func(rolloutscript.ScriptMove, ...string)) {
 	a, b := was.Spec.DeepCopy(), next.Spec.DeepCopy()
 	if n := b.Replicas; n != nil && (a.Replicas == nil || *a.Replicas != *n) {
-		add(rollout.MoveWith(moves.Arguments{ScaleTo: new(int(*n))}), "spec", "replicas")
+		add(rolloutscript.MoveWith(moves.Arguments{ScaleTo: new(int(*n))}), "spec", "replicas")
 	}
 	if x, y := a.Strategy.Canary, b.Strategy.Canary; x != nil && y != nil && !equality.Semantic.DeepEqual(x.Steps, y.Steps) {
 		if steps, err := stepsOf(y.Steps); err == nil {
-			add(rollout.ScriptMove{MoveArguments: rollout.MoveArguments{Steps: &steps}}, "spec", "strategy", "canary", "steps")
+			add(rolloutscript.ScriptMove{MoveArguments: rolloutscript.MoveArguments{Steps: &steps}}, "spec", "strategy", "canary", "steps")
 		} else {
 			r.stop(observed.ObservedAt, "the Rollout's steps were changed to steps that Reckon cannot simulate: %v", err)
 		}
@@ -312,7 +312,7 @@ func hasReconciledSpec(was, next *v1alpha1.Rollout) bool {
 
 // deployMove returns the move that applied the template: an update if it is new, and otherwise a
 // rollback.
-func (a *ObservedMove) deployMove() rollout.ScriptMove {
+func (a *ObservedMove) deployMove() rolloutscript.ScriptMove {
 	latest, previous, to := -1, -1, -1
 	for _, set := range a.before.sets {
 		n := revisionOf(set)
@@ -327,9 +327,9 @@ func (a *ObservedMove) deployMove() rollout.ScriptMove {
 	}
 	switch {
 	case to < 0:
-		return rollout.ScriptMove{Keyword: rollout.MoveUpdate}
+		return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate}
 	case to == previous:
-		return rollout.ScriptMove{Keyword: rollout.MoveRollBack}
+		return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveRollBack}
 	}
-	return rollout.ScriptMove{Keyword: rollout.MoveRollBack, RollbackRevision: to}
+	return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveRollBack, RollbackRevision: to}
 }

@@ -10,7 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -95,7 +95,7 @@ func (r *MoveDetector) stopAtFault(at time.Duration, name string, all []received
 		return nil
 	}
 	if len(r.moves) == 0 {
-		move, err := rollout.Grammar.Parse(name)
+		move, err := rolloutscript.Grammar.Parse(name)
 		if err != nil {
 			return fmt.Errorf("the injected fault %q: %w", name, err)
 		}

@@ -17,7 +17,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
@@ -26,7 +26,7 @@ var ErrNoMoves = errors.New("no update, rollback or command was observed on the 
 
 // InferredScript holds the moves made on a Rollout, as parameters for the rollout scenario.
 type InferredScript struct {
-	Params *rollout.Params
+	Params *rolloutscript.Params
 	Moves  []ObservedMove
 	// CoveredUntil is the end of the recorded period that the inferred moves cover. StopReason explains why
 	// that period ends early, if it does.
@@ -98,9 +98,9 @@ func isUpdating(ro *v1alpha1.Rollout) bool {
 
 // scriptBuilder builds a script from observed moves.
 type scriptBuilder struct {
-	*rollout.Params
+	*rolloutscript.Params
 	// now holds the parameters with the Rollout's current steps and replicas.
-	now   rollout.Params
+	now   rolloutscript.Params
 	rules rollouts.ReleaseRules
 	names versionNames
 	base  time.Time
@@ -114,7 +114,7 @@ func newScriptBuilder(first snapshot, at time.Duration, names versionNames, vers
 	}
 	t := &scriptBuilder{Params: p, names: names, base: base}
 	t.rules, _ = rollouts.RulesFor(version)
-	p.LiveRollout = &rollout.LiveRollout{TemplateHashByVersion: names.involved}
+	p.LiveRollout = &rolloutscript.LiveRollout{TemplateHashByVersion: names.involved}
 	p.LiveRollout.SoleRouteName = p.PlanWithoutMoves().DefaultRouteName(first.each)
 	if p.LiveRollout.SoleRouteName != "" && p.Steps.HasManagedRoute() {
 		return nil,
@@ -129,7 +129,7 @@ func (t *scriptBuilder) world(o snapshot, at time.Duration) rollouts.World {
 	return o.world(t.base.Add(at), t.PlanWithoutMoves(), t.names.of)
 }
 
-func (t *scriptBuilder) addMove(move rollout.ScriptMove) {
+func (t *scriptBuilder) addMove(move rolloutscript.ScriptMove) {
 	t.Script = append(t.Script, move)
 	switch {
 	case move.ScaleTo != nil:
@@ -145,7 +145,7 @@ func (t *scriptBuilder) addMove(move rollout.ScriptMove) {
 func (t *scriptBuilder) addUntil(o snapshot, at time.Duration) (idle bool) {
 	idle, weight := t.now.IsSettled(t.rules, t.world(o, at))
 	if !idle {
-		t.Script = append(t.Script, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{UntilWeight: &weight}})
+		t.Script = append(t.Script, rolloutscript.ScriptMove{MoveArguments: rolloutscript.MoveArguments{UntilWeight: &weight}})
 	}
 	return idle
 }
@@ -167,7 +167,7 @@ func (t *scriptBuilder) firstRelevantLoss(losses []podLoss, from, to time.Durati
 }
 
 // params returns the scenario parameters for the Rollout in the snapshot.
-func (o snapshot) params() (*rollout.Params, error) {
+func (o snapshot) params() (*rolloutscript.Params, error) {
 	var all []*unstructured.Unstructured
 	for _, body := range append(slices.Collect(maps.Values(o.workloads)), o.body) {
 		one := &unstructured.Unstructured{}
@@ -183,7 +183,7 @@ func (o snapshot) params() (*rollout.Params, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := rollout.Scenario.Defaults()
+	p := rolloutscript.Scenario.Defaults()
 	p.Script = nil
 	return p, rolloutspec.LoadFromCluster(p, f)
 }

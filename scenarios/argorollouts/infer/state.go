@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // RolloutState describes a live Rollout's current state in the model's terms.
 type RolloutState struct {
 	// Params holds parameters for the rollout scenario that start from this state and contain no
 	// moves.
-	Params *rollout.Params
+	Params *rolloutscript.Params
 	// Rules holds the model rules of the controller's release.
 	Rules rollouts.ReleaseRules
 	// ResourceVersion is the Rollout's resourceVersion.

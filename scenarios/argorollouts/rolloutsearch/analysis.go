@@ -4,27 +4,27 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // analysisMoves returns the moves that end the analysis at a position badly. The controller treats an
 // error like a failure, so that outcome is not tried.
-func analysisMoves(position rollouts.AnalysisPosition) []rollout.ScriptMove {
-	return []rollout.ScriptMove{
-		rollout.AnalysisMove(position, rollout.MoveAnalysisFails), rollout.AnalysisMove(position, rollout.MoveAnalysisInconclusive),
+func analysisMoves(position rollouts.AnalysisPosition) []rolloutscript.ScriptMove {
+	return []rolloutscript.ScriptMove{
+		rolloutscript.AnalysisMove(position, rolloutscript.MoveAnalysisFails), rolloutscript.AnalysisMove(position, rolloutscript.MoveAnalysisInconclusive),
 	}
 }
 
 // blockingAnalysisMoves returns the moves that end the analysis that the update waits for. They name
 // its position if they could otherwise end an Experiment.
-func blockingAnalysisMoves(spec rollouts.Spec) []rollout.ScriptMove {
+func blockingAnalysisMoves(spec rollouts.Spec) []rolloutscript.ScriptMove {
 	if slices.ContainsFunc(spec.Steps, func(s rollouts.CanaryStep) bool { return s.Experiment != nil }) {
 		return analysisMoves(rollouts.PositionStep)
 	}
 	return analysisMoves("")
 }
 
-func endsBlockingAnalysis(move rollout.ScriptMove) bool {
+func endsBlockingAnalysis(move rolloutscript.ScriptMove) bool {
 	return move.EndsAnalysis() && move.AnalysisPosition != rollouts.PositionBackground
 }
 
@@ -41,10 +41,10 @@ func (s *state) heldAtAnalysis() *state {
 
 // explicitPasses returns the moves that pass the analyses after steps[i]. A script needs them if a later
 // move ends an analysis, because the earlier ones then no longer pass by themselves.
-func explicitPasses(steps []timedMove, i int) rollout.Script {
+func explicitPasses(steps []timedMove, i int) rolloutscript.Script {
 	for _, later := range steps[i+1:] {
 		if endsBlockingAnalysis(later.move) {
-			return slices.Repeat(rollout.Script{rollout.AnalysisMove(later.move.AnalysisPosition, rollout.MoveAnalysisSucceeds)}, steps[i].passes)
+			return slices.Repeat(rolloutscript.Script{rolloutscript.AnalysisMove(later.move.AnalysisPosition, rolloutscript.MoveAnalysisSucceeds)}, steps[i].passes)
 		}
 	}
 	return nil

@@ -7,12 +7,12 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/util/plural"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // describe returns a sentence on the violation that move causes.
-func (r *SearchTarget) describe(what string, before *state, move rollout.ScriptMove) string {
+func (r *SearchTarget) describe(what string, before *state, move rolloutscript.ScriptMove) string {
 	s := before.clone()
 	worst := &peakTracker{meter: runner.GuardMeter{Spec: r.Spec}, of: s, what: what}
 	s.machine().OnStateChange(worst.observe)
@@ -24,9 +24,9 @@ func (r *SearchTarget) describe(what string, before *state, move rollout.ScriptM
 		return s.describeStuck()
 	case ViolationOppositeEffect:
 		switch {
-		case move.Keyword == rollout.MoveAbort:
+		case move.Keyword == rolloutscript.MoveAbort:
 			return fmt.Sprintf("the abort is ignored and %s is promoted", current)
-		case move.Keyword == rollout.MoveRetry:
+		case move.Keyword == rolloutscript.MoveRetry:
 			return "the old failure aborts the update again, and no new analysis runs"
 		case move.EndsAnalysis():
 			return fmt.Sprintf("the result of the analysis is ignored and %s is promoted", current)

@@ -10,7 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario/explore"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // SearchResult holds the faults that a search found and how far it searched.
@@ -29,7 +29,7 @@ type SearchResult struct {
 // HarmfulScript is a shortest sequence of moves that makes a Rollout unsafe or stuck, with the violations
 // that it causes.
 type HarmfulScript struct {
-	Script     rollout.Script
+	Script     rolloutscript.Script
 	Violations []Violation
 	// AffectedReleases lists the release groups that have the fault.
 	AffectedReleases []rollouts.ReleaseGroup
@@ -54,7 +54,7 @@ func (r *SearchTarget) searchSpace() searchSpace[*state] {
 		rollouts: 1,
 		initial:  func() *state { return initialState(r.Rules, r.Spec) },
 		encode:   func(to []byte, s *state) []byte { return s.encode(to) },
-		moves:    func(s *state) []rollout.ScriptMove { return s.moves(r) },
+		moves:    func(s *state) []rolloutscript.ScriptMove { return s.moves(r) },
 		apply:    r.apply,
 	}
 }
@@ -63,7 +63,7 @@ func (r *SearchTarget) searchSpace() searchSpace[*state] {
 func (r *SearchTarget) Search(ctx context.Context, moves int) SearchResult {
 	g := r.searchSpace()
 	result := g.search(ctx, moves)
-	return buildResult(g, result, func(f ruleViolation, before *state, last rollout.ScriptMove) Violation {
+	return buildResult(g, result, func(f ruleViolation, before *state, last rolloutscript.ScriptMove) Violation {
 		return Violation{ID: f.id, Description: r.describe(f.id, before, last), Basis: r.basis(f.rules)}
 	}, r.findAffectedReleases)
 }
@@ -79,7 +79,7 @@ func (r *SearchTarget) basis(rules []rollouts.Rule) []rollouts.Basis {
 // buildResult minimizes each script that the search found and merges violations with the same
 // script into one Fault.
 func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, violationKey], annotate func(ruleViolation,
-	S, rollout.ScriptMove) Violation, finish func(*HarmfulScript)) SearchResult {
+	S, rolloutscript.ScriptMove) Violation, finish func(*HarmfulScript)) SearchResult {
 	out := SearchResult{DepthSearched: result.DepthSearched, StatesVisited: result.StatesVisited, Exhaustive: result.Exhausted}
 	for _, found := range result.Discoveries {
 		var is ruleViolation
@@ -123,7 +123,7 @@ func countPreconditions(steps []timedMove) int {
 	return n
 }
 
-func sameMove(a, b rollout.ScriptMove) bool { return a.String() == b.String() }
+func sameMove(a, b rolloutscript.ScriptMove) bool { return a.String() == b.String() }
 
 // MoveCount returns the number of moves in the script, excluding "until" entries.
 func (f *HarmfulScript) MoveCount() int { return len(f.steps) }

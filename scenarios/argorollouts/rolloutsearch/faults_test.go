@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/testutil/golden"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -28,9 +28,9 @@ func allLimits() map[string]float64 {
 }
 
 // paramsWith returns the scenario's defaults with the given YAML overrides.
-func paramsWith(t testing.TB, params string) *rollout.Params {
+func paramsWith(t testing.TB, params string) *rolloutscript.Params {
 	t.Helper()
-	out := rollout.Scenario.Defaults()
+	out := rolloutscript.Scenario.Defaults()
 	doc, err := strictyaml.Parse("params", []byte(params))
 	if err == nil {
 		err = doc.Decode(out)
@@ -41,7 +41,7 @@ func paramsWith(t testing.TB, params string) *rollout.Params {
 	return out
 }
 
-func newTarget(p *rollout.Params, version string, limits map[string]float64) *SearchTarget {
+func newTarget(p *rolloutscript.Params, version string, limits map[string]float64) *SearchTarget {
 	rules, _ := rollouts.RulesFor(version)
 	return &SearchTarget{Rules: rules, Spec: p.ModelSpec(), ViolationLimits: limits}
 }
@@ -172,11 +172,11 @@ func TestFoundScriptsAreValidAndPredictedUnsafe(t *testing.T) {
 				p.Script = f.Script
 				in := scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
 					Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
-				if err := rollout.Scenario.Check(p, in.Versions); err != nil {
+				if err := rolloutscript.Scenario.Check(p, in.Versions); err != nil {
 					t.Errorf("%s on %s: %s: %v", params, version, f.Script, err)
 					continue
 				}
-				key, err := rollout.Scenario.Predict(p, in)
+				key, err := rolloutscript.Scenario.Predict(p, in)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -217,7 +217,7 @@ func TestFoundScriptsAreMinimal(t *testing.T) {
 func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		p := rollout.Scenario.Defaults()
+		p := rolloutscript.Scenario.Defaults()
 		p.Replicas = rapid.IntRange(1, 12).Draw(t, "replicas")
 		p.Routing = rapid.SampledFrom([]string{"services", "subsets", "none"}).Draw(t, "routing")
 		p.RollbackWindow = rapid.IntRange(0, 2).Draw(t, "rollbackWindow")
@@ -227,7 +227,7 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 		s, worst := initialState(r.Rules, r.Spec), map[string]float64{}
 		var steps []timedMove
 		for range rapid.IntRange(1, 6).Draw(t, "moves") {
-			commands := slices.DeleteFunc(s.moves(r), func(m rollout.ScriptMove) bool { return m.Keyword == "" })
+			commands := slices.DeleteFunc(s.moves(r), func(m rolloutscript.ScriptMove) bool { return m.Keyword == "" })
 			move := rapid.SampledFrom(commands).Draw(t, "move")
 			w := &maxTracker{guardMonitor: r.monitor(s), worst: worst}
 			s.machine().OnStateChange(w.observe)
@@ -245,7 +245,7 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 			return
 		}
 		p.Script = toScript(steps)
-		key, err := rollout.Scenario.Predict(p, scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
+		key, err := rolloutscript.Scenario.Predict(p, scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
 			Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 		if err != nil {
 			t.Fatal(err)

@@ -2,13 +2,13 @@ package rolloutsearch
 
 import (
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // timedMove is a script move together with the moment at which the next move follows it.
 type timedMove struct {
-	move rollout.ScriptMove
+	move rolloutscript.ScriptMove
 	then moveTiming
 	// passes counts the analyses that pass by themselves before the next move.
 	passes int
@@ -26,14 +26,14 @@ const (
 )
 
 // toScript converts timed moves to the script that a user would write.
-func toScript(steps []timedMove) rollout.Script {
-	var out rollout.Script
+func toScript(steps []timedMove) rolloutscript.Script {
+	var out rolloutscript.Script
 	for i, t := range steps {
 		move := t.move
 		move.WithoutWaiting = i > 0 && steps[i-1].then == atOnce
 		out = append(append(out, move), explicitPasses(steps, i)...)
 		if t.then > 0 && i+1 < len(steps) {
-			out = append(out, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{UntilWeight: new(int(t.then))}})
+			out = append(out, rolloutscript.ScriptMove{MoveArguments: rolloutscript.MoveArguments{UntilWeight: new(int(t.then))}})
 		}
 	}
 	return out
@@ -46,7 +46,7 @@ const MovesDescription = "update, roll back, promote, promote full, abort, retry
 	"immediately after the previous move, and at each canary weight"
 
 // moves returns the moves that can have an effect in this state.
-func (s *state) moves(r *SearchTarget) []rollout.ScriptMove {
+func (s *state) moves(r *SearchTarget) []rolloutscript.ScriptMove {
 	if s.ended {
 		return nil
 	}
@@ -57,17 +57,17 @@ func (s *state) moves(r *SearchTarget) []rollout.ScriptMove {
 	status := m.Status()
 	under := status.StableVersion != status.CurrentVersion
 	_, older := rollouts.UndoTarget(m.ReplicaSets(), 0)
-	out := []rollout.ScriptMove{{Keyword: rollout.MoveUpdate}}
+	out := []rolloutscript.ScriptMove{{Keyword: rolloutscript.MoveUpdate}}
 	addIf := func(useful bool, keyword string) {
 		if useful {
-			out = append(out, rollout.ScriptMove{Keyword: keyword})
+			out = append(out, rolloutscript.ScriptMove{Keyword: keyword})
 		}
 	}
-	addIf(older, rollout.MoveRollBack)
-	addIf(under || status.Paused, rollout.MovePromote)
-	addIf(under && !status.Abort, rollout.MoveAbort)
-	addIf(status.Abort, rollout.MoveRetry)
-	addIf(under, rollout.MovePromoteFull)
+	addIf(older, rolloutscript.MoveRollBack)
+	addIf(under || status.Paused, rolloutscript.MovePromote)
+	addIf(under && !status.Abort, rolloutscript.MoveAbort)
+	addIf(status.Abort, rolloutscript.MoveRetry)
+	addIf(under, rolloutscript.MovePromoteFull)
 	if m.RunningAnalysis(rollouts.PositionBackground) != "" {
 		out = append(out, analysisMoves(rollouts.PositionBackground)...)
 	}
@@ -79,7 +79,7 @@ func (s *state) moves(r *SearchTarget) []rollout.ScriptMove {
 }
 
 // resizeMoves returns the moves that change the replica count of the current spec.
-func (r *SearchTarget) resizeMoves(current rollouts.Spec, isUpdating bool) (out []rollout.ScriptMove) {
+func (r *SearchTarget) resizeMoves(current rollouts.Spec, isUpdating bool) (out []rolloutscript.ScriptMove) {
 	replicas := r.Spec.Replicas
 	if replicas == 0 {
 		return nil
@@ -88,19 +88,19 @@ func (r *SearchTarget) resizeMoves(current rollouts.Spec, isUpdating bool) (out 
 		if current.Replicas == size {
 			size = replicas
 		}
-		out = append(out, rollout.MoveWith(moves.Arguments{ScaleTo: &size}))
+		out = append(out, rolloutscript.MoveWith(moves.Arguments{ScaleTo: &size}))
 	}
-	resized := rollout.TypicalResize(replicas)
+	resized := rolloutscript.TypicalResize(replicas)
 	if !isUpdating && current.Replicas == replicas && !current.TemplateFromWorkloadRef && r.allowsSize(resized) {
-		out = append(out, rollout.MoveWith(moves.Arguments{UpdateAndScaleTo: &resized}))
+		out = append(out, rolloutscript.MoveWith(moves.Arguments{UpdateAndScaleTo: &resized}))
 	}
 	return out
 }
 
 // podLossMoves returns the moves that make one or all pods of a version unready, and the move that
 // restores them.
-func (s *state) podLossMoves(role, version string) []rollout.ScriptMove {
-	var out []rollout.ScriptMove
+func (s *state) podLossMoves(role, version string) []rolloutscript.ScriptMove {
+	var out []rolloutscript.ScriptMove
 	rs, _ := s.machine().ReplicaSet(version)
 	lost := s.sim.PodsHeldUnready(version)
 	if rs.Available > 0 && lost == 0 {
@@ -110,11 +110,11 @@ func (s *state) podLossMoves(role, version string) []rollout.ScriptMove {
 		out = append(out, lose(rs.Available, role))
 	}
 	if lost > 0 {
-		out = append(out, rollout.MoveWith(moves.Arguments{MakeReadyAgain: &moves.PodSelection{Role: role}}))
+		out = append(out, rolloutscript.MoveWith(moves.Arguments{MakeReadyAgain: &moves.PodSelection{Role: role}}))
 	}
 	return out
 }
 
-func lose(pods int, role string) rollout.ScriptMove {
-	return rollout.MoveWith(moves.Arguments{MakeUnready: &moves.PodSelection{Count: pods, Role: role}})
+func lose(pods int, role string) rolloutscript.ScriptMove {
+	return rolloutscript.MoveWith(moves.Arguments{MakeUnready: &moves.PodSelection{Count: pods, Role: role}})
 }

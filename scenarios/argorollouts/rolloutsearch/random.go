@@ -3,17 +3,17 @@ package rolloutsearch
 import (
 	"math/rand/v2"
 
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // RandomScript returns a script that starts with opening, which must not be empty, and continues
 // with up to n random moves from those that a search tries. Each opening move but the last runs to
 // a steady state.
-func (r *SearchTarget) RandomScript(random *rand.Rand, opening rollout.Script, n int) rollout.Script {
+func (r *SearchTarget) RandomScript(random *rand.Rand, opening rolloutscript.Script, n int) rolloutscript.Script {
 	g := r.searchSpace()
 	var steps []timedMove
 	for at := g.initial(); len(steps) < len(opening)+n; {
-		var move rollout.ScriptMove
+		var move rolloutscript.ScriptMove
 		if len(steps) < len(opening) {
 			move = opening[len(steps)]
 		} else if all := g.moves(at); len(all) > 0 {

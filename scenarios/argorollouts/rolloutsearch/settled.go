@@ -4,21 +4,21 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // hadOppositeEffect reports whether a command did the opposite of its purpose: an abort or a bad
 // analysis ends with the version promoted, a rollback deploys a version that was aborted, or a retry
 // is aborted by the analysis that failed before it.
-func (s *state) hadOppositeEffect(from *state, move rollout.ScriptMove) bool {
+func (s *state) hadOppositeEffect(from *state, move rolloutscript.ScriptMove) bool {
 	before, now := from.machine().Status(), s.machine().Status()
 	switch move.Keyword {
-	case rollout.MoveRetry:
+	case rolloutscript.MoveRetry:
 		return before.Abort && now.Abort && s.machine().HasFailedAnalysis()
-	case rollout.MoveAbort, rollout.MoveAnalysisFails, rollout.MoveAnalysisInconclusive:
+	case rolloutscript.MoveAbort, rolloutscript.MoveAnalysisFails, rolloutscript.MoveAnalysisInconclusive:
 		return before.StableVersion != before.CurrentVersion && now.StableVersion == before.CurrentVersion
-	case rollout.MoveRollBack:
+	case rolloutscript.MoveRollBack:
 		return from.aborted[now.CurrentVersion] && now.CurrentVersion != before.CurrentVersion
 	}
 	return false

@@ -7,7 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario/explore"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // searchSpace defines the states and moves to explore. A state is one Rollout, or the same Rollout
@@ -17,9 +17,9 @@ type searchSpace[S any] struct {
 	rollouts int
 	initial  func() S
 	encode   func(to []byte, state S) []byte
-	moves    func(state S) []rollout.ScriptMove
+	moves    func(state S) []rolloutscript.ScriptMove
 	// apply applies a move. It omits violations that known reports as already found.
-	apply func(from S, move rollout.ScriptMove, known func(ruleViolation) bool) outcome[S]
+	apply func(from S, move rolloutscript.ScriptMove, known func(ruleViolation) bool) outcome[S]
 }
 
 func noneKnown(ruleViolation) bool { return false }

@@ -4,13 +4,13 @@ import (
 	"maps"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // state is a simulated Rollout between two moves of a script.
 type state struct {
-	sim *rollout.Simulation
+	sim *rolloutscript.Simulation
 	// excused counts, by version, the pods that the script itself made unready, so that their absence
 	// is not blamed on the controller. For the same reason, replicas keeps its old value after a
 	// scale-up until the new pods have had time to start.
@@ -27,7 +27,7 @@ type state struct {
 
 // initialState returns a state in which v1 is deployed and ready.
 func initialState(rules rollouts.ReleaseRules, spec rollouts.Spec) *state {
-	c := rollout.NewSimulation(rules, spec).Clone()
+	c := rolloutscript.NewSimulation(rules, spec).Clone()
 	c.Machine().OnStateChange(unwatched)
 	return &state{sim: c, replicas: spec.Replicas}
 }
@@ -69,10 +69,10 @@ func (s *state) effectiveReady(rs *rollouts.ReplicaSet) int {
 }
 
 // applyMove applies a move and records the effects that the script itself is responsible for.
-func (s *state) applyMove(move rollout.ScriptMove) {
+func (s *state) applyMove(move rolloutscript.ScriptMove) {
 	status := s.machine().Status()
 	switch {
-	case move.Keyword == rollout.MoveAbort:
+	case move.Keyword == rolloutscript.MoveAbort:
 		put(&s.aborted, status.CurrentVersion, true)
 	case move.ScaleTo != nil:
 		s.replicas = min(s.replicas, *move.ScaleTo)

@@ -5,7 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -53,7 +53,7 @@ func (r *SearchTarget) otherSize() int {
 
 // apply applies a move. It returns the states in which the next move can happen, and the violations
 // that would not have occurred without the move.
-func (r *SearchTarget) apply(from *state, move rollout.ScriptMove, known func(ruleViolation) bool) outcome[*state] {
+func (r *SearchTarget) apply(from *state, move rolloutscript.ScriptMove, known func(ruleViolation) bool) outcome[*state] {
 	if from.awaitsAnalysis != endsBlockingAnalysis(move) { // a simplified script that no longer fits
 		return outcome[*state]{}
 	}
@@ -134,7 +134,7 @@ func containsViolation(all []ruleViolation, what string) bool {
 
 // causedViolations returns the violations that follow the move and would not have occurred without
 // it.
-func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove, w *guardMonitor,
+func (r *SearchTarget) causedViolations(from, to *state, move rolloutscript.ScriptMove, w *guardMonitor,
 	known func(ruleViolation) bool) []ruleViolation {
 	annotate := func(f ruleViolation) (ruleViolation, bool) {
 		f.rules = append(f.rules, commandRules(from, move, f.id)...)
@@ -142,7 +142,7 @@ func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove
 	}
 	all := r.collectViolations(to, w, annotate)
 	// Only an abort that is lost because of rollbackWindow depends on the spec.
-	general := move.Keyword == rollout.MoveRollBack || from.machine().Status().PromoteFull
+	general := move.Keyword == rolloutscript.MoveRollBack || from.machine().Status().PromoteFull
 	if f, news := annotate(ruleViolation{id: ViolationOppositeEffect, general: general}); news &&
 		r.isEnabled(ViolationOppositeEffect) &&
 		to.hadOppositeEffect(from, move) {
@@ -159,17 +159,17 @@ func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove
 }
 
 // commandRules returns the model rules that explain a command's surprising effect.
-func commandRules(from *state, move rollout.ScriptMove, what string) []rollouts.Rule {
+func commandRules(from *state, move rolloutscript.ScriptMove, what string) []rollouts.Rule {
 	switch {
-	case move.Keyword == rollout.MovePromote && !from.machine().Status().Paused && from.machine().Spec().BlueGreen == nil:
+	case move.Keyword == rolloutscript.MovePromote && !from.machine().Status().Paused && from.machine().Spec().BlueGreen == nil:
 		return []rollouts.Rule{rollouts.RulePromoteSkipsStep}
-	case move.Keyword == rollout.MoveRollBack && what == ViolationOppositeEffect:
+	case move.Keyword == rolloutscript.MoveRollBack && what == ViolationOppositeEffect:
 		return []rollouts.Rule{rollouts.RuleUndo}
-	case move.Keyword == rollout.MoveRetry && what == ViolationOppositeEffect:
+	case move.Keyword == rolloutscript.MoveRetry && what == ViolationOppositeEffect:
 		return []rollouts.Rule{rollouts.RuleSkipAnalysis, rollouts.RuleNeedsNewAnalysisRun}
 	case move.EndsAnalysis() && what == ViolationOppositeEffect:
 		return []rollouts.Rule{rollouts.RuleNeedsNewAnalysisRun}
-	case move.Keyword == rollout.MoveAbort && what == ViolationOppositeEffect:
+	case move.Keyword == rolloutscript.MoveAbort && what == ViolationOppositeEffect:
 		if from.machine().Spec().BlueGreen != nil {
 			return []rollouts.Rule{rollouts.RuleBlueGreenRemoveAbort}
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // ViolationDiverges means that a script ends in a different state on another release.
@@ -22,7 +22,7 @@ func (r *SearchTarget) CompareWithRelease(ctx context.Context, with rollouts.Rel
 	other := *r
 	other.Rules = with
 	g := r.comparisonSpace(&other)
-	out := buildResult(g, g.search(ctx, moves), func(f ruleViolation, before statePair, last rollout.ScriptMove) Violation {
+	out := buildResult(g, g.search(ctx, moves), func(f ruleViolation, before statePair, last rolloutscript.ScriptMove) Violation {
 		description := other.describe(f.id, before.new, last)
 		if f.id == ViolationDiverges {
 			description = describeDifferences(finalStateAfter(r.apply(before.old, last, noneKnown)),
@@ -62,16 +62,16 @@ func (r *SearchTarget) comparisonSpace(other *SearchTarget) searchSpace[statePai
 		rollouts: 2,
 		initial:  func() statePair { return statePair{initialState(r.Rules, r.Spec), initialState(other.Rules, r.Spec)} },
 		encode:   func(to []byte, p statePair) []byte { return p.new.encode(p.old.encode(to)) },
-		moves: func(p statePair) []rollout.ScriptMove {
+		moves: func(p statePair) []rolloutscript.ScriptMove {
 			out := p.new.moves(r)
 			for _, move := range p.old.moves(r) {
-				if !slices.ContainsFunc(out, func(m rollout.ScriptMove) bool { return sameMove(m, move) }) {
+				if !slices.ContainsFunc(out, func(m rolloutscript.ScriptMove) bool { return sameMove(m, move) }) {
 					out = append(out, move)
 				}
 			}
 			return out
 		},
-		apply: func(from statePair, move rollout.ScriptMove, known func(ruleViolation) bool) outcome[statePair] {
+		apply: func(from statePair, move rolloutscript.ScriptMove, known func(ruleViolation) bool) outcome[statePair] {
 			before, after := r.apply(from.old, move, noneKnown), other.apply(from.new, move, known)
 			if len(before.stops) == 0 || len(after.stops) == 0 {
 				return outcome[statePair]{}

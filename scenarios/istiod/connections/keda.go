@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/plural"
-	"reckon.dev/reckon/scenarios/istiod/meshconfig"
+	"reckon.dev/reckon/scenarios/istiod/syntheticmesh"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
@@ -115,9 +115,9 @@ func (p *KEDAParams) finalProxies() int { return p.Connections + p.AddedProxies 
 const growthSteps = 5
 
 // meshAfter returns the mesh after the given number of batches.
-func (p *KEDAParams) meshAfter(batches int) meshconfig.Mesh {
+func (p *KEDAParams) meshAfter(batches int) syntheticmesh.Mesh {
 	added := p.AddedEndpoints / endpointsPerService * batches / growthSteps
-	return meshconfig.Mesh{Endpoints: p.Endpoints + added*endpointsPerService, EndpointsPerService: endpointsPerService,
+	return syntheticmesh.Mesh{Endpoints: p.Endpoints + added*endpointsPerService, EndpointsPerService: endpointsPerService,
 		Namespaces: meshNamespaces, HasSidecar: p.Setup == SetupSidecar}
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
-	"reckon.dev/reckon/scenarios/istiod/meshconfig"
+	"reckon.dev/reckon/scenarios/istiod/syntheticmesh"
 )
 
 // Steps specific to istiod-keda.
@@ -99,7 +99,7 @@ func (p *KEDAParams) grow(ctx context.Context, st *driver.Driver) error {
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	return st.Client.Create(ctx, meshconfig.FullPushFilter())
+	return st.Client.Create(ctx, syntheticmesh.FullPushFilter())
 }
 
 // awaitScaleOut waits until the HPA has reacted to the final load and that many replicas are Ready.

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/istiod/meshconfig"
+	"reckon.dev/reckon/scenarios/istiod/syntheticmesh"
 )
 
 // MemoryGuard is the ID of the guard on any replica's resident memory, in MB.
@@ -36,7 +36,7 @@ var memoryWindow = series.Window{FirstStep: StepObserveSteadyState, LastStep: St
 // memoryCheck compares each replica's peak memory with the memory model, for the highest number of
 // connections that the replica had.
 type memoryCheck struct {
-	mesh       meshconfig.Mesh
+	mesh       syntheticmesh.Mesh
 	ramp, push memmodel.Regression
 	// busiest is the predicted peak of one replica's connections.
 	busiest     int
@@ -45,7 +45,7 @@ type memoryCheck struct {
 	limit float64
 }
 
-func newMemoryCheck(mesh meshconfig.Mesh, busiest, maxReplicas int, limits map[string]float64) (c memoryCheck, err error) {
+func newMemoryCheck(mesh syntheticmesh.Mesh, busiest, maxReplicas int, limits map[string]float64) (c memoryCheck, err error) {
 	c = memoryCheck{mesh: mesh, busiest: busiest, maxReplicas: maxReplicas, limit: judge.GuardLimit(limits, MemoryGuard, defaultMemoryLimit)}
 	all, err := memmodel.Measurements()
 	if err != nil {

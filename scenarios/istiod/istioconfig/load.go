@@ -16,11 +16,11 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/istiod/meshspec"
+	"reckon.dev/reckon/scenarios/istiod/usermesh"
 )
 
 // loadRevision loads the manifests from p.Revision. The settings come from there too if it has their file.
-func (p *Params) loadRevision(ctx context.Context, o meshspec.Options) (*meshspec.Inventory, error) {
+func (p *Params) loadRevision(ctx context.Context, o usermesh.Options) (*usermesh.Inventory, error) {
 	if p.ManifestPath == "" || p.ManifestPath == manifest.StdinPath || filepath.IsAbs(p.ManifestPath) {
 		return nil, errors.New("the manifests must be given as a relative path, so that they can be found in both revisions")
 	}
@@ -46,7 +46,7 @@ func (p *Params) loadRevision(ctx context.Context, o meshspec.Options) (*meshspe
 			return nil, err
 		}
 	}
-	return meshspec.Load(ctx, []string{p.ManifestPath}, o)
+	return usermesh.Load(ctx, []string{p.ManifestPath}, o)
 }
 
 // applyHelmValues adds p.HelmValues to istiod's settings.
@@ -65,7 +65,7 @@ func (p *Params) applyHelmValues() error {
 			return scenario.NewFieldError("helmValues", "%q is not a valid setting, expected NAME=VALUE as in helm --set", assignment)
 		}
 		name, _, _ := strings.Cut(assignment, "=")
-		if err := cmp.Or(meshspec.CheckValueName(name), s.Validate()); err != nil {
+		if err := cmp.Or(usermesh.CheckValueName(name), s.Validate()); err != nil {
 			return scenario.NewFieldError("helmValues", "%v", err)
 		}
 	}
@@ -76,7 +76,7 @@ func (p *Params) applyHelmValues() error {
 func (p *Params) loadFiles(dir func(param string) string) (err error) {
 	p.ManifestPath = manifest.ResolveDrillPath(dir("fleet"), p.ManifestPath)
 	p.SettingsPath = manifest.ResolveDrillPath(dir("settings"), p.SettingsPath)
-	options := meshspec.Options{SettingsFile: p.SettingsPath, FullProxies: p.FullProxies, RequireCRDs: p.RequireCRDs}
+	options := usermesh.Options{SettingsFile: p.SettingsPath, FullProxies: p.FullProxies, RequireCRDs: p.RequireCRDs}
 	for _, file := range p.ValuesFiles {
 		options.Render.ValuesFiles = append(options.Render.ValuesFiles, manifest.ResolveDrillPath(dir("values"), file))
 	}
@@ -90,11 +90,11 @@ func (p *Params) loadFiles(dir func(param string) string) (err error) {
 		field = "revision"
 		p.Inventory, err = p.loadRevision(context.Background(), options)
 	case p.ManifestPath == "":
-		p.Inventory, err = meshspec.Parse("sample-mesh.yaml", SampleMesh(p.SampleServices), options)
+		p.Inventory, err = usermesh.Parse("sample-mesh.yaml", SampleMesh(p.SampleServices), options)
 	default:
-		p.Inventory, err = meshspec.Load(context.Background(), []string{p.ManifestPath}, options)
+		p.Inventory, err = usermesh.Load(context.Background(), []string{p.ManifestPath}, options)
 	}
-	if _, ok := errors.AsType[meshspec.SettingsError](err); ok {
+	if _, ok := errors.AsType[usermesh.SettingsError](err); ok {
 		field = "settings"
 	}
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/util/suggest"
-	"reckon.dev/reckon/scenarios/istiod/meshspec"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/istiod/usermesh"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // IDs of the scenario's guards.
@@ -40,7 +40,7 @@ const listedNames = 3
 func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	if p.Inventory == nil {
 		if p.ManifestPath != "" {
-			return judge.Prediction{}, bulkapply.ErrNoInventory
+			return judge.Prediction{}, upgrades.ErrNoInventory
 		}
 		p = new(*p) // the caller's parameters must not change
 		if err := p.loadFiles(func(string) string { return "" }); err != nil {
@@ -50,13 +50,13 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	return judge.Prediction{
 		Workload: p.describeMesh(), Event: "loading the configuration into istiod", Model: "none",
 		Claims: p.claims(), Guards: guards(in.Guards), Notes: slices.Concat([]string{noEnvoyNote}, p.Inventory.Notes),
-		SeriesDefinitions: []series.Definition{bulkapply.RejectedObjectsSeries}, ComputeExtraSeries: p.countProblems,
+		SeriesDefinitions: []series.Definition{upgrades.RejectedObjectsSeries}, ComputeExtraSeries: p.countProblems,
 		Summarize: p.summarize,
 	}, nil
 }
 
 func (p *Params) describeMesh() string {
-	services := lists.Count(p.Inventory.Objects, func(o meshspec.Object) bool { return o.Content.GetKind() == "Service" })
+	services := lists.Count(p.Inventory.Objects, func(o usermesh.Object) bool { return o.Content.GetKind() == "Service" })
 	name := "your mesh"
 	if p.ManifestPath == "" {
 		name = "sample mesh"
@@ -68,7 +68,7 @@ func (p *Params) claims() []judge.Claim {
 	return []judge.Claim{
 		{ID: "loaded", Title: "Objects loaded", Sentence: "istiod sees every object of the manifests that can affect the mesh",
 			Basis: []string{"the inventory of the manifests, and the API server's responses"},
-			Check: listCheck{predicted: "all", noun: "not loaded", status: judge.Inconclusive, step: bulkapply.StepDeploy, list: p.notLoaded}},
+			Check: listCheck{predicted: "all", noun: "not loaded", status: judge.Inconclusive, step: upgrades.StepDeploy, list: p.notLoaded}},
 		{ID: "configured", Title: "Proxies configured", Sentence: "every proxy receives clusters, and every sidecar also receives listeners",
 			Basis: []string{"pilot/pkg/networking/core/cluster.go and listener.go (Istio 1.31)"},
 			Check: listCheck{predicted: "all", noun: "without configuration", status: judge.StatusBroken, step: stepConnect, list: p.unconfigured}},
@@ -115,7 +115,7 @@ func (c listCheck) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 func (p *Params) notLoaded(set *series.Set) (problems []string, examined int) {
-	return lists.Map(p.omissions(set), meshspec.Omission.String), len(p.Inventory.Objects) + len(p.Inventory.NotLoaded)
+	return lists.Map(p.omissions(set), usermesh.Omission.String), len(p.Inventory.Objects) + len(p.Inventory.NotLoaded)
 }
 
 func (p *Params) unconfigured(set *series.Set) (problems []string, examined int) {

@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/istiod/istioconfig"
-	"reckon.dev/reckon/scenarios/istiod/meshspec"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/istiod/usermesh"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // sampleRun is a recording of the sample mesh, with proxies of two versions.
@@ -55,8 +55,8 @@ func insertIntoStep(rec *enginetest.Recording, step string, r recording.Record) 
 }
 
 func rejectInAPIServer(rec *enginetest.Recording) {
-	insertIntoStep(rec, bulkapply.StepDeploy, recording.Record{
-		Log: &recording.Log{Component: bulkapply.RejectionLogName, Line: "Sidecar shop/frontend: spec.egress: Invalid value"}})
+	insertIntoStep(rec, upgrades.StepDeploy, recording.Record{
+		Log: &recording.Log{Component: upgrades.RejectionLogName, Line: "Sidecar shop/frontend: spec.egress: Invalid value"}})
 }
 
 func TestTamperedRecordings(t *testing.T) {
@@ -73,7 +73,7 @@ func TestTamperedRecordings(t *testing.T) {
 			if err := json.Unmarshal(rec.Header.Params, &p); err != nil {
 				t.Fatal(err)
 			}
-			p.Inventory.NotLoaded = []meshspec.Omission{{Location: "routes.yaml:3", Reason: "invalid YAML"}}
+			p.Inventory.NotLoaded = []usermesh.Omission{{Location: "routes.yaml:3", Reason: "invalid YAML"}}
 			rec.Header.Params, _ = json.Marshal(p)
 		}, results{"loaded": judge.Inconclusive}},
 		"the API server rejects an object": {func(_ *testing.T, rec *enginetest.Recording) { rejectInAPIServer(rec) },

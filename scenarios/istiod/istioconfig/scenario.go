@@ -13,7 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/scenarios/istiod/meshspec"
+	"reckon.dev/reckon/scenarios/istiod/usermesh"
 )
 
 // Name is the scenario's name.
@@ -32,7 +32,7 @@ type Params struct {
 	RequireCRDs    []string `json:"requireCRDs,omitempty" doc:"kinds of the Gateway API, such as TLSRoute, whose objects are loaded only if the manifests include their CRD"`
 	SampleServices int      `json:"services" min:"30" max:"5000" doc:"number of Services in the sample mesh"`
 	// Inventory and CRDs hold what was read from the manifests when the run was planned.
-	Inventory *meshspec.Inventory          `json:"inventory,omitempty" derived:"yes"`
+	Inventory *usermesh.Inventory          `json:"inventory,omitempty" derived:"yes"`
 	CRDs      []*unstructured.Unstructured `json:"crds,omitempty" derived:"yes"`
 }
 
@@ -67,7 +67,7 @@ func (p *Params) validate(map[string]string) error {
 		}
 	}
 	for _, kind := range p.RequireCRDs {
-		if err := meshspec.CheckKindNeedingCRD(kind); err != nil {
+		if err := usermesh.CheckKindNeedingCRD(kind); err != nil {
 			return scenario.NewFieldError("requireCRDs", "%v", err)
 		}
 	}

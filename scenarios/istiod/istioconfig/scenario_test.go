@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/istiod/istioconfig"
-	"reckon.dev/reckon/scenarios/istiod/meshspec"
+	"reckon.dev/reckon/scenarios/istiod/usermesh"
 )
 
 func TestInvalidParameters(t *testing.T) {
@@ -41,7 +41,7 @@ func TestSampleMeshLoadsCompletely(t *testing.T) {
 	t.Parallel()
 	const gatewayServices = 2
 	for _, services := range []int{30, 101} {
-		inventory, err := meshspec.Parse("sample", istioconfig.SampleMesh(services), meshspec.Options{})
+		inventory, err := usermesh.Parse("sample", istioconfig.SampleMesh(services), usermesh.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

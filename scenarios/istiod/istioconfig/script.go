@@ -19,8 +19,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/scenarios/istiod/meshspec"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/istiod/usermesh"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // Names of the script's steps. Each unrelated change is a further step. Recordings store the names, also
@@ -62,7 +62,7 @@ type script struct {
 
 func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if p.Inventory == nil {
-		return bulkapply.ErrNoInventory
+		return upgrades.ErrNoInventory
 	}
 	s := &script{Params: p, st: st}
 	type step struct {
@@ -70,7 +70,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		do   func(context.Context) error
 	}
 	for _, step := range []step{
-		{bulkapply.StepDeploy, func(ctx context.Context) error { return p.Inventory.Apply(ctx, s.create) }},
+		{upgrades.StepDeploy, func(ctx context.Context) error { return p.Inventory.Apply(ctx, s.create) }},
 		{stepStart, func(ctx context.Context) error { return st.XDS.Start(ctx, p.istiodSettings()) }},
 		{stepConnect, s.connect},
 		{stepValidate, s.recordRejections},
@@ -103,14 +103,14 @@ func (s *script) runStep(ctx context.Context, name string, do func(context.Conte
 
 // create creates an object. It records a rejection by the API server and continues.
 func (s *script) create(ctx context.Context, o *unstructured.Unstructured) error {
-	name := meshspec.Object{Content: o}.String()
+	name := usermesh.Object{Content: o}.String()
 	switch err := s.write(ctx, o); {
 	case err == nil:
 		return nil
 	case apierrors.IsInvalid(err), apierrors.IsBadRequest(err), apierrors.IsForbidden(err), apierrors.IsNotFound(err),
 		apierrors.IsRequestEntityTooLargeError(err), meta.IsNoMatchError(err):
 		s.rejected.Store(name, true)
-		s.st.Recorder.LogLineRecorder(bulkapply.RejectionLogName)(name + ": " + strings.Join(strings.Fields(err.Error()), " "))
+		s.st.Recorder.LogLineRecorder(upgrades.RejectionLogName)(name + ": " + strings.Join(strings.Fields(err.Error()), " "))
 		return nil
 	default:
 		return err
@@ -151,7 +151,7 @@ func (p *Params) proxies() []recording.XDSProxy {
 	for _, version := range slices.Concat([]string{""}, p.ProxyVersions) {
 		for _, proxy := range p.Inventory.Proxies {
 			out = append(out, recording.XDSProxy{
-				Name: proxyName(proxy.Name, version), Class: proxy.Name, Version: version, IsGateway: proxy.Type == meshspec.Gateway,
+				Name: proxyName(proxy.Name, version), Class: proxy.Name, Version: version, IsGateway: proxy.Type == usermesh.Gateway,
 				Namespace: proxy.Namespace, Pod: proxy.Pod, Workload: proxy.Workload, IP: proxy.IP, ServiceAccount: proxy.ServiceAccount,
 				Labels: proxy.Labels, Annotations: proxy.Annotations, Metadata: proxy.Metadata,
 			})
@@ -207,11 +207,11 @@ func (s *script) recordRejections(ctx context.Context) error {
 // targetOf returns the object that a change creates or annotates, or nil if the mesh has none of its kind.
 func (s *script) targetOf(change unrelatedChange) *unstructured.Unstructured {
 	if change.isNew {
-		return bulkapply.NewEmptyObject("v1", change.kind, s.st.Namespace, unrelatedName)
+		return upgrades.NewEmptyObject("v1", change.kind, s.st.Namespace, unrelatedName)
 	}
 	for _, o := range s.accepted() {
 		if o.GetKind() == change.kind {
-			return bulkapply.NewEmptyObject(o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
+			return upgrades.NewEmptyObject(o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
 		}
 	}
 	return nil

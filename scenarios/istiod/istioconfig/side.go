@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/istiod/meshspec"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/istiod/usermesh"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // ErrIncomplete reports a recording that ends before the script does. It cannot be compared.
@@ -31,7 +31,7 @@ func ReadSide(h recording.Header, set *series.Set) (*xdsgate.Side, error) {
 		return nil, fmt.Errorf("parameters in the recording's header: %w", err)
 	}
 	if p.Inventory == nil {
-		return nil, bulkapply.ErrNoInventory
+		return nil, upgrades.ErrNoInventory
 	}
 	if !p.isComplete(set) {
 		return nil, ErrIncomplete
@@ -59,7 +59,7 @@ func ReadSide(h recording.Header, set *series.Set) (*xdsgate.Side, error) {
 	return side, nil
 }
 
-func sourceOf(o meshspec.Object) xdsdiff.Source {
+func sourceOf(o usermesh.Object) xdsdiff.Source {
 	source := xdsdiff.Source{Kind: o.Content.GetKind(), Namespace: o.Content.GetNamespace(), Name: o.Content.GetName(), File: o.Location}
 	if i := strings.LastIndex(o.Location, ":"); i >= 0 {
 		if line, err := strconv.Atoi(o.Location[i+1:]); err == nil {
@@ -95,7 +95,7 @@ func (p *Params) isComplete(set *series.Set) bool {
 		rejected[xdsgate.RejectedObject(r)] = true
 	}
 	return !slices.ContainsFunc(unrelatedChanges, func(c unrelatedChange) bool {
-		return !isSynced(set, c.step) && (c.isNew || slices.ContainsFunc(p.Inventory.Objects, func(o meshspec.Object) bool {
+		return !isSynced(set, c.step) && (c.isNew || slices.ContainsFunc(p.Inventory.Objects, func(o usermesh.Object) bool {
 			return o.Content.GetKind() == c.kind && !rejected[o.String()]
 		}))
 	})
@@ -166,7 +166,7 @@ const rejectedByAPIServer recording.RejectionSource = "api-server"
 
 // apiRejections returns the objects that the API server rejected, sorted.
 func apiRejections(set *series.Set) (out []recording.XDSRejection) {
-	logged, err := set.Get(bulkapply.SeriesRejected)
+	logged, err := set.Get(upgrades.SeriesRejected)
 	if err != nil {
 		return nil
 	}
@@ -192,14 +192,14 @@ func rejections(set *series.Set) []recording.XDSRejection {
 }
 
 // omissions returns everything that istiod never saw: what planning left out, and what the API server rejected.
-func (p *Params) omissions(set *series.Set) []meshspec.Omission {
+func (p *Params) omissions(set *series.Set) []usermesh.Omission {
 	out, rejected := slices.Clone(p.Inventory.NotLoaded), map[string]string{}
 	for _, r := range apiRejections(set) {
 		rejected[xdsgate.RejectedObject(r)] = r.Message
 	}
 	for _, o := range p.Inventory.Objects {
 		if message, ok := rejected[o.String()]; ok {
-			out = append(out, meshspec.Omission{Object: o.String(), Location: o.Location, Reason: "the API server rejected it: " + message})
+			out = append(out, usermesh.Omission{Object: o.String(), Location: o.Location, Reason: "the API server rejected it: " + message})
 		}
 	}
 	return out

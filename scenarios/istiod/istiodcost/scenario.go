@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/istiod/connections"
-	"reckon.dev/reckon/scenarios/istiod/meshconfig"
+	"reckon.dev/reckon/scenarios/istiod/syntheticmesh"
 )
 
 // Values of Params.ServiceVisibility, which selects the Services that proxies receive.
@@ -67,8 +67,8 @@ func (p *Params) validate(map[string]string) error {
 }
 
 // mesh returns the Services that the script creates.
-func (p *Params) mesh() meshconfig.Mesh {
-	return meshconfig.Mesh{Endpoints: p.Endpoints, EndpointsPerService: p.EndpointsPerService, Namespaces: p.Namespaces,
+func (p *Params) mesh() syntheticmesh.Mesh {
+	return syntheticmesh.Mesh{Endpoints: p.Endpoints, EndpointsPerService: p.EndpointsPerService, Namespaces: p.Namespaces,
 		HasSidecar: p.ServiceVisibility == ScopeNamespace}
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/scenario/driver"
-	"reckon.dev/reckon/scenarios/istiod/meshconfig"
+	"reckon.dev/reckon/scenarios/istiod/syntheticmesh"
 )
 
 // Names of the steps that the scenario's script runs, in order. Recordings store them.
@@ -71,7 +71,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 			return cp.Connect(ctx, driver.ProxyConfig{Proxies: p.Connections, StartTogether: true, RampUp: p.rampTime()})
 		}, settle)},
 		{StepMeasureRampHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapRamp) }},
-		{StepFullPush, then(func(ctx context.Context) error { return st.Client.Create(ctx, meshconfig.FullPushFilter()) }, settle)},
+		{StepFullPush, then(func(ctx context.Context) error { return st.Client.Create(ctx, syntheticmesh.FullPushFilter()) }, settle)},
 		{StepStartSecondIstiod, then(func(ctx context.Context) error {
 			if err := cp.Scale(ctx, both); err != nil {
 				return err

@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/k8supgrade"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // Outcomes that reports show for a workload that behaved differently than predicted, and for one
@@ -83,9 +83,9 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 	detail.Title = fmt.Sprintf("%s: %s", c.step(c.members[0].Kind+"s after the upgrade to"), f.Observed)
 	switch {
 	case len(broken) > 0:
-		f.Status, f.Reason = judge.StatusBroken, bulkapply.FormatNameList(broken)
+		f.Status, f.Reason = judge.StatusBroken, upgrades.FormatNameList(broken)
 	case len(missing) > 0:
-		f.Status, f.Reason = judge.Inconclusive, bulkapply.FormatNameList(missing)
+		f.Status, f.Reason = judge.Inconclusive, upgrades.FormatNameList(missing)
 	}
 	return f, nil
 }

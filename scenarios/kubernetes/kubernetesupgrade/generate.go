@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 type object = map[string]any
@@ -16,7 +16,7 @@ type object = map[string]any
 func generateWorkloads(copies int) *manifest.Workloads {
 	var out []*unstructured.Unstructured
 	add := func(version, kind, name string, spec object) {
-		o := bulkapply.NewEmptyObject(version, kind, defaultNamespace, name)
+		o := upgrades.NewEmptyObject(version, kind, defaultNamespace, name)
 		o.Object["spec"] = spec
 		out = append(out, o)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/k8supgrade"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // Names of the time series of the kubernetes-upgrade scenario. Most are prefixes, with one series
@@ -47,7 +47,7 @@ func definitions() []series.Definition {
 	}
 	out := []series.Definition{
 		owned(seriesPod, "pods"), owned(seriesSet, "replicasets.apps"), owned(seriesRevision, "controllerrevisions.apps"),
-		bulkapply.RejectedObjectsSeries,
+		upgrades.RejectedObjectsSeries,
 		{Name: seriesDisturbed, Unit: "pods", Description: guardSentence, Sample: &series.FromSample{MetricName: seriesDisturbed}},
 	}
 	for _, kind := range slices.Sorted(maps.Keys(resourceByKind)) {

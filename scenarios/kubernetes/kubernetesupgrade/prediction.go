@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // guardPodsDeletedByUpgrade names the guard on pods that are deleted only because of the upgrade.
@@ -32,7 +32,7 @@ type claimBuilder struct {
 func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	p = new(*p) // the caller's parameters must not change
 	if p.Inventory == nil && p.ManifestsPath != "" {
-		return judge.Prediction{}, bulkapply.ErrNoInventory
+		return judge.Prediction{}, upgrades.ErrNoInventory
 	}
 	if p.Inventory == nil {
 		p.Inventory = inventory(generateWorkloads(p.CopiesPerWorkload))
@@ -84,7 +84,7 @@ func (k claimBuilder) claims() []judge.Claim {
 		ID: "loaded", Title: "Manifests accepted",
 		Sentence: "all manifests are readable, and the API server accepts every object",
 		Basis:    []string{"the manifest read errors and the API server's rejections"},
-		Check:    bulkapply.ObjectsAcceptedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
+		Check:    upgrades.ObjectsAcceptedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
 	}}
 	for _, c := range k.changes {
 		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
@@ -193,7 +193,7 @@ func (k claimBuilder) notes() []string {
 
 // formatCounts returns a summary such as "4 untouched, 3 restarted".
 func formatCounts(n map[string]int) string {
-	text := bulkapply.FormatCounts(n, k8supgrade.Untouched, k8supgrade.NewRevisionOnly, k8supgrade.PodsRestarted,
+	text := upgrades.FormatCounts(n, k8supgrade.Untouched, k8supgrade.NewRevisionOnly, k8supgrade.PodsRestarted,
 		effectUnexpected, effectUnknown)
 	return strings.NewReplacer(effectUnexpected, "not as predicted", effectUnknown, "not recorded").Replace(text)
 }

@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // restarted is a recording of an upgrade from v1.33.4 to v1.34.0, which restarts StatefulSet pods.
@@ -79,7 +79,7 @@ func TestRejectedObjectsAreReported(t *testing.T) {
 	i := tp.IndexOfStepStart("deploy the fleet") + 1
 	tp.Records = slices.Insert(tp.Records, i,
 		recording.Record{ReceivedNS: tp.Records[i].ReceivedNS,
-			Log: &recording.Log{Component: bulkapply.RejectionLogName, Line: "web is invalid"}})
+			Log: &recording.Log{Component: upgrades.RejectionLogName, Line: "web is invalid"}})
 	if c := tp.Verdict().Claims[0]; c.ID != "loaded" || c.Status != "inconclusive" {
 		t.Errorf("%s is %s: %s", c.ID, c.Status, c.Why)
 	}

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
-	"reckon.dev/reckon/scenarios/shared/bulkapply"
+	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
 // Names of the script's steps. stepStart and stepWatch are prefixes, as in "start kube-apiserver
@@ -49,24 +49,24 @@ func (c componentUpgrade) step(what string) string {
 // runScript deploys the workloads and then upgrades the control plane.
 func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if p.Inventory == nil {
-		return bulkapply.ErrNoInventory
+		return upgrades.ErrNoInventory
 	}
 	f, err := p.read()
 	if err != nil {
 		return err
 	}
 	if f.Digest != p.Inventory.Digest {
-		return bulkapply.ManifestsChangedError(p.ManifestsPath)
+		return upgrades.ManifestsChangedError(p.ManifestsPath)
 	}
 	w := &workload.Script{Driver: st}
 	waitIdle := func(ctx context.Context) error { return p.waitIdle(ctx, st) }
-	w.AddStep(bulkapply.StepDeploy, func(ctx context.Context) error { return bulkapply.CreateObjects(ctx, st, f.Objects) })
+	w.AddStep(upgrades.StepDeploy, func(ctx context.Context) error { return upgrades.CreateObjects(ctx, st, f.Objects) })
 	w.AddStep(stepSettle, waitIdle)
 	for _, c := range p.upgrades() {
 		w.AddStep(c.step(stepStart), func(ctx context.Context) error { return st.Kubernetes.Replace(ctx, c.component, c.to) })
 		w.AddStep(c.step(stepWatch), w.WaitWhileAlive(p.WatchDuration.AsTimeDuration()), waitIdle)
 	}
-	return bulkapply.WithPodBinding(ctx, st, w.Run)
+	return upgrades.WithPodBinding(ctx, st, w.Run)
 }
 
 // waitIdle waits until no workload or pod has changed for SettleTime.

@@ -23,7 +23,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -39,8 +39,8 @@ type Evictions struct {
 }
 
 // evictsPods reports whether the script has an evict move.
-func evictsPods(s rollout.Script) bool {
-	return slices.ContainsFunc(s, func(m rollout.ScriptMove) bool { return m.Evict != nil })
+func evictsPods(s rolloutscript.Script) bool {
+	return slices.ContainsFunc(s, func(m rolloutscript.ScriptMove) bool { return m.Evict != nil })
 }
 
 // evictedPercent returns the share of a Rollout's pods, rounded up, that a number of evictions makes.
@@ -51,7 +51,7 @@ func evictedPercent(evicted, pods, replicas int) int {
 }
 
 // planEvictions sets the number of pods that each step evicts, and the plan's total.
-func (p *Plan) planEvictions(phases []rollout.ScriptPhase, timings []rollout.PhaseTiming) error {
+func (p *Plan) planEvictions(phases []rolloutscript.ScriptPhase, timings []rolloutscript.PhaseTiming) error {
 	var all Evictions
 	for i, phase := range phases {
 		if selection, pods := phase.Move.Evict, timings[i].PodsByRole; selection != nil {
@@ -100,7 +100,7 @@ func (c evictionCounts) describe() string {
 
 // evict requests the eviction of at most planned pods, once each, and returns when the status of their
 // ReplicaSets shows the loss.
-func (t *target) evict(ctx context.Context, m rollout.ScriptMove, planned int) error {
+func (t *target) evict(ctx context.Context, m rolloutscript.ScriptMove, planned int) error {
 	pods, err := t.podsToEvict(ctx, *m.Evict, planned)
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -117,7 +117,7 @@ func TestKillSwitchIsCheckedBeforeEachEviction(t *testing.T) {
 			return len(server.writes) > 0
 		}})
 	target.recorder = &livewatch.NamespaceRecorder{Recorder: rec}
-	err = target.evict(t.Context(), rollout.MoveWith(moves.Arguments{Evict: &moves.PodSelection{Count: 2}}), 2)
+	err = target.evict(t.Context(), rolloutscript.MoveWith(moves.Arguments{Evict: &moves.PodSelection{Count: 2}}), 2)
 	server.mu.Lock()
 	defer server.mu.Unlock()
 	if !IsDeliberateStop(err) || !slices.Equal(server.writes, []string{"POST /api/v1/namespaces/shop/pods/stable-1/eviction"}) {
@@ -137,7 +137,7 @@ func TestRequiredTier(t *testing.T) {
 		`["update"]`:                     "template",
 		`["evict 1 by you"]`:             "",
 	} {
-		var script rollout.Script
+		var script rolloutscript.Script
 		if err := json.Unmarshal([]byte(text), &script); err != nil {
 			t.Fatal(err)
 		}

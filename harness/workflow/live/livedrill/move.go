@@ -10,7 +10,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/workflow/live/trust"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
@@ -34,7 +34,7 @@ type moveScope struct {
 
 // scopeOf returns what a move writes. It fails for moves that work only on clusters managed by
 // Reckon.
-func scopeOf(m rollout.ScriptMove) (moveScope, error) {
+func scopeOf(m rolloutscript.ScriptMove) (moveScope, error) {
 	effect, err := m.WriteTarget()
 	if err != nil {
 		return moveScope{}, err
@@ -58,8 +58,8 @@ var scopes = map[moves.WriteTarget]moveScope{
 }
 
 // changesSpec reports whether Reckon itself changes the Rollout's spec in s.
-func changesSpec(s rollout.Script) bool {
-	return slices.ContainsFunc(s, func(m rollout.ScriptMove) bool {
+func changesSpec(s rolloutscript.Script) bool {
+	return slices.ContainsFunc(s, func(m rolloutscript.ScriptMove) bool {
 		r, _ := scopeOf(m) // RequiredTier has already rejected unsupported moves.
 		return r.field != nil
 	})
@@ -67,24 +67,24 @@ func changesSpec(s rollout.Script) bool {
 
 // skippedWhenIdle reports whether the drill skips the move m if the Rollout has no update in progress.
 // That applies to a full promotion, for which `kubectl argo rollouts` would send nothing either.
-func skippedWhenIdle(m rollout.ScriptMove) bool {
-	return m.Keyword == rollout.MovePromoteFull && m.PerformedBy == "" && !m.WithoutWaiting
+func skippedWhenIdle(m rolloutscript.ScriptMove) bool {
+	return m.Keyword == rolloutscript.MovePromoteFull && m.PerformedBy == "" && !m.WithoutWaiting
 }
 
 // instruction returns the text that asks the user to make a move themselves. It is used for moves that
 // the script marks "by git" or "by you".
-func instruction(m rollout.ScriptMove) string {
+func instruction(m rolloutscript.ScriptMove) string {
 	var change string
 	switch {
-	case m.Keyword == rollout.MoveUpdate:
+	case m.Keyword == rolloutscript.MoveUpdate:
 		change = "change the pod template, for example by adding an annotation"
-	case m.Keyword == rollout.MoveRollBack && m.RollbackRevision == 0:
+	case m.Keyword == rolloutscript.MoveRollBack && m.RollbackRevision == 0:
 		change = "revert the last change of the pod template"
-	case m.Keyword == rollout.MoveDropLastWeight:
+	case m.Keyword == rolloutscript.MoveDropLastWeight:
 		change = "remove the last setWeight from the steps"
 	default:
-		change = rollout.ScriptMove{Keyword: m.Keyword, RollbackRevision: m.RollbackRevision,
-			MoveArguments: rollout.MoveArguments{Arguments: moves.Arguments{ScaleTo: m.ScaleTo, Wait: m.Wait}, Steps: m.Steps}}.String()
+		change = rolloutscript.ScriptMove{Keyword: m.Keyword, RollbackRevision: m.RollbackRevision,
+			MoveArguments: rolloutscript.MoveArguments{Arguments: moves.Arguments{ScaleTo: m.ScaleTo, Wait: m.Wait}, Steps: m.Steps}}.String()
 	}
 	if m.PerformedBy == "git" {
 		change += ", then commit and sync"
@@ -97,7 +97,7 @@ var ErrNoSetWeightStep = errors.New("the Rollout has no step that sets a weight"
 
 // stepsAfter returns the Rollout's canary steps after the move m, given the current steps now. The
 // move either replaces all steps or removes the last setWeight step.
-func stepsAfter(m rollout.ScriptMove, now []any) ([]any, error) {
+func stepsAfter(m rolloutscript.ScriptMove, now []any) ([]any, error) {
 	if m.Steps != nil {
 		raw, err := json.Marshal(runner.ToCanarySteps(m.Steps.ModelSteps()))
 		if err != nil {

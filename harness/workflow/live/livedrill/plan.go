@@ -25,14 +25,14 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // Drill is a sequence of moves to run on an existing Rollout in the user's cluster.
 type Drill struct {
 	livewatch.Run
 	Name   string
-	Script rollout.Script
+	Script rolloutscript.Script
 	// JournalDir is the directory of the undo journals.
 	JournalDir string
 	// AllowDrift permits changing the spec of a Rollout that Argo CD or Flux manages.
@@ -168,7 +168,7 @@ const StopAnnotation = "reckon.dev/stop"
 
 // RequiredTier returns the trust tier that a script needs. It fails if a move is not supported on a
 // live cluster.
-func RequiredTier(s rollout.Script) (trust.Tier, error) {
+func RequiredTier(s rolloutscript.Script) (trust.Tier, error) {
 	out := trust.TierWatch
 	for i, m := range s {
 		r, err := scopeOf(m)
@@ -187,7 +187,7 @@ func ReadPermissions(site livewatch.Site) []trust.Permission {
 }
 
 // RequiredPermissions returns the RBAC permissions to run a script, including those to read.
-func RequiredPermissions(namespace, name string, s rollout.Script) []trust.Permission {
+func RequiredPermissions(namespace, name string, s rolloutscript.Script) []trust.Permission {
 	out := ReadPermissions(livewatch.Site{Namespace: namespace})
 	for _, w := range writesOf(namespace, name, s) {
 		out = append(out, trust.Permission{Namespace: namespace, Resource: w.Resource, Verbs: []string{w.Verb},
@@ -202,7 +202,7 @@ func RequiredPermissions(namespace, name string, s rollout.Script) []trust.Permi
 
 // writesOf returns the patches that a script may make. A spec change also needs status writes,
 // because restoring it may require a promotion.
-func writesOf(namespace, name string, s rollout.Script) []trust.AllowedWrite {
+func writesOf(namespace, name string, s rolloutscript.Script) []trust.AllowedWrite {
 	var resources []string
 	for _, m := range s {
 		r, _ := scopeOf(m) // RequiredTier has already rejected unsupported moves.
@@ -273,7 +273,7 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 	if err != nil {
 		return nil, nil, err
 	}
-	if scaler != "" && slices.ContainsFunc(d.Script, func(m rollout.ScriptMove) bool { return m.ScaleTo != nil && m.PerformedBy == "" }) {
+	if scaler != "" && slices.ContainsFunc(d.Script, func(m rolloutscript.ScriptMove) bool { return m.ScaleTo != nil && m.PerformedBy == "" }) {
 		return nil, nil, trust.Refuse(
 			"HorizontalPodAutoscaler %s controls the replicas of %s and would undo the script's scale move", scaler, d.Name)
 	}
@@ -315,7 +315,7 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 }
 
 // steps returns the plan's steps with their predicted results.
-func (d *Drill) steps(p *rollout.Params, phases []rollout.ScriptPhase, timings []rollout.PhaseTiming) []PlanStep {
+func (d *Drill) steps(p *rolloutscript.Params, phases []rolloutscript.ScriptPhase, timings []rolloutscript.PhaseTiming) []PlanStep {
 	var out []PlanStep
 	for i, left := range p.InterruptedStates(d.ArgoRolloutsVersion, d.GuardLimits) {
 		s := PlanStep{Move: left.LastMove.String(), UntilCanaryWeight: phases[i].UntilWeight,
@@ -334,7 +334,7 @@ func (d *Drill) steps(p *rollout.Params, phases []rollout.ScriptPhase, timings [
 	return out
 }
 
-func steadyState(p *rollout.Params, left rollout.InterruptedState) SteadyState {
+func steadyState(p *rolloutscript.Params, left rolloutscript.InterruptedState) SteadyState {
 	name := func(version string) string {
 		if hash := p.LiveRollout.TemplateHashByVersion[version]; hash != "" {
 			return hash
@@ -351,7 +351,7 @@ func steadyState(p *rollout.Params, left rollout.InterruptedState) SteadyState {
 	return out
 }
 
-func (d *Drill) worst(p *rollout.Params, sizes []ForecastPoint) ([]GuardForecast, error) {
+func (d *Drill) worst(p *rolloutscript.Params, sizes []ForecastPoint) ([]GuardForecast, error) {
 	var out []GuardForecast
 	for _, size := range sizes {
 		prediction, err := p.WithReplicas(size.Replicas).PredictScript(d.ArgoRolloutsVersion, d.GuardLimits)

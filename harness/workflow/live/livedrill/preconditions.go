@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // checkPreconditions returns an error if the drill must not run on the Rollout in its current
@@ -112,8 +112,8 @@ func managers(o *unstructured.Unstructured) []string {
 
 // rollbackCaveats returns warnings for the plan if the script rolls back but the Rollout's settings,
 // such as a single replica, make that rollback unrepresentative of production.
-func rollbackCaveats(p *rollout.Params) []string {
-	if !slices.ContainsFunc(p.Script, func(m rollout.ScriptMove) bool { return m.Keyword == rollout.MoveRollBack }) {
+func rollbackCaveats(p *rolloutscript.Params) []string {
+	if !slices.ContainsFunc(p.Script, func(m rolloutscript.ScriptMove) bool { return m.Keyword == rolloutscript.MoveRollBack }) {
 		return nil
 	}
 	var out []string

@@ -24,7 +24,7 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // apiServer is a fake API server with one Rollout and two ReplicaSets. It accepts every patch.
@@ -138,20 +138,20 @@ func TestScriptsMakeOnlyPlannedWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = rec.Stop(t.Context()) })
-	phrases := append(rollout.Grammar.Keywords(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you",
+	phrases := append(rolloutscript.Grammar.Keywords(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you",
 		"lose 1 canary", "regain canary", "controller v1.9.2", `{"steps":[20]}`)
 	total := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		var script rollout.Script
+		var script rolloutscript.Script
 		for _, phrase := range rapid.SliceOfN(rapid.SampledFrom(phrases), 1, 6).Draw(rt, "script") {
-			var m rollout.ScriptMove
+			var m rolloutscript.ScriptMove
 			if !strings.HasPrefix(phrase, "{") {
 				phrase = fmt.Sprintf("%q", phrase)
 			}
 			if err := json.Unmarshal([]byte(phrase), &m); err != nil {
 				rt.Fatal(err)
 			}
-			if _, err := RequiredTier(rollout.Script{m}); err == nil { // other moves are rejected before any request
+			if _, err := RequiredTier(rolloutscript.Script{m}); err == nil { // other moves are rejected before any request
 				script = append(script, m)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
@@ -146,7 +146,7 @@ const maxRestoreSteps = 10
 // restoreStep is one action in undoing a drill: it resets one spec field or, if field is nil, promotes
 // the Rollout. If hurried is set, the next step follows without waiting for the controller.
 type restoreStep struct {
-	move    rollout.ScriptMove
+	move    rolloutscript.ScriptMove
 	field   *JournalField
 	hurried bool
 }
@@ -185,30 +185,30 @@ func nextRestoreStep(now *infer.RolloutState, d *Drill, j *Journal, todo []Journ
 }
 
 // moveOf returns the model's move that corresponds to restoring field f.
-func moveOf(p *rollout.Params, j *Journal, f JournalField) rollout.ScriptMove {
+func moveOf(p *rolloutscript.Params, j *Journal, f JournalField) rolloutscript.ScriptMove {
 	switch {
 	case slices.Equal(f.Path, stepsField):
 		steps := rolloutspec.Steps{}
 		_ = json.Unmarshal(f.OriginalValue, &steps) // These steps were already parsed when the drill started.
-		return rollout.ScriptMove{MoveArguments: rollout.MoveArguments{Steps: &steps}}
+		return rolloutscript.ScriptMove{MoveArguments: rolloutscript.MoveArguments{Steps: &steps}}
 	case slices.Equal(f.Path, replicasField):
 		replicas := 1
 		_ = json.Unmarshal(f.OriginalValue, &replicas) // null keeps the default
-		return rollout.MoveWith(moves.Arguments{ScaleTo: &replicas})
+		return rolloutscript.MoveWith(moves.Arguments{ScaleTo: &replicas})
 	}
 	for _, rs := range p.LiveRollout.InitialState.ReplicaSets {
 		if p.LiveRollout.TemplateHashByVersion[rs.Version] == j.OriginalTemplateHash {
-			return rollout.ScriptMove{Keyword: rollout.MoveRollBack, RollbackRevision: rs.Revision}
+			return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveRollBack, RollbackRevision: rs.Revision}
 		}
 	}
 	// The original ReplicaSet was deleted, so restoring its template is a new update.
-	return rollout.ScriptMove{Keyword: rollout.MoveUpdate}
+	return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate}
 }
 
 // restoreOrders returns every order of the steps. If promote is true, it adds variants with a full
 // promotion at the end or right after the pod template is restored.
 func restoreOrders(steps []restoreStep, promote bool) [][]restoreStep {
-	full := restoreStep{move: rollout.ScriptMove{Keyword: rollout.MovePromoteFull}}
+	full := restoreStep{move: rolloutscript.ScriptMove{Keyword: rolloutscript.MovePromoteFull}}
 	if len(steps) == 0 && promote {
 		return [][]restoreStep{nil, {full}}
 	}
@@ -243,7 +243,7 @@ func (c cost) compare(other cost) int {
 	return cmp.Or(cmp.Compare(c.waits, other.waits), cmp.Compare(c.harm, other.harm), cmp.Compare(c.steps, other.steps))
 }
 
-func (d *Drill) cost(p *rollout.Params, way []restoreStep) cost {
+func (d *Drill) cost(p *rolloutscript.Params, way []restoreStep) cost {
 	out := cost{steps: len(way)}
 	if len(way) == 0 {
 		if left := p.LiveRollout.InitialState.Status; left.CurrentVersion != left.StableVersion {
@@ -251,7 +251,7 @@ func (d *Drill) cost(p *rollout.Params, way []restoreStep) cost {
 		}
 		return out
 	}
-	var script rollout.Script
+	var script rolloutscript.Script
 	for _, s := range way {
 		script = append(script, s.move)
 	}
@@ -289,7 +289,7 @@ func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error))
 	if err != nil {
 		return err
 	}
-	d.Script = rollout.Script{{Keyword: rollout.MoveUpdate}} // an update allows every write that a restore needs
+	d.Script = rolloutscript.Script{{Keyword: rolloutscript.MoveUpdate}} // an update allows every write that a restore needs
 	return d.withTarget(ctx, writesOf(d.Namespace, d.Name, d.Script), func(t *target) error {
 		t.journal = j
 		d.Logf("undoing an unfinished drill on %s/%s", j.Namespace, j.RolloutName)

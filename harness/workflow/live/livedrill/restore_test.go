@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
@@ -124,19 +124,19 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 
 func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
 	t.Parallel()
-	update, byGit := rollout.ScriptMove{Keyword: rollout.MoveUpdate},
-		rollout.ScriptMove{Keyword: rollout.MoveUpdate, MoveArguments: rollout.MoveArguments{Arguments: moves.Arguments{PerformedBy: "git"}}}
-	idle := &infer.RolloutState{Idle: true, Params: &rollout.Params{Replicas: 2}}
+	update, byGit := rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate},
+		rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate, MoveArguments: rolloutscript.MoveArguments{Arguments: moves.Arguments{PerformedBy: "git"}}}
+	idle := &infer.RolloutState{Idle: true, Params: &rolloutscript.Params{Replicas: 2}}
 	for label, want := range map[string]string{
 		"argocd.argoproj.io/tracking-id": "if selfHeal is on", "kustomize.toolkit.fluxcd.io/name": "unless the Kustomization is suspended",
 		"helm.toolkit.fluxcd.io/name": "if drift detection is on",
 	} {
 		o := &unstructured.Unstructured{}
 		o.SetLabels(map[string]string{label: "shop"})
-		if err := (&Drill{Script: rollout.Script{update}}).checkPreconditions(o, idle); err == nil || !strings.Contains(err.Error(), want) {
+		if err := (&Drill{Script: rolloutscript.Script{update}}).checkPreconditions(o, idle); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", label, err, want)
 		}
-		for _, d := range []*Drill{{Script: rollout.Script{update}, AllowDrift: true}, {Script: rollout.Script{byGit}}} {
+		for _, d := range []*Drill{{Script: rolloutscript.Script{update}, AllowDrift: true}, {Script: rolloutscript.Script{byGit}}} {
 			if err := d.checkPreconditions(o, idle); err != nil {
 				t.Errorf("%s: %v", label, err)
 			}

@@ -17,7 +17,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -164,7 +164,7 @@ func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
 }
 
 // startStep announces a move and makes it, or waits until the user has made it.
-func (d *Drill) startStep(ctx context.Context, w *supervisor, m rollout.ScriptMove, title string, step PlanStep) error {
+func (d *Drill) startStep(ctx context.Context, w *supervisor, m rolloutscript.ScriptMove, title string, step PlanStep) error {
 	if m.PerformedBy != "" {
 		d.Logf("%s: waiting for you to %s", title, instruction(m))
 		return w.awaitExternalMove(ctx, m)
@@ -219,12 +219,12 @@ type supervisor struct {
 	// known is the number of observed changes to the Rollout that have already been checked.
 	known int
 	// awaited is the move that the user must make, and arrived is true once it was observed.
-	awaited *rollout.ScriptMove
+	awaited *rolloutscript.ScriptMove
 	arrived bool
 }
 
 // awaitExternalMove waits until the user or Git makes the move.
-func (w *supervisor) awaitExternalMove(ctx context.Context, m rollout.ScriptMove) error {
+func (w *supervisor) awaitExternalMove(ctx context.Context, m rolloutscript.ScriptMove) error {
 	m.PerformedBy = ""
 	w.awaited, w.arrived = &m, false
 	defer func() { w.awaited = nil }()
@@ -275,12 +275,12 @@ var errInterference = errors.New("another client changed the Rollout during the 
 // the canary steps matches, but a replica count or revision that the drill specifies must be equal.
 func (w *supervisor) matches(a infer.ObservedMove) bool {
 	switch want := *w.awaited; {
-	case want.Steps != nil || want.Keyword == rollout.MoveDropLastWeight:
+	case want.Steps != nil || want.Keyword == rolloutscript.MoveDropLastWeight:
 		return a.Move.Steps != nil
 	case want.ScaleTo != nil:
 		return a.Move.ScaleTo != nil && *a.Move.ScaleTo == *want.ScaleTo
-	case want.Keyword == rollout.MoveUpdate: // A Git sync may apply an older template, which is detected as a rollback.
-		return a.Move.Keyword == rollout.MoveUpdate || a.Move.Keyword == rollout.MoveRollBack
+	case want.Keyword == rolloutscript.MoveUpdate: // A Git sync may apply an older template, which is detected as a rollback.
+		return a.Move.Keyword == rolloutscript.MoveUpdate || a.Move.Keyword == rolloutscript.MoveRollBack
 	default:
 		return a.Move.Keyword == want.Keyword && (want.RollbackRevision == 0 || a.Move.RollbackRevision == want.RollbackRevision)
 	}

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -34,11 +34,11 @@ func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		awaited *rollout.ScriptMove
+		awaited *rolloutscript.ScriptMove
 		wrote   []uint64
 		want    error
 	}{
-		"awaited":           {awaited: &rollout.ScriptMove{Keyword: rollout.MoveUpdate}},
+		"awaited":           {awaited: &rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate}},
 		"by another client": {want: errInterference},
 		"by this drill":     {wrote: []uint64{2}},
 	} {

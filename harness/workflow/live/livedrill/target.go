@@ -27,7 +27,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -132,7 +132,7 @@ func (t *target) isIdle(ctx context.Context) (bool, error) {
 }
 
 // make applies a move and returns once the API server has accepted it.
-func (t *target) make(ctx context.Context, m rollout.ScriptMove) error {
+func (t *target) make(ctx context.Context, m rolloutscript.ScriptMove) error {
 	r, err := scopeOf(m)
 	switch {
 	case err != nil || r.resource == "":
@@ -144,13 +144,13 @@ func (t *target) make(ctx context.Context, m rollout.ScriptMove) error {
 }
 
 // value returns the value that a move writes to its field.
-func (t *target) value(ctx context.Context, m rollout.ScriptMove, o *unstructured.Unstructured) (any, error) {
+func (t *target) value(ctx context.Context, m rolloutscript.ScriptMove, o *unstructured.Unstructured) (any, error) {
 	template, _, _ := unstructured.NestedMap(o.Object, templateField...)
 	switch {
-	case m.Keyword == rollout.MoveUpdate:
+	case m.Keyword == rolloutscript.MoveUpdate:
 		t.n++
 		return updated(template, t.id+"-"+strconv.Itoa(t.n)), nil
-	case m.Keyword == rollout.MoveRollBack:
+	case m.Keyword == rolloutscript.MoveRollBack:
 		return t.revision(ctx, o, m.RollbackRevision)
 	case m.ScaleTo != nil:
 		return int64(*m.ScaleTo), nil
@@ -245,7 +245,7 @@ func (t *target) patch(ctx context.Context, o *unstructured.Unstructured, field 
 }
 
 // command sends the equivalent of a `kubectl argo rollouts` command.
-func (t *target) command(ctx context.Context, m rollout.ScriptMove) error {
+func (t *target) command(ctx context.Context, m rolloutscript.ScriptMove) error {
 	ro := &v1alpha1.Rollout{}
 	if err := t.client.Get(ctx, client.ObjectKey{Namespace: t.Namespace, Name: t.name}, ro); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
-	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
+	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 )
 
 // PostUpgradeWindow is how long Rollouts are watched after the new controller becomes ready.
@@ -39,11 +39,11 @@ func (r Run) watchUpgrade(ctx context.Context, dir engine.RunDir, t *NamespaceRe
 	if err = errors.Join(err, t.Close(ctx)); err != nil {
 		return report.RunData{}, err
 	}
-	params, err := upgradenoop.ParamsForLiveRollouts(before, r.ArgoRolloutsVersion, turn.version)
+	params, err := upgradeidle.ParamsForLiveRollouts(before, r.ArgoRolloutsVersion, turn.version)
 	if err != nil {
 		return report.RunData{}, err
 	}
-	return r.recordAndJudge(dir, t, upgradenoop.Scenario.Name, params, func(w *recording.Writer) error {
+	return r.recordAndJudge(dir, t, upgradeidle.Scenario.Name, params, func(w *recording.Writer) error {
 		steps := params.StepRecords(int64(turn.begun), int64(turn.ready), int64(turn.end))
 		return infer.RecordingSource(t.open).CopyFiltered(w, steps, func(*recording.Record) (bool, error) { return true, nil })
 	})

@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/rollout"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -48,7 +48,7 @@ const rawFile = "witnessed.jsonl.zst"
 // CreateRunDir creates the run's directory.
 func (r Run) CreateRunDir() (engine.RunDir, error) {
 	cell := plan.Cell{
-		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario.Name, Provider: cluster.ExistingClusterDescription.Name,
+		Name: r.Cell, Drill: r.Drill, Scenario: rolloutscript.Scenario.Name, Provider: cluster.ExistingClusterDescription.Name,
 		GuardLimits: r.GuardLimits, Gate: r.Gate, Repetitions: 1,
 		Params: json.RawMessage("{}"), Versions: map[string]string{scenario.ArgoRollouts: r.ArgoRolloutsVersion},
 	}
@@ -66,7 +66,7 @@ func (r Run) Judge(dir engine.RunDir, t *NamespaceRecorder, name string) (report
 		return report.RunData{}, err
 	}
 	story.Params.LiveRollout.UnrecordedResources, story.Params.ProductionReplicas = t.SkipReasonByResource, r.ProductionReplicas
-	return r.recordAndJudge(dir, t, rollout.Scenario.Name, story.Params, func(w *recording.Writer) error {
+	return r.recordAndJudge(dir, t, rolloutscript.Scenario.Name, story.Params, func(w *recording.Writer) error {
 		return story.WriteRecording(t.open, r.Namespace, name, w)
 	})
 }

@@ -1,0 +1,49 @@
+package campaignrun
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/scheduler"
+)
+
+// Merge combines the shards of a campaign into one campaign and prints its results. lacks names the
+// missing shards, as campaign.FindMissingShardsOrCells returns them.
+func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lacks []string) error {
+	c, done, lost, err := campaign.Merge(ctx, x.flags.ResultsDir, pieces, x.engine.Clock.Now(), x.engine.ReckonVersion)
+	if err != nil {
+		return &exit.Error{Code: exit.CodeInvalid, Err: err}
+	}
+	defer c.Unlock()
+	x.campaign, x.done = c, done
+	for _, what := range lacks {
+		progress.PrintError(x.Stderr, what+" is missing")
+	}
+	for _, what := range lost {
+		progress.PrintError(x.Stderr, what)
+	}
+	missing := x.missingRuns()
+	if len(lacks) == 0 { // otherwise whole shards are missing, which was reported above
+		for _, r := range missing[:min(len(missing), 10)] {
+			progress.PrintError(x.Stderr, fmt.Sprintf("run %d of %s is missing", r.Repetition, r.Cell.Name))
+		}
+	}
+	return x.report(missing)
+}
+
+// missingRuns returns a result with exit.ErrRunMissing for each run that is not done.
+func (x *Executor) missingRuns() []scheduler.Result {
+	var out []scheduler.Result
+	for _, l := range x.campaign.AllRuns() {
+		if !slices.ContainsFunc(x.done, func(r campaign.CompletedRun) bool {
+			return r.Cell.Name == l.Cell.Name && r.Repetition == l.Repetition
+		}) {
+			out = append(out, scheduler.Result{Cell: l.Cell, Repetition: l.Repetition, Err: exit.ErrRunMissing})
+		}
+	}
+	return out
+}

@@ -1,0 +1,135 @@
+package campaignrun
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/scheduler"
+)
+
+// maxReasonLength limits the printed reason for repeating a run, in characters.
+const maxReasonLength = 200
+
+// Resume runs the remaining runs of the named campaign and prints the results of all its runs.
+func (x *Executor) Resume(ctx context.Context, name string) error {
+	c, err := campaign.Resume(x.flags.ResultsDir, absDrillPath(name))
+	if err != nil {
+		return exit.WrapResumeError(err)
+	}
+	if on := x.flags.FailOn; on != "" && on != c.Overrides.FailOn {
+		c.Unlock()
+		return exit.UsageError(fmt.Errorf("campaign %s was not started with --fail-on %s; omit the flag to resume with the saved setting", c.ID, on))
+	}
+	p, left, err := x.loadProgress(ctx, c, func(c *campaign.Campaign) (*plan.Plan, error) {
+		o := c.OverridesForResume()
+		if x.flags.Parallel > 0 {
+			o.Parallel = x.flags.Parallel
+		}
+		return resolve.PlanDrill(ctx, c.Drill, o)
+	})
+	if err != nil {
+		c.Unlock()
+		return exit.WrapResumeError(err)
+	}
+	if len(left) == 0 {
+		defer c.Unlock()
+		return x.report(nil)
+	}
+	if c.Job != nil {
+		return x.resumeInJob(ctx, left)
+	}
+	if err := x.hooks.RequireLinux(); err != nil {
+		c.Unlock()
+		return err
+	}
+	return x.runAndReport(ctx, x.remainingSuite(p, left), x.suiteOptions())
+}
+
+// loadProgress recreates the campaign's plan with replan, checks that it matches the saved plan, and
+// loads the completed runs. It returns the plan and the remaining runs.
+func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
+	replan func(*campaign.Campaign) (*plan.Plan, error)) (*plan.Plan, []campaign.PendingRun, error) {
+	p, err := replan(c)
+	if err != nil {
+		if ctx.Err() == nil {
+			err = &campaign.MismatchError{ID: c.ID, Differences: []string{err.Error()}}
+		}
+		return nil, nil, err
+	}
+	if err := c.CheckPlanUnchanged(p); err != nil {
+		return nil, nil, err
+	}
+	x.progress.Printf("campaign %s: loading the finished runs", c.ID)
+	left, err := exit.CallInterruptibly(ctx, func() (left []campaign.PendingRun, err error) {
+		x.done, left, err = c.PartitionRuns(x.flags.ResultsDir)
+		return left, err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	x.setCampaign(c, left, p.Parallel)
+	if now := x.engine.ReckonVersion; c.ReckonVersion != now {
+		x.progress.Printf("the campaign was started by reckon %s and continues with %s; its plan, predictions and results are unchanged", c.ReckonVersion, now)
+	}
+	for _, l := range left {
+		if l.RetryReason != "" {
+			why := strings.Join(strings.Fields(l.RetryReason), " ") // the reason may quote several log lines
+			x.progress.Printf("repeating %s, run %d: %s", l.Cell.Name, l.Repetition, progress.Truncate(why, maxReasonLength))
+		}
+	}
+	return p, left, nil
+}
+
+// suiteForRuns returns a suite that runs exactly the runs in left.
+func suiteForRuns(left []campaign.PendingRun, parallel int, run scheduler.RunFunc) *scheduler.Suite {
+	cells, runs := campaign.GroupRunsByCell(left)
+	remaining := &plan.Plan{Parallel: parallel, Cells: cells}
+	if len(cells) > 0 {
+		remaining.Drill = cells[len(cells)-1].Drill
+	}
+	return &scheduler.Suite{
+		Plan: remaining,
+		RepetitionNumbers: func(c plan.Cell) (numbers []int) {
+			for _, r := range runs[c.Name] {
+				numbers = append(numbers, r.Repetition)
+			}
+			return numbers
+		},
+		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
+			return run(ctx, runs[c.Name][0].Cell, repetition) // plan.json needs the cell's original Repetitions
+		},
+	}
+}
+
+// remainingSuite returns the suite for the runs of p that are in left.
+func (x *Executor) remainingSuite(p *plan.Plan, left []campaign.PendingRun) *scheduler.Suite {
+	for i, l := range left { // Use the cells of the recomputed plan. They differ at most in their estimated durations.
+		left[i].Cell = p.Cells[slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == l.Cell.Name })]
+	}
+	s := suiteForRuns(left, p.Parallel, x.newSuite(p).RunCell)
+	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
+		if err := x.prepare(ctx, cells); err != nil {
+			return err
+		}
+		return x.checkBinaries(cells)
+	}
+	return s
+}
+
+// checkBinaries refuses to resume if the remaining runs would use other binaries than the completed
+// ones.
+func (x *Executor) checkBinaries(cells []plan.Cell) error {
+	var next []campaign.CellComponents
+	for _, c := range cells {
+		next = append(next, campaign.CellComponents{Cell: c, Components: x.parts[c.Name].DescribeForRecording(c)})
+	}
+	return exit.WrapResumeError(x.campaign.CheckBinariesUnchanged(x.done, next))
+}

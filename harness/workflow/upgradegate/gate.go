@@ -1,0 +1,198 @@
+// Package upgradegate plans and runs comparisons between versions of a component. A gate decides
+// whether an upgrade is safe, and a bisection finds the release that changed a behaviour.
+package upgradegate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/scheduler"
+)
+
+// A Gate specifies the comparison of two versions of a component.
+type Gate struct {
+	plan.Overrides
+	// Component is the component to upgrade from OldVersion to NewVersion.
+	Component, OldVersion, NewVersion string
+	// oldQuery and newQuery are the version queries that Plan replaced in OldVersion and NewVersion.
+	oldQuery, newQuery string
+	// Drill runs on both versions. Empty means the component's default drill.
+	Drill string
+	// ManifestsPath is the path of manifests that stay deployed while the component is upgraded from the
+	// old to the new version.
+	ManifestsPath string
+	// BaselinesDir is a directory of recordings to use instead of running the old version.
+	BaselinesDir string
+	// MaxSearchedScripts is the maximum number of extra test cases to add. They are the shortest
+	// sequences of user actions whose simulated result differs between the two versions.
+	MaxSearchedScripts int
+
+	// Chaos is set if the gate also runs a chaos sweep on both versions.
+	Chaos *campaign.ChaosOptions
+	// Istio applies if the gate compares proxy configurations.
+	Istio campaign.IstioOptions
+
+	// notes describe what Plan resolved or left out.
+	notes []string
+}
+
+// GateRuns are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
+type GateRuns [3][]report.RunData
+
+// PrintGateFunc prints a gate's result and returns the command's error.
+type PrintGateFunc func(result report.GateResult, sides GateRuns) error
+
+// Decide compares the runs of the old and the new version and decides whether the upgrade passes.
+// codes are additional exit codes, such as that of an interruption, and more are results of other tests.
+func (f *Gate) Decide(sides GateRuns, codes []int, more ...gate.CellResult) (report.GateResult, error) {
+	mesh, err := f.meshOptions()
+	if err != nil {
+		return report.GateResult{}, exit.UsageError(err)
+	}
+	oldName, newName := f.Component+" "+f.OldVersion, f.Component+" "+f.NewVersion
+	if f.Istio.Against != "" {
+		oldName, newName = f.Istio.Against, "the working tree"
+	}
+	c, err := resolve.CompareRunSets(oldName, sides[0], newName, sides[1], compare.Options{Mesh: mesh})
+	if err != nil {
+		return report.GateResult{}, err
+	}
+	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, report.Verdicts(sides[2]))
+	d.Add(more...)
+	d.Against, d.Notes = f.Istio.Against, f.notes
+	if !f.ComparesProxyConfig() { // that comparison uses no model
+		d.Notes = slices.Concat(f.notes, resolve.CoverageNotes(slices.Concat(sides[:]...)))
+	}
+	return report.GateResult{Decision: d, Exit: exit.Summarize(append(codes, exit.CodeForOutcome(d.Outcome)))}, nil
+}
+
+// Run runs the gate's plans as a new campaign and prints the decision.
+func (f *Gate) Run(ctx context.Context, x *campaignrun.Executor, p GatePlan, printResult PrintGateFunc) error {
+	if f.HasNothingNewer() { // without a campaign, the history could not tell this from a gate that failed to start
+		result := f.UpToDateResult()
+		if err := x.StoreGateWithoutRuns(f.manifest(&plan.Plan{Drill: p.old.Drill}), &result); err != nil {
+			return err
+		}
+		return printResult(result, GateRuns{})
+	}
+	joined, _ := p.Combined(f)
+	return f.runSuite(ctx, x, p, x.NewGateSuite(f.manifest(joined)), printResult)
+}
+
+// UpToDateResult returns the result of a gate for which HasNothingNewer is true.
+func (f *Gate) UpToDateResult() report.GateResult {
+	return report.GateResult{Decision: gate.UpToDate(f.Component, f.OldVersion, f.NewVersion)}
+}
+
+func (f *Gate) manifest(p *plan.Plan) campaign.Manifest {
+	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
+		OldQuery: f.oldQuery, NewQuery: f.newQuery,
+		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts, Chaos: f.Chaos, Istio: f.Istio}
+	return campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: p}
+}
+
+// Resume runs what remains of a gate's campaign and prints the decision for all of its runs. It
+// replaces f with the campaign's gate, but keeps the options that affect only the decision.
+func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string, printResult PrintGateFunc) error {
+	given := *f
+	var p GatePlan
+	s, err := x.ResumeGateSuite(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
+		*f = Gate{
+			Overrides: c.OverridesForResume(), Drill: c.Drill, Component: c.Gate.Component, OldVersion: c.Gate.OldVersion,
+			NewVersion: c.Gate.NewVersion, oldQuery: c.Gate.OldQuery, newQuery: c.Gate.NewQuery,
+			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, MaxSearchedScripts: c.Gate.SearchCellCount,
+			Chaos: c.Gate.Chaos, Istio: c.Gate.Istio,
+		}
+		if f.HasNothingNewer() {
+			return nil, errors.New("the gate has no runs")
+		}
+		f.addDecisionOptions(&given)
+		if p, err = f.Plan(ctx); err != nil {
+			return nil, err
+		}
+		joined, _ = p.Combined(f)
+		return joined, nil
+	})
+	if err != nil && f.HasNothingNewer() {
+		return printResult(f.UpToDateResult(), GateRuns{})
+	} else if err != nil {
+		return err
+	}
+	return f.runSuite(ctx, x, p, s, printResult)
+}
+
+// runSuite loads the baselines, runs s, and decides from its runs.
+func (f *Gate) runSuite(ctx context.Context, x *campaignrun.Executor, p GatePlan, s *scheduler.Suite, printResult PrintGateFunc) error {
+	var sides GateRuns
+	if f.BaselinesDir != "" {
+		var err error
+		if sides[0], err = resolve.LoadBaselines(ctx, "--baselines", f.BaselinesDir, f.Component, f.OldVersion, p.old); err != nil {
+			return err
+		}
+		warnOfOtherKubernetes(x.Stderr, sides[0], p.old)
+	}
+	return x.RunGateSuite(ctx, s, func(all []scheduler.Result, codes []int) error {
+		joined, of := p.Combined(f)
+		for _, r := range all {
+			side := of[slices.IndexFunc(joined.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name })]
+			runs, _ := campaignrun.JudgedRuns([]scheduler.Result{r})
+			sides[side] = append(sides[side], runs...)
+		}
+		swept, more, err := f.runSweeps(ctx, x, p)
+		if err != nil {
+			x.WriteGatePage(all, nil, nil, nil)
+			return err
+		}
+		result, err := f.Decide(sides, append(codes, more...), swept...)
+		if err != nil {
+			x.WriteGatePage(all, nil, nil, nil)
+			return err
+		}
+		x.WriteGatePage(all, &result, sides[0], sides[1])
+		return printResult(result, sides)
+	})
+}
+
+// warnOfOtherKubernetes warns if baselines come from a Kubernetes version that p does not use,
+// because a difference could then be caused by Kubernetes.
+func warnOfOtherKubernetes(stderr io.Writer, runs []report.RunData, p *plan.Plan) {
+	for _, r := range runs {
+		recorded := resolve.KubernetesVersion(r.Header)
+		if !slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[scenario.Kubernetes] == recorded }) {
+			progress.PrintError(stderr, fmt.Sprintf("warning: the baselines were recorded on Kubernetes %s, and this gate runs on %s; "+
+				"to rule out Kubernetes as the cause of a difference, add --kubernetes %[1]s", recorded,
+				p.Cells[0].Versions[scenario.Kubernetes]))
+			return
+		}
+	}
+}
+
+// LoadRecordedRuns loads the runs of both versions and of the upgrade from dir. All of them must have
+// been recorded.
+func (f *Gate) LoadRecordedRuns(ctx context.Context, dir string, p GatePlan) (sides GateRuns, err error) {
+	for i, side := range []struct {
+		version string
+		of      *plan.Plan
+	}{{f.OldVersion, p.old}, {f.NewVersion, p.new}, {f.OldVersion, p.upgrades}} {
+		if len(side.of.Cells) == 0 {
+			continue
+		}
+		if sides[i], err = resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, side.of); err != nil {
+			return sides, err
+		}
+	}
+	return sides, nil
+}

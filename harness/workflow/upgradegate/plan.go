@@ -1,0 +1,242 @@
+package upgradegate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/semver"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/search"
+)
+
+// GatePlan holds a gate's three plans: the old version, the new version, and the upgrade itself.
+type GatePlan struct {
+	old, new, upgrades *plan.Plan
+	// sweeps holds the chaos sweeps of the old and the new version, if the gate has them.
+	sweeps []campaign.Manifest
+}
+
+// Combined merges the plans for the old version, the new version and the upgrade into one. For each
+// cell of the result it also returns which plan it came from, as an index into GateRuns.
+func (p GatePlan) Combined(f *Gate) (*plan.Plan, []int) {
+	if f.BaselinesDir != "" { // the old version is not run
+		p.old = &plan.Plan{Drill: p.old.Drill, Resolved: p.old.Resolved}
+	}
+	all, from := plan.InterleavePlans(p.old, p.new, p.upgrades)
+	// The upgrade takes longest, so start it first. Otherwise it would run alone at the end.
+	if i := slices.Index(from, 2); i > 0 {
+		all.Cells, from = moveToFront(all.Cells, i), moveToFront(from, i)
+	}
+	return all, from
+}
+
+func moveToFront[T any](all []T, i int) []T {
+	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
+}
+
+// Plan returns the plans of both versions and of the upgrade between them. It replaces version queries
+// in OldVersion and NewVersion with releases. If HasNothingNewer is true afterwards, the plan is only valid for Run.
+func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
+	return exit.CallInterruptibly(ctx, func() (GatePlan, error) {
+		if err := f.resolveVersions(); err != nil {
+			return GatePlan{}, exit.UsageError(err)
+		}
+		p, err := f.makePlan()
+		if err != nil || f.HasNothingNewer() {
+			return p, exit.UsageError(err)
+		}
+		for _, r := range lists.Unique(slices.Concat(p.old.Resolved, p.new.Resolved)) {
+			f.notes = append(f.notes, r.String()+".")
+		}
+		if f.MaxSearchedScripts != 0 {
+			err = f.addSearchCells(ctx, p)
+		}
+		if err == nil && f.Chaos != nil {
+			p.sweeps, err = f.planSweeps(ctx)
+		}
+		return p, exit.UsageError(err)
+	})
+}
+
+func (f *Gate) resolveVersions() error {
+	if scenario.IsVersionQuery(f.OldVersion) {
+		f.oldQuery = f.OldVersion
+	}
+	if scenario.IsVersionQuery(f.NewVersion) {
+		f.newQuery = f.NewVersion
+	}
+	if err := f.Resolver.Replace(f.Component, &f.OldVersion, &f.NewVersion); err != nil {
+		return err
+	}
+	// Sources that do not have the release in use cannot show that there is no newer one.
+	if f.HasNothingNewer() && semver.Compare(f.OldVersion, f.NewVersion) > 0 && semver.Prerelease(f.OldVersion) == "" {
+		return fmt.Errorf("%s %s is %s, which is older than %s; correct the old version, or select up-to-date sources with RECKON_SOURCE",
+			f.Component, f.newQuery, f.NewVersion, f.OldVersion)
+	}
+	return nil
+}
+
+// HasNothingNewer reports whether the new version is a query that found no release to upgrade to, and
+// the two sides differ in nothing else. A query for an earlier minor version is a deliberate downgrade.
+func (f *Gate) HasNothingNewer() bool {
+	if f.newQuery == "" || f.Istio.Against != "" || len(f.Istio.OldSettings)+len(f.Istio.NewSettings) > 0 {
+		return false
+	}
+	line := scenario.QueriedLine(f.newQuery)
+	return semver.Compare(f.OldVersion, f.NewVersion) >= 0 && (line == "" || line == semver.MajorMinor(f.OldVersion))
+}
+
+func (f *Gate) makePlan() (GatePlan, error) {
+	if f.ComparesProxyConfig() {
+		return f.planIstio()
+	}
+	name := cmp.Or(f.Drill, defaultDrills[f.Component])
+	if name == "" {
+		return GatePlan{}, fmt.Errorf("there is no default drill for %s; choose one with --drill", f.Component)
+	}
+	d, err := drills.Find(name)
+	if err != nil {
+		return GatePlan{}, err
+	}
+	var out GatePlan
+	planOne := planVersion
+	if f.Drill == "" && f.RolloutPath != "" && f.Component == scenario.ArgoRollouts {
+		planOne = f.planForUserRollout
+	}
+	if out.old, err = planOne(d, f.Overrides, f.Component, cmp.Or(f.oldQuery, f.OldVersion)); err != nil || f.HasNothingNewer() {
+		return out, err
+	}
+	if out.new, err = planOne(d, f.Overrides, f.Component, cmp.Or(f.newQuery, f.NewVersion)); err != nil {
+		return out, err
+	}
+	out.upgrades, err = f.planUpgrade(d)
+	return out, err
+}
+
+// planForUserRollout is like planVersion for the default drill, whose entries set parameters that not
+// every Rollout can have. It leaves out those that do not fit. If none fits, as with a blue-green
+// Rollout, it plans a rollback as a script.
+func (f *Gate) planForUserRollout(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
+	var notes []string
+	pinned := o
+	pinned.Versions = append(slices.Clone(o.Versions), component+"="+version)
+	p, err := plan.NewSkippingInvalid(d, pinned, func(entry drills.Scenario, why error) {
+		notes = append(notes, fmt.Sprintf("%s does not fit your Rollout and was left out: %v",
+			strings.TrimSpace(entry.Name+" "+entry.Label), why))
+	})
+	if err != nil || len(p.Cells) > 0 {
+		f.notes = lists.Unique(append(f.notes, notes...))
+		return p, err
+	}
+	o.ParamAssignments = append(slices.Clone(o.ParamAssignments), "script=[update, promote full, roll back]")
+	return planVersion(drills.ForScenario("rollout"), o, component, version)
+}
+
+// defaultDrills maps a component to the drill that `reckon gate` runs without --drill.
+var defaultDrills = map[string]string{scenario.ArgoRollouts: "rollouts-upgrade", scenario.Kubernetes: "deployments"}
+
+// planVersion plans a drill on one version of a component. It drops the cells that do not use the
+// component.
+func planVersion(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
+	o.Versions = append(slices.Clone(o.Versions), component+"="+version)
+	p, err := plan.New(d, o)
+	if err != nil {
+		return nil, err
+	}
+	p.Cells = slices.DeleteFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[component] == "" })
+	if len(p.Cells) == 0 {
+		return nil, fmt.Errorf("drill %s does not use %s; choose a drill that does", d.Metadata.Name, component)
+	}
+	return p, nil
+}
+
+// upgradeScenarios maps a component to the scenario that upgrades it while idle workloads are
+// deployed. These scenarios take the two versions and the manifests as parameters.
+var upgradeScenarios = map[string]string{scenario.ArgoRollouts: "upgrade-noop", scenario.Kubernetes: "kubernetes-upgrade"}
+
+// planUpgrade plans the upgrade from the old version to the new one, if the component has a
+// scenario for that. These cells use both versions, so they are not compared with other cells.
+func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
+	name, way := upgradeScenarios[f.Component], intermediateReleases(f.OldVersion, f.NewVersion)
+	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --fleet.
+	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !scenario.IsNewerRelease(f.NewVersion, f.OldVersion))
+	if name == "" || far && f.ManifestsPath == "" {
+		if f.ManifestsPath != "" {
+			return nil, fmt.Errorf("--fleet is not supported for %s; it works only for argo-rollouts and kubernetes, "+
+				"and for istio without --drill", f.Component)
+		}
+		return &plan.Plan{}, nil
+	}
+	d := drills.ForScenario(name)
+	o := plan.Overrides{
+		ParamAssignments: []string{"from=" + f.OldVersion, "to=" + f.NewVersion},
+		Versions:         f.Versions, KubernetesVersion: f.KubernetesVersion, Provider: f.Provider, NodeImage: f.NodeImage,
+		Repetitions: f.Repetitions, Parallel: f.Parallel,
+		DefaultKubernetes: f.DefaultKubernetes, RealTime: f.RealTime, Resolver: f.Resolver,
+	}
+	if f.Component == scenario.Kubernetes {
+		o.ParamAssignments = append(o.ParamAssignments, "through=["+strings.Join(way, ", ")+"]")
+	} else {
+		d.Spec.Cluster.KubernetesVersion = beside.Spec.Cluster.KubernetesVersion
+	}
+	if f.ManifestsPath != "" {
+		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.ManifestsPath), map[string]string{"fleet": "--fleet"}
+	} else if f.Component == scenario.ArgoRollouts && f.RolloutPath != "" && f.RolloutPath != "-" {
+		// The sample Rollouts must not decide a gate on the user's Rollout.
+		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.RolloutPath), map[string]string{"fleet": "--rollout"}
+	}
+	return plan.New(d, o)
+}
+
+// intermediateReleases returns the latest known Kubernetes release of each minor version between
+// from and to. A control plane is upgraded one minor version at a time.
+func intermediateReleases(from, to string) []string {
+	newest := map[string]string{}
+	for _, v := range toolchain.ComponentByName(scenario.Kubernetes).Known {
+		minor := semver.MajorMinor(v)
+		between := scenario.IsNewerRelease(minor, semver.MajorMinor(scenario.ModelVersion(from))) &&
+			scenario.IsNewerRelease(semver.MajorMinor(scenario.ModelVersion(to)), minor)
+		if between && (newest[minor] == "" || scenario.IsNewerRelease(v, newest[minor])) {
+			newest[minor] = v
+		}
+	}
+	return slices.SortedFunc(maps.Values(newest), semver.Compare)
+}
+
+// gateSearchMoves is the maximum number of user actions in a sequence that `reckon gate --search`
+// simulates. At this depth the search takes a second or two.
+const gateSearchMoves = 4
+
+// addSearchCells searches for scripts whose result differs between the versions, and adds them as
+// cells to the plans of both.
+func (f *Gate) addSearchCells(ctx context.Context, p GatePlan) error {
+	if f.Component != scenario.ArgoRollouts || f.MaxSearchedScripts < 0 {
+		return fmt.Errorf("--search needs a positive number of scripts, and works only for %s", scenario.ArgoRollouts)
+	}
+	o := plan.Overrides{RolloutPath: f.RolloutPath, KubernetesVersion: f.KubernetesVersion, Repetitions: f.Repetitions,
+		RealTime: f.RealTime, Resolver: f.Resolver}
+	s, err := search.New(ctx, &search.Options{Overrides: o, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
+		MaxMoves: gateSearchMoves, MaxFaults: f.MaxSearchedScripts})
+	if err != nil {
+		return err
+	}
+	found, err := s.PlanFaultRuns(s.Run(ctx).Faults)
+	if err != nil {
+		return err
+	}
+	for pair := range slices.Chunk(found.Cells, 2) {
+		p.old.Cells, p.new.Cells = append(p.old.Cells, pair[0]), append(p.new.Cells, pair[1])
+	}
+	return nil
+}

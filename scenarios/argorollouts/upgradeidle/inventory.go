@@ -1,0 +1,241 @@
+package upgradeidle
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// Inventory holds the properties of the manifests that the prediction depends on.
+type Inventory struct {
+	// Panic names a Rollout over which the initial release panics, with the reason.
+	Panic string `json:"panic,omitempty"`
+	// Digest identifies the manifests. A run fails if they changed after planning.
+	Digest   string           `json:"digest"`
+	Rollouts []InventoryEntry `json:"members"`
+	// Problems, UnknownDocuments and SkippedCount describe the manifest documents that are not part
+	// of the run.
+	Problems         []manifest.Remark `json:"problems,omitempty"`
+	UnknownDocuments []manifest.Remark `json:"unknown,omitempty"`
+	SkippedCount     int               `json:"leftOut,omitempty"`
+}
+
+// InventoryEntry describes one Rollout.
+type InventoryEntry struct {
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	Location  string `json:"place"`
+	Strategy  string `json:"strategy"`
+	// Features lists the Rollout's notable features, for display.
+	Features []string `json:"features,omitempty"`
+	// RoutingObjects lists the Rollout's routing objects as "series/namespace/name".
+	RoutingObjects []string `json:"routes,omitempty"`
+	// Autoscaled is set if an HPA scales the Rollout.
+	Autoscaled bool `json:"scaled,omitempty"`
+	// UntestableReason explains why the Rollout cannot settle on the drill's cluster. It is "" if
+	// it can.
+	UntestableReason string `json:"doubt,omitempty"`
+	// Rejected is set if the API server or the controller would reject the Rollout.
+	// UntestableReason explains why.
+	Rejected bool `json:"flawed,omitempty"`
+	rollouts.UpgradeTraits
+}
+
+// Key returns "namespace/name".
+func (m InventoryEntry) Key() string { return m.Namespace + "/" + m.Name }
+
+// inventory builds the Inventory of f.
+func (p *Params) inventory(f *manifest.Set) *Inventory {
+	out := &Inventory{Digest: f.Digest, Problems: manifest.Remarks(f.Problems), UnknownDocuments: f.UnknownKindObjects,
+		SkippedCount: len(f.UnneededObjects)}
+	for _, ro := range f.Rollouts {
+		m := newInventoryEntry(ro)
+		by := f.AutoscalerFor(ro)
+		m.Autoscaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // other autoscaler kinds are not loaded
+		m.UntestableReason, m.Rejected = untestableReason(ro), ro.InvalidReason != ""
+		if reason := p.rejectionReason(f, ro); reason != "" && !m.Rejected {
+			m.UntestableReason, m.Rejected = reason, true
+		}
+		if panics := rolloutvalidation.Validate(f, ro).Panics; out.Panic == "" {
+			if own := rolloutvalidation.Affecting(scenario.ModelVersion(p.FromVersion), panics); len(own) > 0 {
+				out.Panic = m.Key() + ": " + own[0].String()
+			}
+		}
+		p.applySetup(&m, ro)
+		if isSpecPaused(ro) {
+			m.CreatedByUpdate, m.PausedMidUpdate = false, false
+		}
+		out.Rollouts = append(out.Rollouts, m)
+	}
+	return out
+}
+
+// rejectionReason returns why the initial release does not reconcile a Rollout, or "".
+func (p *Params) rejectionReason(f *manifest.Set, ro manifest.Object) string {
+	version, problems := scenario.ModelVersion(p.FromVersion), rolloutvalidation.Validate(f, ro)
+	if all := rolloutvalidation.Affecting(version, problems.Rejections); len(all) > 0 {
+		return "the controller rejects it: " + all[0].String()
+	}
+	if all := rolloutvalidation.Affecting(version, problems.Panics); len(all) > 0 {
+		return all[0].DescribePanic()
+	}
+	return ""
+}
+
+// isSpecPaused reports whether spec.paused is set, which stops the controller from updating the
+// Rollout.
+func isSpecPaused(ro manifest.Object) bool {
+	paused, _ := manifest.MapAt(ro.Object, "spec")["paused"].(bool)
+	return paused
+}
+
+// unsupportedRouters lists the traffic routers whose CRDs the drill's cluster does not have.
+var unsupportedRouters = []string{"ambassador", "apisix", "appMesh", "plugins", "smi", "traefik"}
+
+// untestableReason returns why a Rollout cannot settle on the drill's cluster, or "".
+func untestableReason(ro manifest.Object) string {
+	for _, router := range manifest.TrafficRouters(ro) {
+		if ro.UnhealthyReason == "" && slices.Contains(unsupportedRouters, router) {
+			return "its traffic router is " + router + ", which is not here"
+		}
+	}
+	return ro.UnhealthyReason
+}
+
+// newInventoryEntry builds an entry from a Rollout's manifest.
+func newInventoryEntry(ro manifest.Object) InventoryEntry {
+	m := InventoryEntry{Namespace: ro.GetNamespace(), Name: ro.GetName(), Location: ro.Location(), Strategy: "canary"}
+	strategy := manifest.MapAt(ro.Object, "spec", "strategy", "canary")
+	if blue := manifest.MapAt(ro.Object, "spec", "strategy", "blueGreen"); blue != nil {
+		m.Strategy, strategy = "blueGreen", blue
+		auto, set := blue["autoPromotionEnabled"].(bool)
+		m.WaitsForManualPromotion = set && !auto && blue["prePromotionAnalysis"] == nil && blue["autoPromotionSeconds"] == nil
+	} else {
+		m.WaitsForManualPromotion = reachesIndefinitePause(strategy)
+		m.AnalysisStepOmitsDefaults, m.UsesVirtualServiceFQDN = hasBareAnalysis(strategy),
+			usesFullDNSName(manifest.MapAt(strategy, "trafficRouting", "istio"))
+	}
+	m.AntiAffinity = antiAffinity(strategy)
+	m.TemplateHasPodAntiAffinity = manifest.MapAt(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
+	for _, ref := range manifest.RolloutReferences(ro) {
+		if resource, ok := routingSeries[ref.Kind]; ok {
+			m.RoutingObjects = append(m.RoutingObjects, resource+"/"+ref.Namespace+"/"+ref.Name)
+		}
+	}
+	m.Features = features(ro, m, strategy)
+	return m
+}
+
+// routingSeries maps each kind of routing object to the series that tracks it.
+var routingSeries = map[string]string{"Service": seriesSelector, "VirtualService": seriesRoutes, "DestinationRule": seriesSubsets}
+
+func usesFullDNSName(istio map[string]any) bool {
+	return slices.ContainsFunc(append(manifest.MapsIn(istio, "virtualServices"), manifest.MapAt(istio, "virtualService")),
+		func(vs map[string]any) bool {
+			parts := strings.Split(manifest.StringAt(vs, "name"), ".")
+			return len(parts) > 2 && parts[2] == "svc"
+		})
+}
+
+func antiAffinity(strategy map[string]any) rollouts.AntiAffinity {
+	switch rule := manifest.MapAt(strategy, "antiAffinity"); {
+	case rule["preferredDuringSchedulingIgnoredDuringExecution"] != nil:
+		return rollouts.AntiAffinityPreferred
+	case rule["requiredDuringSchedulingIgnoredDuringExecution"] != nil:
+		return rollouts.AntiAffinityRequired
+	}
+	return rollouts.AntiAffinityNone
+}
+
+// longestPause is the longest timed pause that the script waits for, in seconds.
+const longestPause = 10
+
+// reachesIndefinitePause reports whether an update reaches an indefinite pause before anything else
+// blocks it. An analysis blocks it, because the drill has no metrics provider.
+func reachesIndefinitePause(canary map[string]any) bool {
+	if canary["analysis"] != nil {
+		return false
+	}
+	for _, step := range manifest.MapsIn(canary, "steps") {
+		switch _, paused := step["pause"]; {
+		case step["analysis"] != nil || step["experiment"] != nil || step["plugin"] != nil:
+			return false
+		case !paused:
+		case manifest.MapAt(step, "pause")["duration"] == nil:
+			return true
+		case !isShortPause(manifest.MapAt(step, "pause")["duration"]):
+			return false
+		}
+	}
+	return false
+}
+
+// isShortPause reports whether a pause duration is at most longestPause. Like the controller, it
+// accepts seconds or a Go duration (pkg/apis/rollouts/v1alpha1/types.go, DurationSeconds, v1.8.3).
+func isShortPause(duration any) bool {
+	switch d := duration.(type) {
+	case int64:
+		return d <= longestPause
+	case string:
+		if seconds, err := strconv.Atoi(d); err == nil {
+			return seconds <= longestPause
+		}
+		length, err := time.ParseDuration(d)
+		return err == nil && length <= longestPause*time.Second
+	}
+	return false
+}
+
+// hasBareAnalysis reports whether an analysis step differs from the form in which v1.8 writes it
+// back.
+func hasBareAnalysis(canary map[string]any) bool {
+	for _, step := range manifest.MapsIn(canary, "steps") {
+		analysis := manifest.MapAt(step, "analysis")
+		if analysis == nil {
+			continue
+		}
+		if _, there := analysis["analysisRunMetadata"]; !there {
+			return true
+		}
+		for _, template := range manifest.MapsIn(analysis, "templates") {
+			if scope, set := template["clusterScope"].(bool); set && !scope {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// features lists a Rollout's notable features.
+func features(ro manifest.Object, m InventoryEntry, strategy map[string]any) []string {
+	var out []string
+	add := func(there bool, text string) {
+		if there {
+			out = append(out, text)
+		}
+	}
+	add(m.AntiAffinity != "", string(m.AntiAffinity)+" anti-affinity")
+	add(m.TemplateHasPodAntiAffinity, "own podAntiAffinity")
+	out = append(out, manifest.TrafficRouters(ro)...)
+	add(manifest.MapAt(strategy, "trafficRouting")["managedRoutes"] != nil, "managed routes")
+	add(strategy["canaryMetadata"] != nil || strategy["previewMetadata"] != nil, "metadata")
+	add(strategy["analysis"] != nil || strategy["prePromotionAnalysis"] != nil || strategy["postPromotionAnalysis"] != nil, "analysis")
+	hasStep := func(kind string) bool {
+		return slices.ContainsFunc(manifest.MapsIn(strategy, "steps"), func(step map[string]any) bool { return step[kind] != nil })
+	}
+	add(hasStep("analysis"), "inline analysis")
+	add(hasStep("experiment"), "experiment")
+	add(manifest.MapAt(ro.Object, "spec", "workloadRef") != nil, "workloadRef")
+	add(strategy["dynamicStableScale"] == true, "dynamicStableScale")
+	add(isSpecPaused(ro), "spec.paused")
+	return out
+}
+
+// isSpecPaused reports whether spec.paused is set.
+func (m InventoryEntry) isSpecPaused() bool { return slices.Contains(m.Features, "spec.paused") }

@@ -1,0 +1,24 @@
+package upgradeidle_test
+
+import (
+	"bytes"
+	"testing"
+
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// The recording shows an upgrade from v1.9.2 to v1.10.1 with testdata/names.yaml.
+func TestAVirtualServicesFullNameDegradesARollout(t *testing.T) {
+	t.Parallel()
+	const real = "testdata/real-names"
+	enginetest.AssertPass(t, real)
+	enginetest.AssertTamperingBreaks(t, "it stays Healthy", real, func(tp *enginetest.Recording) {
+		for i, f := range tp.Records {
+			if f.Object != nil && f.Object.Resource == runner.ResourceRollouts &&
+				bytes.Contains(f.Object.Body, []byte(`"phase":"Degraded"`)) {
+				tp.SetObjectField(i, "Healthy", "status", "phase")
+			}
+		}
+	}, "web/long")
+}

@@ -1,0 +1,52 @@
+package usermesh
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// labelsAt returns the map of strings at a path.
+func labelsAt(m fields, path ...string) map[string]string {
+	out := map[string]string{}
+	for key, value := range manifest.MapAt(m, path...) {
+		out[key] = fmt.Sprint(value)
+	}
+	return out
+}
+
+func specOf(o *unstructured.Unstructured) fields { return manifest.MapAt(o.Object, "spec") }
+
+// walk calls visit for each map in a value, outer ones first.
+func walk(value any, visit func(fields)) {
+	switch value := value.(type) {
+	case []any:
+		for _, item := range value {
+			walk(item, visit)
+		}
+	case fields:
+		visit(value)
+		for _, key := range slices.Sorted(maps.Keys(value)) {
+			walk(value[key], visit)
+		}
+	}
+}
+
+// mergeLabels returns a new map with all the labels or annotations. Later ones win.
+func mergeLabels(all ...map[string]string) map[string]string {
+	out := map[string]string{}
+	for _, m := range all {
+		maps.Copy(out, m)
+	}
+	return out
+}
+
+func toFields(typed any) fields {
+	out, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(typed) // API types always convert
+	return out
+}

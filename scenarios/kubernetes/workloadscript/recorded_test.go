@@ -1,0 +1,82 @@
+package workloadscript_test
+
+import (
+	"slices"
+	"testing"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/workflow/engine/enginetest"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/autoscaling"
+	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/routing"
+)
+
+const short, stuck = "testdata/deployment-short", "testdata/statefulset-stuck"
+
+func TestRecordingsConfirmSearchResults(t *testing.T) {
+	t.Parallel()
+	enginetest.AssertPass(t, short, stuck, "testdata/statefulset-gap", "testdata/statefulset-short")
+}
+
+func TestTamperedRecordingsBreakClaims(t *testing.T) {
+	t.Parallel()
+	podsStand := func(from string) func(*enginetest.Recording) {
+		return func(tp *enginetest.Recording) {
+			begin := tp.IndexOfStepStart(from)
+			tp.KeepRecordsWhere(func(i int, f *recording.Record) bool {
+				return i < begin || f.Object == nil || f.Object.Resource != workload.ResourcePods
+			})
+		}
+	}
+	enginetest.AssertTamperingBreaks(t, "the scaling takes no pod", short, podsStand("5 scale 10"), "5-scale-10-answer")
+	enginetest.AssertTamperingBreaks(t, "the good pod is there", stuck, podsStand("1 bad update"), "2-roll-back-rest")
+	enginetest.AssertTamperingBreaks(t, "another surge", short, func(tp *enginetest.Recording) {
+		tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+			func(_ *recording.Object, v *series.ObjectView) bool { return *v.Spec.Replicas == 5 }),
+			9, "spec", "replicas")
+	}, "moves")
+}
+
+// The Deployment has an External metric with a Value target and no ready pod. The StatefulSet has five
+// metrics and spec.behavior.
+const noReadyPod, manyMetrics = "testdata/deployment-load", "testdata/statefulset-load"
+
+func TestTamperedHPAStatusBreaksClaims(t *testing.T) {
+	t.Parallel()
+	enginetest.AssertPass(t, noReadyPod, manyMetrics)
+	for claim, change := range map[string]struct {
+		field string
+		value any
+	}{
+		"2-load-300-hpa-desired": {"desiredReplicas", 8},
+		"2-load-300-hpa-metrics": {"currentMetrics", []any{map[string]any{"type": "Resource"}}},
+		"2-load-300-hpa-reason":  {"conditions", []any{map[string]any{"type": "AbleToScale", "status": "True", "reason": "ReadyForNewScale"}}},
+	} {
+		enginetest.AssertTamperingBreaks(t, "another "+change.field, noReadyPod, func(tp *enginetest.Recording) {
+			for i := range tp.Records {
+				if tp.Records[i].Object != nil && tp.ObjectMatches(i, func(o *recording.Object, v *series.ObjectView) bool {
+					return o.Resource == autoscaling.ResourceHPAs && v.HasCondition("ScalingActive", "True")
+				}) {
+					tp.SetObjectField(i, change.value, "status", change.field)
+				}
+			}
+		}, claim)
+	}
+}
+
+func TestGuardsOnRecordedUserWorkloads(t *testing.T) {
+	t.Parallel()
+	for dir, want := range map[string]string{
+		"testdata/deployment-selector":   routing.GuardNoReadyPodTraffic, // a patch leaves the only Service without endpoints
+		"testdata/statefulset-claims":    outcome.GuardStuck,             // the rollback does not replace the bad pod
+		"testdata/statefulset-lost-node": outcome.GuardStuck,             // the pod on the lost node stays Terminating
+	} {
+		verdict := enginetest.Load(t, dir).Verdict()
+		if !slices.ContainsFunc(verdict.Guards, func(g judge.GuardResult) bool { return g.ID == want && g.Status == judge.StatusBroken }) {
+			t.Errorf("%s: guard %s is not exceeded: %+v", dir, want, verdict.Guards)
+		}
+	}
+}
