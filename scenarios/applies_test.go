@@ -44,13 +44,13 @@ func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 		alter           func(*enginetest.Recording)
 	}{
 		{"four more", apply, "replicas",
-			set(workload.ResourceDeployments, func(v *series.ObjectView) bool { return *v.Spec.Replicas == 6 }, 7, "spec", "replicas")},
+			set(recording.ResourceDeployments, func(v *series.ObjectView) bool { return *v.Spec.Replicas == 6 }, 7, "spec", "replicas")},
 		{"one set waits", budget, "floor", waits},
 		{"updates do not count", budget, "allowed",
 			set(workload.ResourcePDBs, func(*series.ObjectView) bool { return true }, 1, "status", "disruptionsAllowed")},
 		{"the eviction is granted", budget, "answer", granted},
 		{"new pods are never ready", budget, "final-ready",
-			set(workload.ResourcePods, func(v *series.ObjectView) bool {
+			set(recording.ResourcePods, func(v *series.ObjectView) bool {
 				return v.Metadata.Labels[driver.VersionLabel] == workload.V2
 			}, []any{}, "status", "conditions")},
 	} {

@@ -10,16 +10,17 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // Names of the series extracted from a controller log.
 const (
 	CanaryWeightSeries        = "weight"
 	AvailableCanaryPodsSeries = "canary-available"
-	LoadPerPodSeries          = runner.GuardOverload
+	LoadPerPodSeries          = routing.GuardOverload
 )
 
 // RolloutUpdate is one revision of a Rollout, reconstructed from the controller's log.
@@ -60,8 +61,8 @@ func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, 
 		Model: "none",
 		Notes: []string{skippedNote("ReplicaSet sizes, Service selectors, Router weights", onlyStatus)},
 		SkippedGuards: []judge.SkippedGuard{
-			{ID: runner.GuardNoReadyPodTraffic, Title: "Traffic with no ready pod", Reason: onlyStatus},
-			{ID: runner.GuardMissingPods, Title: "Replica shortfall", Reason: onlyStatus},
+			{ID: routing.GuardNoReadyPodTraffic, Title: "Traffic with no ready pod", Reason: onlyStatus},
+			{ID: routing.GuardMissingPods, Title: "Replica shortfall", Reason: onlyStatus},
 			{ID: outcome.GuardStuck, Title: "Stuck", Reason: onlyStatus},
 		},
 		SeriesDefinitions: []series.Definition{
@@ -82,7 +83,7 @@ func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, 
 	if u.HasLoadData {
 		out.Guards = []judge.Guard{{ID: LoadPerPodSeries, Title: "Load per pod",
 			Sentence: "load on each available canary pod stays at or below the limit",
-			Series:   LoadPerPodSeries, Limit: runner.OverloadLimit, Impact: overloadImpact}}
+			Series:   LoadPerPodSeries, Limit: routing.OverloadLimit, Impact: overloadImpact}}
 	} else {
 		out.SkippedGuards = append(out.SkippedGuards, judge.SkippedGuard{ID: LoadPerPodSeries, Title: "Load per pod",
 			Reason: "the log must show all weights up to the promotion, with no other revision scaling up"})
@@ -157,11 +158,11 @@ func (u *RolloutUpdate) simulate(rules rollouts.ReleaseRules) []int {
 		c.ApplyMove(rolloutscript.ScriptMove{Keyword: word})
 		c.AdvanceAllTimers()
 	}
-	do(rolloutscript.MoveUpdate)
+	do(moves.Update)
 	if u.InRollbackWindow {
 		do(rolloutscript.MovePromoteFull)
 		c.Machine().ResetTrace()
-		do(rolloutscript.MoveRollBack)
+		do(moves.RollBack)
 	}
 	for range spec.Steps {
 		if c.Machine().Status().Paused {

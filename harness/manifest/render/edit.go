@@ -16,25 +16,13 @@ import (
 // An Edit is a wanted change to one field of a rendered object.
 type Edit struct {
 	Object manifest.Object
-	Op     EditOp
+	Op     yamledit.Op
 	// Field is a path such as "spec.strategy.canary.steps[2]". Its list indexes refer to the object
 	// before any edit.
 	Field string
 	// Value is the new value, in the types of an unstructured object. EditDelete does not use it.
 	Value any
 }
-
-// EditOp is the operation of an Edit.
-type EditOp = yamledit.Op
-
-const (
-	// EditSet sets a field, and creates missing parents.
-	EditSet = yamledit.Set
-	// EditDelete removes a field or a list item.
-	EditDelete = yamledit.Delete
-	// EditInsert adds a list item before the one that Field names.
-	EditInsert = yamledit.Insert
-)
 
 func (e Edit) change() yamledit.Change {
 	return yamledit.Change{Path: yamlpos.SplitPath(e.Field), Op: e.Op, Value: e.Value}

@@ -32,7 +32,7 @@ func (s *Result) overlayPatch(edits []Edit) (fileChange, bool) {
 	patches, _ := kustomization["patches"].([]any)
 	_, _, line := yamledit.DocumentBounds(text, math.MaxInt)
 	return fileChange{file: built.root.file, shared: built.root.readers > 1, Change: yamledit.Change{
-		Line: line, Op: EditInsert, Path: []string{"patches", strconv.Itoa(len(patches))},
+		Line: line, Op: yamledit.Insert, Path: []string{"patches", strconv.Itoa(len(patches))},
 		Value: map[string]any{"target": map[string]any{"kind": o.GetKind(), "name": target}, "patch": string(operations)},
 	}}, ok && err == nil
 }
@@ -44,7 +44,7 @@ const maxSiblingBuilds = 3
 // fails if the field or list item that it names is gone.
 func (s *Result) breaksSibling(o manifest.Object, changes []fileChange, files replacedFiles) bool {
 	built, ok := s.units[o.RenderingID].(*overlay)
-	if !ok || !slices.ContainsFunc(changes, func(c fileChange) bool { return c.shared && c.Op != EditSet }) {
+	if !ok || !slices.ContainsFunc(changes, func(c fileChange) bool { return c.shared && c.Op != yamledit.Set }) {
 		return false
 	}
 	builds := 0
@@ -80,11 +80,11 @@ func jsonPatchOperation(e Edit) map[string]any {
 		}
 	}
 	out := map[string]any{"op": "add", "path": "/" + strings.Join(lists.Map(c.Path[:depth], pointerEscaper.Replace), "/")}
-	if e.Op == EditDelete {
+	if e.Op == yamledit.Delete {
 		out["op"] = "remove"
 		return out
 	}
-	if _, exists := valueAt(e.Object.Object, c.Path[:depth]); exists && e.Op == EditSet {
+	if _, exists := valueAt(e.Object.Object, c.Path[:depth]); exists && e.Op == yamledit.Set {
 		out["op"] = "replace"
 	}
 	out["value"], _ = yamledit.Change{Path: c.Path[depth:], Value: e.Value}.ApplyToValue(nil)

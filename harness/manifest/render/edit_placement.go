@@ -40,10 +40,10 @@ func (s *Result) placements(e Edit) []placement {
 	if add(e, s.changesAt(at, e)); s.isPlain(e.Object) {
 		return out
 	}
-	if e.Op == EditDelete && !endsWithIndex(e.change().Path) {
+	if e.Op == yamledit.Delete && !endsWithIndex(e.change().Path) {
 		// Deleting a line may bring back a default. False turns a switch off instead, and null removes
 		// a Helm value or a field that a patch merges.
-		off, null := Edit{e.Object, EditSet, e.Field, false}, Edit{e.Object, EditSet, e.Field, nil}
+		off, null := Edit{e.Object, yamledit.Set, e.Field, false}, Edit{e.Object, yamledit.Set, e.Field, nil}
 		if now, _ := valueAt(e.Object.Object, e.change().Path); now == true {
 			add(off, first(s.changesAt(at, off)))
 		}
@@ -77,11 +77,11 @@ func (s *Result) changesAt(at Origin, e Edit) []fileChange {
 	for _, f := range yamledit.FieldsAt(content, at.Line) {
 		switch item, name, ok := valueHolder(f); {
 		case !ok:
-		case e.Op == EditDelete && name != want.Path[len(want.Path)-1]:
+		case e.Op == yamledit.Delete && name != want.Path[len(want.Path)-1]:
 			if add(sameValue, nil, item); leafCount(f.Value) == 1 {
 				continue // the item is not valid without its value
 			}
-		case e.Op == EditDelete:
+		case e.Op == yamledit.Delete:
 		case slices.Contains(item, "parameters"): // Argo CD accepts only text
 			add(isOrigin, scalarText(e.Value), item, []string{name})
 		default:

@@ -31,7 +31,7 @@ func (s *Result) templateChanges(e Edit) []fileChange {
 		return nil
 	}
 	var out []fileChange
-	if e.Op == EditSet {
+	if e.Op == yamledit.Set {
 		for _, path := range referredValues(template, at.Line, want.Path[len(want.Path)-1]) {
 			to := t.lastValuesFile()
 			out = append(out, fileChange{file: to.name, shared: to.readers > 1,

@@ -225,7 +225,7 @@ func hasEffect(e Edit, want, got map[string]any) bool {
 	}
 	compared := func(object map[string]any) any {
 		if !strings.HasPrefix(e.Field, "spec.template.metadata") {
-			trimmed, _ := yamledit.Change{Path: []string{"spec", "template", "metadata", "annotations"}, Op: EditDelete}.ApplyToValue(object)
+			trimmed, _ := yamledit.Change{Path: []string{"spec", "template", "metadata", "annotations"}, Op: yamledit.Delete}.ApplyToValue(object)
 			object, _ = trimmed.(map[string]any)
 		}
 		value, _ := valueAt(object, path)

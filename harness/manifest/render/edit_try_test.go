@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"reckon.dev/reckon/harness/util/yamledit"
 )
 
 const editedRollout = `apiVersion: argoproj.io/v1alpha1
@@ -106,7 +108,7 @@ func editedOverlay(kustomization string) map[string]string {
 func TestTryEdits(t *testing.T) {
 	t.Parallel()
 	const canary = "spec.strategy.canary."
-	remove := func(field string) Edit { return Edit{Op: EditDelete, Field: field} }
+	remove := func(field string) Edit { return Edit{Op: yamledit.Delete, Field: field} }
 	resize := []Edit{{Field: "spec.replicas", Value: int64(6)}}
 	const mergePatch = "patches:\n- patch: |-\n    apiVersion: argoproj.io/v1alpha1\n    kind: Rollout\n" +
 		"    metadata: {name: cart}\n    spec:\n      replicas: 3\n"
@@ -123,7 +125,7 @@ func TestTryEdits(t *testing.T) {
 		"several edits of a list": {
 			files: map[string]string{"all.yaml": "# none\n---\n" + strings.ReplaceAll(editedRollout, "\n", "\r\n")},
 			edits: []Edit{remove(canary + "steps[2]"), {Field: canary + "steps[0].setWeight", Value: int64(5)}, remove(canary + "steps[3]"),
-				{Op: EditInsert, Field: canary + "steps[4]", Value: map[string]any{"setWeight": int64(9)}}},
+				{Op: yamledit.Insert, Field: canary + "steps[4]", Value: map[string]any{"setWeight": int64(9)}}},
 			want: "all.yaml|-- setWeight: 10 # first|+- setWeight: 5 # first|-- setWeight: 50|-- setWeight: 100|+- setWeight: 9",
 		},
 		"a new field": {

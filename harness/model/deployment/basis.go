@@ -6,9 +6,6 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// Basis is the source location of a rule in github.com/kubernetes/kubernetes.
-type Basis = sourceref.Basis
-
 // Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
@@ -120,7 +117,7 @@ var ruleSources = map[Rule]sourceref.Locations{
 
 // Basis returns the source location of rule in the group's release, or the zero value for an
 // unknown rule.
-func (g ReleaseGroup) Basis(rule Rule) Basis {
+func (g ReleaseGroup) Basis(rule Rule) sourceref.Basis {
 	i := slices.Index(Groups(), g)
 	if i < 0 {
 		i = len(tags) - 1
@@ -129,4 +126,4 @@ func (g ReleaseGroup) Basis(rule Rule) Basis {
 }
 
 // Basis returns the source location of rule in the release that r describes.
-func (r ReleaseRules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
+func (r ReleaseRules) Basis(rule Rule) sourceref.Basis { return r.Group.Basis(rule) }

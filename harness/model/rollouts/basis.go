@@ -9,9 +9,6 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// Basis is the source location of a rule in github.com/argoproj/argo-rollouts.
-type Basis = sourceref.Basis
-
 // Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
@@ -239,14 +236,14 @@ var ruleLineFiles embed.FS
 
 // bases returns the upstream source location of every rule, for each group of Argo Rollouts
 // releases.
-var bases = sync.OnceValue(func() (out []map[Rule]Basis) {
+var bases = sync.OnceValue(func() (out []map[Rule]sourceref.Basis) {
 	for _, l := range releaseLines {
 		text, _ := ruleLineFiles.ReadFile("places/" + l.tag + ".txt") // a missing file means no known locations
-		read := map[Rule]Basis{}
+		read := map[Rule]sourceref.Basis{}
 		for row := range strings.Lines(string(text)) {
 			name, number, _ := strings.Cut(strings.TrimSpace(row), " ")
 			if n, err := strconv.Atoi(number); err == nil {
-				read[Rule(name)] = Basis{FilePath: ruleSources[Rule(name)].source, Line: n, ReleaseTag: l.tag,
+				read[Rule(name)] = sourceref.Basis{FilePath: ruleSources[Rule(name)].source, Line: n, ReleaseTag: l.tag,
 					Note: ruleSources[Rule(name)].note}
 			}
 		}
@@ -257,7 +254,7 @@ var bases = sync.OnceValue(func() (out []map[Rule]Basis) {
 
 // Basis returns the source location of rule in the group's release. It is empty for an unknown
 // rule, and its Line is 0 if the group does not have the rule.
-func (g ReleaseGroup) Basis(rule Rule) Basis { return bases()[g.index()][rule] }
+func (g ReleaseGroup) Basis(rule Rule) sourceref.Basis { return bases()[g.index()][rule] }
 
 // Basis returns the source location of rule in the release that r describes.
-func (r ReleaseRules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
+func (r ReleaseRules) Basis(rule Rule) sourceref.Basis { return r.Group.Basis(rule) }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"reckon.dev/reckon/harness/model/sourceref"
 )
 
 // Service holds a Service's selector. ManagedByController is true once the controller has adopted
@@ -81,7 +83,7 @@ type Machine struct {
 		rule   Rule
 		branch string
 		group  ReleaseGroup
-		Basis
+		sourceref.Basis
 	}
 }
 
@@ -407,7 +409,7 @@ func (m *Machine) record(p *reconciler, before []ReplicaSet) {
 
 // basisOf returns the source location of a rule, or else of a branch of WeightDecision. It caches
 // the last result, because consecutive reconciles mostly decide alike.
-func (m *Machine) basisOf(rule Rule, branch string) Basis {
+func (m *Machine) basisOf(rule Rule, branch string) sourceref.Basis {
 	if c := &m.lastBasis; c.rule != rule || c.branch != branch || c.group != m.rules.Group {
 		c.rule, c.branch, c.group, c.Basis = rule, branch, m.rules.Group, m.rules.Basis(cmp.Or(rule, ruleOf(branch)))
 	}

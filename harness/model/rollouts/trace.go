@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/model/sourceref"
 )
 
 // Row is the state of the simulated Rollout after one reconcile.
@@ -55,12 +57,12 @@ type Row struct {
 	// reconcile only reset the status.
 	WeightDecisionBranch string
 	DesiredWeight        int
-	Basis                Basis
+	Basis                sourceref.Basis
 	// WeightBlockedBy names the check that kept DesiredWeight from being written: "G" for
 	// ReleaseRules.WaitsForStablePods, "I" for ReleaseRules.SubsetGuard. With SubsetGuardSkip, "I" blocks only
 	// the DestinationRule.
 	WeightBlockedBy     string
-	BlockingCheckSource Basis
+	BlockingCheckSource sourceref.Basis
 	Events              []string
 	// Err is the error that ended the reconcile before scaling and the status patch.
 	Err string

@@ -1,6 +1,10 @@
 package rollouts
 
-import "slices"
+import (
+	"slices"
+
+	"reckon.dev/reckon/harness/model/sourceref"
+)
 
 // UpgradeTraits holds the properties of a Rollout that determine how a controller upgrade affects
 // it.
@@ -64,7 +68,7 @@ type UpgradeOutcome struct {
 	Effect UpgradeEffect
 	// Reason explains the effect in one sentence. It is empty for EffectUntouched.
 	Reason string
-	Basis  []Basis
+	Basis  []sourceref.Basis
 }
 
 // serialization describes how a release serializes the objects that it hashes.
@@ -194,8 +198,8 @@ func (l UpgradeHistory) ReapplyManifest() (UpgradeHistory, UpgradeOutcome) {
 	return l, UpgradeOutcome{Effect: EffectUntouched}
 }
 
-func (g ReleaseGroup) basisOf(rules ...Rule) []Basis {
-	out := make([]Basis, len(rules))
+func (g ReleaseGroup) basisOf(rules ...Rule) []sourceref.Basis {
+	out := make([]sourceref.Basis, len(rules))
 	for i, rule := range rules {
 		out[i] = g.Basis(rule)
 	}
@@ -204,6 +208,6 @@ func (g ReleaseGroup) basisOf(rules ...Rule) []Basis {
 
 // NoEffectSourceRefs returns the source locations that explain why an upgrade leaves a Rollout
 // untouched. The controller finds the ReplicaSet by hash or, if the hash changed, by template.
-func (g ReleaseGroup) NoEffectSourceRefs() []Basis {
+func (g ReleaseGroup) NoEffectSourceRefs() []sourceref.Basis {
 	return g.basisOf(RuleFindByHash, RuleFindByEqualTemplate, RuleStepHash)
 }

@@ -6,9 +6,6 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// Basis is the source location of a rule in github.com/kubernetes/kubernetes.
-type Basis = sourceref.Basis
-
 // Rule identifies one piece of controller logic, independent of its line number in a release.
 type Rule string
 
@@ -85,12 +82,12 @@ var ruleSources = map[Rule]sourceref.Locations{
 
 // Basis returns the source location of rule in the group's release, or the zero value for an
 // unknown rule.
-func (g ReleaseGroup) Basis(rule Rule) Basis {
+func (g ReleaseGroup) Basis(rule Rule) sourceref.Basis {
 	return ruleSources[rule].ForRelease(g.index(), tags[g.index()])
 }
 
 // Basis returns the source location of rule in the release that r describes.
-func (r ReleaseRules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
+func (r ReleaseRules) Basis(rule Rule) sourceref.Basis { return r.Group.Basis(rule) }
 
 // Release returns the release that the group's line numbers refer to. The group must be one of
 // Groups.

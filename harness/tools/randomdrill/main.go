@@ -52,7 +52,7 @@ func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))]
 // update. Random moves rarely complete the update, so most scripts with a long scale-down delay
 // also promote it. Later moves then run while the old ReplicaSet still has its pods.
 func opening(random *rand.Rand, p *rolloutscript.Params) rolloutscript.Script {
-	script := rolloutscript.Script{{Keyword: rolloutscript.MoveUpdate}}
+	script := rolloutscript.Script{{Keyword: moves.Update}}
 	if p.ScaleDownDelay < longDelay || random.IntN(4) == 0 {
 		return script
 	}

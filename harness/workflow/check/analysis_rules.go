@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/yamledit"
 )
 
 // Placeholders for the moves that take an update to an analysis. A rule does not apply to a Rollout that
@@ -127,7 +128,7 @@ func experimentFixes(of *normalizedSpec) []candidateFix {
 		}
 		for j, t := range step.Experiment.Templates {
 			if field := fmt.Sprintf("%s.experiment.templates[%d].weight", stepField(i), j); t.Weight != nil {
-				if out.edits = append(out.edits, render.Edit{Op: render.EditDelete, Field: field}); len(out.edits) == 1 {
+				if out.edits = append(out.edits, render.Edit{Op: yamledit.Delete, Field: field}); len(out.edits) == 1 {
 					out.Edit = editOf(field, *t.Weight, "delete it, and the weights of the other templates")
 				}
 			}

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/yamledit"
 )
 
 const (
@@ -164,7 +165,7 @@ func retargetFix(s manifest.Autoscaler, o manifest.Object, others ...manifest.Ob
 		return manifest.MapAt(o.Object, "spec")["replicas"] != nil && !manifest.SyncKeepsReplicas(o)
 	})
 	for _, o := range fixed {
-		fix.edits = append(fix.edits, render.Edit{Object: o, Op: render.EditDelete, Field: "spec.replicas"})
+		fix.edits = append(fix.edits, render.Edit{Object: o, Op: yamledit.Delete, Field: "spec.replicas"})
 	}
 	if len(fixed) > 0 {
 		fix.description += ", and remove spec.replicas"

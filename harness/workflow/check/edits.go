@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
@@ -59,7 +60,7 @@ func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
 			Edit: editOf(field, fmt.Sprintf("%d revisions", w.Revisions), "delete it: a rollback then runs all steps like any other update"),
 			proposedFix: proposedFix{"remove rollbackWindow",
 				"a rollback walks all steps" + formatStepsLength(of.steps()) + "; promote --full skips them",
-				[]render.Edit{{Op: render.EditDelete, Field: field}}},
+				[]render.Edit{{Op: yamledit.Delete, Field: field}}},
 			normalizedSpec: of.with(func(spec *v1alpha1.RolloutSpec) { spec.RollbackWindow = nil }),
 		})
 	}
@@ -109,7 +110,7 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 	var out []candidateFix
 	remove := func(name string, now any, cost string, change func(*v1alpha1.CanaryStrategy)) {
 		out = append(out, candidateFix{editOf(strategy+name, now, "delete it"),
-			proposedFix{"remove " + name, cost, []render.Edit{{Op: render.EditDelete, Field: strategy + name}}},
+			proposedFix{"remove " + name, cost, []render.Edit{{Op: yamledit.Delete, Field: strategy + name}}},
 			name, of.withCanary(change), 0})
 	}
 	if c.TrafficRouting == nil && c.StableService != "" {
@@ -191,7 +192,7 @@ func canaryScaleFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candida
 				edits = append(edits, render.Edit{Field: stepField(i) + ".setCanaryScale", Value: value})
 			} else {
 				fixed = append(fixed, v1alpha1.CanaryStep{SetCanaryScale: release})
-				edits = append(edits, render.Edit{Op: render.EditInsert, Field: stepField(i), Value: map[string]any{"setCanaryScale": value}})
+				edits = append(edits, render.Edit{Op: yamledit.Insert, Field: stepField(i), Value: map[string]any{"setCanaryScale": value}})
 			}
 			if firstPin < 0 {
 				firstPin = pin
@@ -305,7 +306,7 @@ func surplusPauses(steps []v1alpha1.CanaryStep, deleted []int) (surplus []int) {
 // keeps its place among the remaining steps, because it would never start beyond the last one.
 func removeSteps(c *v1alpha1.CanaryStrategy, indexes []int) (edits []render.Edit) {
 	for _, i := range slices.Sorted(slices.Values(indexes)) {
-		edits = append(edits, render.Edit{Op: render.EditDelete, Field: stepField(i)})
+		edits = append(edits, render.Edit{Op: yamledit.Delete, Field: stepField(i)})
 	}
 	c.Steps = without(c.Steps, indexes)
 	if c.Analysis == nil || c.Analysis.StartingStep == nil {

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -99,7 +100,7 @@ func prependItems(o manifest.Object, list string, items []any) []render.Edit {
 		return []render.Edit{{Object: o, Field: list, Value: items}}
 	}
 	return lists.Map(items, func(item any) render.Edit {
-		return render.Edit{Object: o, Op: render.EditInsert, Field: list + "[0]", Value: item}
+		return render.Edit{Object: o, Op: yamledit.Insert, Field: list + "[0]", Value: item}
 	})
 }
 

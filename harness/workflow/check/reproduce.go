@@ -18,6 +18,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // reproduceArgs returns the reckon arguments that run a rule on the real controller. They refer to the
@@ -55,8 +56,8 @@ func (s *rule) relaxedLimits(of *normalizedSpec, replicas int) []string {
 		return nil
 	}
 	out := guardFlag(runner.GuardMissingPodsAlias, float64(missing))
-	if load := float64(desired) / float64(max(1, desired-missing)); !s.checks(runner.GuardOverload) && judge.Exceeds(load, runner.OverloadLimit) {
-		out = append(out, guardFlag(runner.GuardOverload, math.Ceil(load))...)
+	if load := float64(desired) / float64(max(1, desired-missing)); !s.checks(routing.GuardOverload) && judge.Exceeds(load, routing.OverloadLimit) {
+		out = append(out, guardFlag(routing.GuardOverload, math.Ceil(load))...)
 	}
 	return out
 }

@@ -11,7 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // severity returns how much attention a violated rule needs.
@@ -38,7 +38,7 @@ func setsFullWeight(step v1alpha1.CanaryStep) bool {
 // isOutage reports whether no traffic at all reaches a ready pod.
 func isOutage(violations []findings.Violation) bool {
 	return slices.ContainsFunc(violations, func(v findings.Violation) bool {
-		return v.Guard == runner.GuardNoReadyPodTraffic && !judge.Exceeds(100, v.Worst)
+		return v.Guard == routing.GuardNoReadyPodTraffic && !judge.Exceeds(100, v.Worst)
 	})
 }
 
@@ -65,13 +65,13 @@ func guardImpacts(p judge.Prediction, violations []findings.Violation) map[strin
 
 // summary describes the worst of a rule's violations in one sentence.
 func (s *rule) summary(violations []findings.Violation, impacts map[string]judge.Impact) string {
-	worst := violations[max(0, slices.IndexFunc(violations, func(v findings.Violation) bool { return v.Guard == runner.GuardNoReadyPodTraffic }))]
+	worst := violations[max(0, slices.IndexFunc(violations, func(v findings.Violation) bool { return v.Guard == routing.GuardNoReadyPodTraffic }))]
 	impact, described := impacts[worst.Guard]
 	if !described {
 		return fmt.Sprintf("When %s, %s.", s.TriggerEvent, cmp.Or(worst.BadOutcome, worst.String()))
 	}
 	text := fmt.Sprintf("%s %ss %s", s.Subject, impact.Verb.Base, impact.Object)
-	if worst.Guard == runner.GuardOverload && impact.Verb == judge.VerbSend {
+	if worst.Guard == routing.GuardOverload && impact.Verb == judge.VerbSend {
 		text += fmt.Sprintf(" (%gx the normal load)", math.Round(10*worst.Worst)/10)
 	}
 	return strings.ToUpper(text[:1]) + text[1:] + "."

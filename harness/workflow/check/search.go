@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // searchRulePrefix starts the rule IDs of findings from the search, such as "search-stuck".
@@ -102,7 +103,7 @@ func scriptRule(script rolloutscript.Script) *rule {
 
 // searchTarget converts a spec to the search's input. It returns nil if the scenario rejects it.
 func (a *evaluator) searchTarget(of *normalizedSpec, replicas int, bounds replicaRange) *rolloutsearch.SearchTarget {
-	s := scriptRule(rolloutscript.Script{{Keyword: rolloutscript.MoveUpdate}})
+	s := scriptRule(rolloutscript.Script{{Keyword: moves.Update}})
 	params, _, err := a.queryFor(s, of).paramsFor(replicas)
 	if err != nil || a.evaluate(s, of, replicas).unsupported != nil {
 		return nil

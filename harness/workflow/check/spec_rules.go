@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/yamledit"
 )
 
 // IDs of the rules that need no simulation.
@@ -179,10 +180,10 @@ func rejectionFixes(ro manifest.Object, problems []rolloutvalidation.Problem) []
 				add(description, "the canary's pods and traffic follow setWeight alone", deleteSteps(ro, canary, name)...)
 			}
 		case slices.Contains(routerOnlySettings, name) && p.Field == at+name && canary["trafficRouting"] == nil:
-			add("remove "+name, "none, because it needs a traffic router", render.Edit{Object: ro, Op: render.EditDelete, Field: p.Field})
+			add("remove "+name, "none, because it needs a traffic router", render.Edit{Object: ro, Op: yamledit.Delete, Field: p.Field})
 		case p.Field == at+"dynamicStableScale":
 			add("remove scaleDownDelaySeconds", "the old pods stop as their traffic moves away",
-				render.Edit{Object: ro, Op: render.EditDelete, Field: at + "scaleDownDelaySeconds"})
+				render.Edit{Object: ro, Op: yamledit.Delete, Field: at + "scaleDownDelaySeconds"})
 		case p.Field == at+"maxSurge":
 			add("set maxSurge to 1", "one extra pod runs during an update", render.Edit{Object: ro, Field: p.Field, Value: int64(1)})
 		default:
@@ -199,7 +200,7 @@ func deleteSteps(ro manifest.Object, canary map[string]any, kind string) (edits 
 			if len(step) > 1 {
 				field += "." + kind
 			}
-			edits = append(edits, render.Edit{Object: ro, Op: render.EditDelete, Field: field})
+			edits = append(edits, render.Edit{Object: ro, Op: yamledit.Delete, Field: field})
 		}
 	}
 	return edits
@@ -214,7 +215,7 @@ func (w *reportBuilder) panicFinding(ro manifest.Object, p rolloutvalidation.Pro
 	}
 	out.proposed = []proposedFix{{
 		description: "remove the strategy's antiAffinity", cost: "only the pod template's terms keep old and new pods apart",
-		edits: []render.Edit{{Object: ro, Op: render.EditDelete, Field: field}},
+		edits: []render.Edit{{Object: ro, Op: yamledit.Delete, Field: field}},
 	}}
 	return out
 }

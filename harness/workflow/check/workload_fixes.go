@@ -6,6 +6,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/yamledit"
 )
 
 // remedy is a possible fix for a workload: param names the field to edit, do is the instruction for
@@ -44,7 +45,7 @@ func (o podOwner) allowEvictionFixes() []proposedFix {
 		cost:  fmt.Sprintf("a drain leaves %d of %s running until the replacement is ready", o.pdbPods-1, plural.Count(o.pdbPods, "pod")),
 		edits: []render.Edit{{Object: pdb, Field: "spec.maxUnavailable", Value: int64(1)}}}
 	if o.FormatValue("budget") == "minAvailable" {
-		fix.edits = append(fix.edits, render.Edit{Object: pdb, Op: render.EditDelete, Field: "spec.minAvailable"})
+		fix.edits = append(fix.edits, render.Edit{Object: pdb, Op: yamledit.Delete, Field: "spec.minAvailable"})
 	}
 	return []proposedFix{fix}
 }
@@ -62,5 +63,5 @@ func (o podOwner) keepReplicasFixes() (out []proposedFix) {
 		out = append(out, ignoreReplicasFix(o.Object))
 	}
 	return append(out, proposedFix{description: "remove spec.replicas", cost: deleteReplicasCost,
-		edits: []render.Edit{{Object: o.Object, Op: render.EditDelete, Field: "spec.replicas"}}})
+		edits: []render.Edit{{Object: o.Object, Op: yamledit.Delete, Field: "spec.replicas"}}})
 }

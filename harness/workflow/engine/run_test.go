@@ -24,6 +24,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // The subtests all examine the recording of one successful run.
@@ -57,7 +58,7 @@ func wantPass(t *testing.T, out *engine.RunResult) {
 
 func wantGuardBroken(t *testing.T, out *engine.RunResult) {
 	for _, g := range out.Run.Verdict.Guards {
-		if g.ID != runner.GuardOverload {
+		if g.ID != routing.GuardOverload {
 			continue
 		}
 		if g.Status != judge.StatusBroken || g.Worst == nil || g.PredictedWorst == nil || *g.Worst != *g.PredictedWorst {

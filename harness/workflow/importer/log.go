@@ -14,8 +14,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/imported"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // Messages that Argo Rollouts v1.7 to v1.10 logs at level info.
@@ -223,7 +223,7 @@ func (t *logParser) count(at time.Duration, patch map[string]any) {
 	others := t.counts["replicas"] - t.counts["updatedReplicas"]
 	available := max(0, t.counts["availableReplicas"]-others)
 	overload := float64(t.CanaryWeights[len(t.CanaryWeights)-1]*t.Replicas) / float64(100*max(available, 1))
-	t.HasLoadData = t.HasLoadData || overload > runner.OverloadLimit
+	t.HasLoadData = t.HasLoadData || overload > routing.OverloadLimit
 	t.facts.add(at, sample(at, imported.AvailableCanaryPodsSeries, float64(available)))
 	t.facts.add(at, sample(at, imported.LoadPerPodSeries, overload))
 }

@@ -22,16 +22,15 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // resources maps the kinds that describe a Rollout to their resource names.
 var resources = map[string]string{
-	"Rollout": runner.ResourceRollouts, "ReplicaSet": runner.ResourceReplicaSets, "Service": runner.ResourceServices,
-	"VirtualService":  runner.ResourceVirtualServices,
-	"DestinationRule": runner.ResourceDestinationRules, "Deployment": "deployments.apps",
-	"AnalysisRun": runner.ResourceAnalysisRuns, "Pod": runner.ResourcePods,
-	"Ingress": runner.ResourceIngresses, "EndpointSlice": series.EndpointSlices,
+	"Rollout": recording.ResourceRollouts, "ReplicaSet": recording.ResourceReplicaSets, "Service": recording.ResourceServices,
+	"VirtualService":  recording.ResourceVirtualServices,
+	"DestinationRule": recording.ResourceDestinationRules, "Deployment": "deployments.apps",
+	"AnalysisRun": recording.ResourceAnalysisRuns, "Pod": recording.ResourcePods,
+	"Ingress": recording.ResourceIngresses, "EndpointSlice": series.EndpointSlices,
 }
 
 // readWatch converts kubectl's watch output into what `reckon watch` would have recorded.
@@ -60,11 +59,11 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 	}
 	var rollouts []string
 	for _, o := range states {
-		if delete(unseen, o.Resource); o.Resource == runner.ResourceRollouts {
+		if delete(unseen, o.Resource); o.Resource == recording.ResourceRollouts {
 			rollouts = append(rollouts, o.Namespace+"/"+o.Name)
 		}
 	}
-	if why := cmp.Or(unseen[runner.ResourceRollouts], unseen[runner.ResourceReplicaSets]); why != "" {
+	if why := cmp.Or(unseen[recording.ResourceRollouts], unseen[recording.ResourceReplicaSets]); why != "" {
 		return parsedInput{}, fmt.Errorf("%s: %s; import a watch of Rollouts and a watch of ReplicaSets that cover the same period",
 			names(files), why)
 	}
@@ -112,11 +111,11 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 func routesEndEarly(states []recording.Object, rollout string) bool {
 	var weights []int32
 	for _, o := range slices.Backward(states) {
-		if o.Resource == runner.ResourceVirtualServices {
+		if o.Resource == recording.ResourceVirtualServices {
 			return len(slices.Compact(weights)) > 2
 		}
 		var ro v1alpha1.Rollout
-		if o.Resource != runner.ResourceRollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
+		if o.Resource != recording.ResourceRollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
 			continue
 		}
 		if c, w := ro.Spec.Strategy.Canary, ro.Status.Canary.Weights; w != nil && c != nil && c.TrafficRouting != nil &&
@@ -219,7 +218,7 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 		return nil, fmt.Errorf("%s %s has no resourceVersion", v.Kind, o.Name)
 	}
 	trim := recorder.TrimUserObject // both drop the environment of containers, which may hold secrets
-	if o.Resource == runner.ResourcePods {
+	if o.Resource == recording.ResourcePods {
 		trim = recorder.TrimPod
 	}
 	var compact bytes.Buffer
@@ -246,7 +245,7 @@ func assignTimes(states []recording.Object, rollout string) (all recordList, bas
 			}
 		}
 		times[i] = latest
-		if o.Resource == runner.ResourceRollouts && o.Namespace+"/"+o.Name == rollout {
+		if o.Resource == recording.ResourceRollouts && o.Namespace+"/"+o.Name == rollout {
 			if met++; met == 1 {
 				states[i].Change = recording.ChangeListed
 			}

@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/harness/workflow/importer"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // In this recording, traffic goes to a version whose pods are gone before its status shows it.
@@ -40,7 +40,7 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			rec := enginetest.Load(t, routedToNoPod)
-			isPod := func(f recording.Record) bool { return f.Object != nil && f.Object.Resource == runner.ResourcePods }
+			isPod := func(f recording.Record) bool { return f.Object != nil && f.Object.Resource == recording.ResourcePods }
 			n, all := -1, len(rec.Records)-len(slices.DeleteFunc(slices.Clone(rec.Records), isPod))
 			rec.Records = slices.DeleteFunc(rec.Records, func(f recording.Record) bool {
 				if isPod(f) {
@@ -51,7 +51,7 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 			v := imported(t, importer.Options{ArgoRolloutsVersion: "v1.9.2"},
 				watched(rec, true, "Rollout", "ReplicaSet", "Pod", "Service", "VirtualService", "DestinationRule")...)
 			notes := strings.Join(v.Notes, "\n")
-			if statuses(v)["guard "+runner.GuardNoReadyPodTraffic] != c.want || !strings.Contains(notes, c.note) ||
+			if statuses(v)["guard "+routing.GuardNoReadyPodTraffic] != c.want || !strings.Contains(notes, c.note) ||
 				strings.Contains(notes, "based on the status") != (c.note != "") {
 				t.Errorf("got %v with the notes %s", statuses(v), notes)
 			}

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // PrintResult writes the result as text. It starts with the effect on the workload and ends with
@@ -118,8 +119,8 @@ func (s *Search) printFault(page *report.Printer, n int, w HarmfulScript) {
 
 // titleByProblem has the display name of each problem that a search can find.
 var titleByProblem = map[string]string{
-	runner.GuardOverload:                  "Overloaded pods",
-	runner.GuardNoReadyPodTraffic:         "Traffic with no ready pod",
+	routing.GuardOverload:                 "Overloaded pods",
+	routing.GuardNoReadyPodTraffic:        "Traffic with no ready pod",
 	runner.GuardMissingPodsAlias:          "Too few available pods",
 	rolloutsearch.ViolationStuck:          "Stuck rollout",
 	rolloutsearch.ViolationOppositeEffect: "Command with the opposite effect",

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/model/sourceref"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
@@ -108,6 +108,6 @@ func (s *Search) findWorkarounds(w HarmfulScript) []string {
 	return out
 }
 
-func formatBasis(basis ...rollouts.Basis) []string {
-	return lists.Map(basis, func(b rollouts.Basis) string { return fmt.Sprintf("%s: %s", b, b.Note) })
+func formatBasis(basis ...sourceref.Basis) []string {
+	return lists.Map(basis, func(b sourceref.Basis) string { return fmt.Sprintf("%s: %s", b, b.Note) })
 }

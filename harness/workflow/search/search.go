@@ -16,11 +16,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/resolve"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/kubernetes/workloadscript"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // Options specify what to search for.
@@ -101,7 +101,7 @@ func New(ctx context.Context, f *Options) (*Search, error) {
 	}
 	o := f.Overrides
 	o.RealTime = true
-	o.ParamAssignments = append(slices.Clone(o.ParamAssignments), "script=["+rolloutscript.MoveUpdate+"]")
+	o.ParamAssignments = append(slices.Clone(o.ParamAssignments), "script=["+moves.Update+"]")
 	versions := []string{f.OldVersion, f.NewVersion}
 	if f.OldVersion != "" {
 		o.Versions = []string{q.component + "=" + f.NewVersion}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/model/sourceref"
 	"reckon.dev/reckon/harness/model/statefulset"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -15,6 +16,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/kubernetes/workloadscript"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // A target is a kind of workload that can be searched.
@@ -54,7 +56,7 @@ func rolloutTarget() target {
 	q := target{scenario: rolloutscript.Scenario.AsScenario(), component: scenario.ArgoRollouts, title: "Argo Rollouts",
 		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(),
 		find: findInRollout}
-	q.all[runner.GuardMissingPodsAlias] = runner.MissingPodsLimit
+	q.all[runner.GuardMissingPodsAlias] = routing.MissingPodsLimit
 	q.isModeled = modeledBy(rollouts.RulesFor)
 	return q
 }
@@ -94,7 +96,7 @@ func rulesOf(version string) rollouts.ReleaseRules {
 	return rules
 }
 
-func (w *HarmfulScript) add(what, description string, basis ...rollouts.Basis) {
+func (w *HarmfulScript) add(what, description string, basis ...sourceref.Basis) {
 	w.Problems = lists.Unique(append(w.Problems, what))
 	w.Descriptions = lists.Unique(append(w.Descriptions, description))
 	w.SourceCitations = lists.Unique(append(w.SourceCitations, formatBasis(basis...)...))

@@ -27,42 +27,42 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	gone := runner.MoveList{rollouts.AdvanceClock(p.ScaleDownDelay)}
 	switch p.Variant {
 	case variantUpdate:
-		drill = slices.Concat(p.updateMoves(runner.V2), gone)
+		drill = slices.Concat(p.updateMoves(rollouts.V2), gone)
 	case variantAbort:
-		drill = append(p.previewMoves(runner.V2), rollouts.MoveOfKind(rollouts.MoveAbort))
+		drill = append(p.previewMoves(rollouts.V2), rollouts.MoveOfKind(rollouts.MoveAbort))
 		if p.AbortScaleDownDelay > 0 {
 			drill = append(drill, rollouts.AdvanceClock(p.AbortScaleDownDelay))
 		}
 	case variantRetry:
-		drill = append(p.previewMoves(runner.V2), rollouts.MoveOfKind(rollouts.MoveAbort), rollouts.MoveOfKind(rollouts.MoveRetry))
-		drill = slices.Concat(drill, p.promotionMoves(runner.V2), gone)
+		drill = append(p.previewMoves(rollouts.V2), rollouts.MoveOfKind(rollouts.MoveAbort), rollouts.MoveOfKind(rollouts.MoveRetry))
+		drill = slices.Concat(drill, p.promotionMoves(rollouts.V2), gone)
 	case variantSuperseded, variantSupersededApproved:
-		drill = p.previewMoves(runner.V2)
+		drill = p.previewMoves(rollouts.V2)
 		if p.Variant == variantSupersededApproved {
 			drill = append(drill, rollouts.MoveOfKind(rollouts.MovePromote))
 		}
-		drill = slices.Concat(drill, p.updateMoves(runner.V3), gone)
+		drill = slices.Concat(drill, p.updateMoves(rollouts.V3), gone)
 	case variantRollback:
-		setUp = slices.Concat(p.updateMoves(runner.V2), gone, runner.MoveList{rollouts.AllowReadyPods(runner.V1, 0)})
-		drill = p.updateMoves(runner.V1)
+		setUp = slices.Concat(p.updateMoves(rollouts.V2), gone, runner.MoveList{rollouts.AllowReadyPods(rollouts.V1, 0)})
+		drill = p.updateMoves(rollouts.V1)
 		if p.PromoteFull {
 			drill = append(drill, rollouts.MoveOfKind(rollouts.MovePromoteFull))
 		}
 		drill = slices.Concat(drill, gone)
 	case variantRollbackEarly:
-		setUp = p.updateMoves(runner.V2)
+		setUp = p.updateMoves(rollouts.V2)
 		if p.MissingPods > 0 {
-			drill = runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-p.MissingPods)}
+			drill = runner.MoveList{rollouts.AllowReadyPods(rollouts.V1, p.Replicas-p.MissingPods)}
 		}
-		drill = append(drill, rollouts.Deploy(runner.V1), rollouts.AllowReadyPods(runner.V1, p.Replicas))
+		drill = append(drill, rollouts.Deploy(rollouts.V1), rollouts.AllowReadyPods(rollouts.V1, p.Replicas))
 		drill = slices.Concat(drill, p.approvalMoves(), gone)
 	case variantRollForwardAgain:
-		setUp = slices.Concat(p.updateMoves(runner.V2), runner.MoveList{rollouts.Deploy(runner.V1)})
-		drill = slices.Concat(runner.MoveList{rollouts.Deploy(runner.V2)}, p.approvalMoves(), gone)
+		setUp = slices.Concat(p.updateMoves(rollouts.V2), runner.MoveList{rollouts.Deploy(rollouts.V1)})
+		drill = slices.Concat(runner.MoveList{rollouts.Deploy(rollouts.V2)}, p.approvalMoves(), gone)
 	case variantScaled:
 		more := p.Replicas + 2
-		drill = append(p.previewMoves(runner.V2), rollouts.Scale(more), rollouts.AllowReadyPods(runner.V1, more))
-		drill = slices.Concat(drill, p.approvalMoves(), runner.ReadyOneByOne(runner.V2, p.previewPods(), more), gone)
+		drill = append(p.previewMoves(rollouts.V2), rollouts.Scale(more), rollouts.AllowReadyPods(rollouts.V1, more))
+		drill = slices.Concat(drill, p.approvalMoves(), runner.ReadyOneByOne(rollouts.V2, p.previewPods(), more), gone)
 	}
 	plan := runner.PlanFromMoves(on, variantEvents[p.Variant], p.spec(), p.QuietPeriod, setUp, drill)
 	// In these variants the old ReplicaSet must not be scaled down before the last action. Allow two

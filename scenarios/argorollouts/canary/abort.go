@@ -65,17 +65,17 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	if p.RetryMode == retryAtOnce {
 		c.AddPhase("retry", rollouts.MoveOfKind(rollouts.MoveRetry))
 	}
-	c.MakeAllPodsReady(firstAbort.stableReady, runner.V1)
-	c.MakeAllPodsReady("v2 becomes ready again", runner.V2)
+	c.MakeAllPodsReady(firstAbort.stableReady, rollouts.V1)
+	c.MakeAllPodsReady("v2 becomes ready again", rollouts.V2)
 	c.WaitForScaleDown(firstAbort.delay)
 	if p.RetryMode == retryAfterAbortSettles {
 		c.AddPhase("retry", rollouts.MoveOfKind(rollouts.MoveRetry))
-		c.MakeAllPodsReady("v1 becomes ready after the retry", runner.V1)
-		c.MakeAllPodsReady("v2 becomes ready once more", runner.V2)
+		c.MakeAllPodsReady("v1 becomes ready after the retry", rollouts.V1)
+		c.MakeAllPodsReady("v2 becomes ready once more", rollouts.V2)
 	}
 	if p.AbortAgainAfterRetry {
 		c.AddPhase(secondAbort.command, rollouts.MoveOfKind(rollouts.MoveAbort))
-		c.MakeAllPodsReady(secondAbort.stableReady, runner.V1)
+		c.MakeAllPodsReady(secondAbort.stableReady, rollouts.V1)
 		c.WaitForScaleDown(secondAbort.delay)
 	}
 	return p.BuildPlan(c, addAbortClaims)
@@ -118,8 +118,8 @@ func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
 			c.AddPhase(version+" loses pods", rollouts.AllowReadyPods(version, max(0, has-pods)))
 		}
 	}
-	lose("stableMissing", runner.V1, p.UnreadyStablePods)
-	lose("canaryMissing", runner.V2, p.UnreadyCanaryPods)
+	lose("stableMissing", rollouts.V1, p.UnreadyStablePods)
+	lose("canaryMissing", rollouts.V2, p.UnreadyCanaryPods)
 	return c
 }
 
@@ -135,17 +135,17 @@ func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 		p.AbortEventsClaim("abort-events", rollouts.RuleWeightWhenAborted, rollouts.RuleSubsetGuard))
 	for _, a := range []abortPhases{firstAbort, secondAbort} {
 		phase, ok := p.PhaseByTitle(a.delay)
-		if !ok || phase.InitialRow.SizeByVersion.Of(runner.V2) == 0 || phase.FinalRow().SizeByVersion.Of(runner.V2) > 0 {
+		if !ok || phase.InitialRow.SizeByVersion.Of(rollouts.V2) == 0 || phase.FinalRow().SizeByVersion.Of(rollouts.V2) > 0 {
 			continue
 		}
 		wait := time.Duration(phase.FirstMove().Count) * time.Second
 		kept := judge.ElapsedTimeCheck{
 			StartCondition: runner.NewCondition(runner.SeriesCanaryWeight, judge.Equal, 0),
-			EndCondition:   runner.NewCondition(runner.SizeSeries(runner.V2), judge.Equal, 0),
+			EndCondition:   runner.NewCondition(runner.SizeSeries(rollouts.V2), judge.Equal, 0),
 			Min:            wait - time.Second, Max: wait + maxScaleDownLag, Window: series.Window{FirstStep: a.command, LastStep: a.delay},
 		}
 		if _, ok := p.PhaseByTitle(a.stableReady); ok {
-			kept.StartCondition = runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, p.Spec.Replicas)
+			kept.StartCondition = runner.NewCondition(runner.AvailableSeries(rollouts.V1), judge.GreaterEqual, p.Spec.Replicas)
 			kept.Window.FirstStep = a.stableReady
 		}
 		out.Claims = append(out.Claims,

@@ -75,7 +75,7 @@ func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string)
 func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.simulate(on.Rules)
 	c.Event = "a load change during an autoscaled update"
-	c.RejectIf(c.Machine.Status().StableVersion != runner.V2 || c.Machine.HasUnavailablePods(runner.V2), "steps",
+	c.RejectIf(c.Machine.Status().StableVersion != rollouts.V2 || c.Machine.HasUnavailablePods(rollouts.V2), "steps",
 		"with steps %s and %d replicas, the update never completes", p.Steps, p.Replicas)
 	plan := p.BuildPlan(c.Timeline, func(plan *runner.RolloutPlan, out *judge.Prediction) { p.addHPAPrediction(plan, on, out) })
 	plan.CreatesAutoscaler = true

@@ -81,12 +81,12 @@ func (p *AutoscaledParams) neededReplicas() int {
 func earlyWeightClaims(p *runner.RolloutPlan) []judge.Claim {
 	phases := p.Phases()
 	phases = phases[slices.IndexFunc(phases, func(l rollouts.ScriptPhase) bool { return l.Title == stepLoad }):]
-	size := phases[0].FinalRow().SizeByVersion.Of(runner.V1)
+	size := phases[0].FinalRow().SizeByVersion.Of(rollouts.V1)
 	check := judge.ConditionalMaxCheck{SeriesName: runner.SeriesCanaryWeight,
-		WhileCondition: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, size),
+		WhileCondition: runner.NewCondition(runner.AvailableSeries(rollouts.V1), judge.Less, size),
 		Window:         series.Window{FirstStep: stepLoad}}
 	for _, phase := range phases {
-		if phase.FirstMove().Version == runner.V1 || phase.FinalRow().AvailableByVersion.Of(runner.V1) >= size {
+		if phase.FirstMove().Version == rollouts.V1 || phase.FinalRow().AvailableByVersion.Of(rollouts.V1) >= size {
 			break
 		}
 		check.Window.LastStep, check.ExpectedMax = phase.Title, max(check.ExpectedMax, float64(slices.Max(phase.WeightSequence())))

@@ -6,7 +6,6 @@ import (
 
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
@@ -33,10 +32,10 @@ func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	c := &hpaTimeline{Timeline: NewTimeline(rules, p.ModelSpec(-1)),
 		autoscaler: p.initialHPA().SyncWithExternalMetric(autoscaling.LoadToExternalMetric(p.InitialLoadPercent), p.Replicas),
 		load:       autoscaling.LoadToExternalMetric(p.InitialLoadPercent)}
-	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
+	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(rollouts.V2))
 	c.syncHPA()
 	if p.LoadChangePoint != loadWhileScaling {
-		c.grow(phaseV2Ready, runner.V2)
+		c.grow(phaseV2Ready, rollouts.V2)
 	}
 	if p.LoadChangePoint == loadWhileFinishing {
 		c.promote(c.hasPausesLeft)
@@ -45,14 +44,14 @@ func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	c.autoscaler = c.autoscaler.SyncWithExternalMetric(c.load, c.Result().FinalRow().TotalDesiredPods())
 	c.AddPhase(stepLoad, rollouts.Scale(c.autoscaler.CurrentReplicas))
 	c.syncHPA()
-	c.grow("v2 becomes ready under the new load", runner.V2)
+	c.grow("v2 becomes ready under the new load", rollouts.V2)
 	if p.LoadChangePoint == loadWhilePaused {
 		c.promoteIfPaused()
-		c.grow("v2 becomes ready after the pause", runner.V2)
+		c.grow("v2 becomes ready after the pause", rollouts.V2)
 	}
 	c.readyStableToThreshold()
-	c.grow("v1 becomes ready", runner.V1)
-	c.grow("v2 becomes ready after v1", runner.V2)
+	c.grow("v1 becomes ready", rollouts.V1)
+	c.grow("v2 becomes ready after v1", rollouts.V2)
 	c.promote(func() bool { return true })
 	return c
 }
@@ -72,8 +71,8 @@ func (c *hpaTimeline) readyStableToThreshold() {
 	at := rollouts.View{Spec: new(c.Machine.Spec()), Status: new(c.Machine.Status())}
 	needs := rules.RequiredStablePods(at.Spec, at.CurrentSetWeight())
 	for n := max(1, needs-1); n <= needs; n++ {
-		if rs := c.ReplicaSetOf(runner.V1); rs.Available < n && n < rs.SpecReplicas {
-			c.growTo(fmt.Sprintf("%d pods of v1 are ready", n), runner.V1, n)
+		if rs := c.ReplicaSetOf(rollouts.V1); rs.Available < n && n < rs.SpecReplicas {
+			c.growTo(fmt.Sprintf("%d pods of v1 are ready", n), rollouts.V1, n)
 		}
 	}
 }
@@ -108,7 +107,7 @@ func (c *hpaTimeline) syncHPA() {
 // and stops if that returns false. Otherwise it makes the new canary pods ready.
 func (c *hpaTimeline) promote(more func() bool) {
 	for c.promoteIfPaused() && more() {
-		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().CurrentStepIndex), runner.V2)
+		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().CurrentStepIndex), rollouts.V2)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
@@ -19,7 +20,7 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 	if !p.IsBasicCanary() {
 		out = append(out, p.CanaryWeightsClaim())
 	}
-	out = append(out, p.ReplicaCountsClaim("canary-sizes", runner.V2), p.ReplicaCountsClaim("stable-sizes", runner.V1))
+	out = append(out, p.ReplicaCountsClaim("canary-sizes", rollouts.V2), p.ReplicaCountsClaim("stable-sizes", rollouts.V1))
 	final := finalClaims(p)
 	if short := slices.Concat(out, final); p.HasAllWantedClaims(short) {
 		return short
@@ -65,8 +66,8 @@ func phaseClaims(p *runner.RolloutPlan, phase rollouts.ScriptPhase) (out []judge
 	}
 	for _, what := range []struct{ id, title, noun, series string }{
 		{"weights", "Canary weights", "the canary weight", runner.SeriesCanaryWeight},
-		{"v2", "Desired pods of v2", "the size of the v2 ReplicaSet", runner.SizeSeries(runner.V2)},
-		{"v1", "Desired pods of v1", "the size of the v1 ReplicaSet", runner.SizeSeries(runner.V1)},
+		{"v2", "Desired pods of v2", "the size of the v2 ReplicaSet", runner.SizeSeries(rollouts.V2)},
+		{"v1", "Desired pods of v1", "the size of the v1 ReplicaSet", runner.SizeSeries(rollouts.V1)},
 	} {
 		if check := p.SequenceCheck(phase.Trace, runner.StepWindow(phase.Title), what.series); len(check.ExpectedValues) > 1 {
 			claim := p.NewClaim(claimID(phase.Title)+"-"+what.id, what.title+" ("+phase.Title+")",
@@ -129,7 +130,7 @@ func steadyStateClaims(p *runner.RolloutPlan) []judge.Claim {
 	}
 	return []judge.Claim{quiet, p.UnchangedClaim("unwritten", "Idle writes",
 		"the Rollout, its ReplicaSets and its routing objects are not updated after the last scripted action",
-		WriteSeriesNames(p, runner.ResourceRollouts, runner.ResourceReplicaSets)...), {
+		WriteSeriesNames(p, recording.ResourceRollouts, recording.ResourceReplicaSets)...), {
 		ID: "reconciles", Title: "Idle reconciles",
 		Sentence: "the controller reconciles the Rollout only a few times after the last scripted action",
 		Basis:    []string{"nothing triggers a reconcile in the simulation"}, Check: grows,
@@ -146,9 +147,9 @@ const (
 // traffic routing objects.
 func WriteSeriesNames(p *runner.RolloutPlan, resources ...string) (out []string) {
 	if p.RoutesBySubsets() {
-		resources = append(resources, runner.ResourceVirtualServices, runner.ResourceDestinationRules)
+		resources = append(resources, recording.ResourceVirtualServices, recording.ResourceDestinationRules)
 	} else if !p.IsBasicCanary() {
-		resources = append(resources, runner.ResourceVirtualServices, runner.ResourceServices)
+		resources = append(resources, recording.ResourceVirtualServices, recording.ResourceServices)
 	}
 	for _, resource := range resources {
 		out = append(out, writeSeriesPrefix+resource)
@@ -161,7 +162,7 @@ func definitions(p *runner.RolloutPlan) []series.Definition {
 		Sample: &series.FromSample{
 			MetricName: "rollout_reconcile_count", Labels: map[string]string{"name": p.WorkloadName()},
 		}}}
-	for _, name := range WriteSeriesNames(p, runner.ResourceRollouts, runner.ResourceReplicaSets) {
+	for _, name := range WriteSeriesNames(p, recording.ResourceRollouts, recording.ResourceReplicaSets) {
 		resource := strings.TrimPrefix(name, writeSeriesPrefix)
 		out = append(out, series.Definition{Name: name, Description: "latest resourceVersion of " + resource,
 			Object: &series.FromObject{Resource: resource, Value: func(v *series.ObjectView) (series.Value, bool) {

@@ -79,12 +79,12 @@ func (p *EditParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	} else if p.RestoreReplicasAfterwards {
 		back = p.scaleMoves(p.Replicas)
 	}
-	return runner.PlanFromMoves(on, event, p.ModelSpec(), p.QuietPeriod, nil, p.MovesToFirstPause(runner.V2), edit,
+	return runner.PlanFromMoves(on, event, p.ModelSpec(), p.QuietPeriod, nil, p.MovesToFirstPause(rollouts.V2), edit,
 		runner.PromoteEachPause(steps), p.WaitForScaleDown(), back)
 }
 
 // scaleMoves returns moves that set spec.replicas and allow that many ready pods in both versions.
 func (p *EditParams) scaleMoves(replicas int) runner.MoveList {
-	return runner.MoveList{rollouts.Scale(replicas), rollouts.AllowReadyPods(runner.V1, replicas),
-		rollouts.AllowReadyPods(runner.V2, replicas)}
+	return runner.MoveList{rollouts.Scale(replicas), rollouts.AllowReadyPods(rollouts.V1, replicas),
+		rollouts.AllowReadyPods(rollouts.V2, replicas)}
 }

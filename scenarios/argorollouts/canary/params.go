@@ -11,10 +11,11 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
-var defaultGuards = runner.GuardSet{{Name: runner.GuardOverload, Metric: runner.GuardOverload},
-	{Name: runner.GuardMissingPodsAlias, Metric: runner.GuardMissingPodsPercent}, {Name: "nowhere", Metric: runner.GuardNoReadyPodTraffic}}
+var defaultGuards = runner.GuardSet{{Name: routing.GuardOverload, Metric: routing.GuardOverload},
+	{Name: runner.GuardMissingPodsAlias, Metric: routing.GuardMissingPodsPercent}, {Name: "nowhere", Metric: routing.GuardNoReadyPodTraffic}}
 
 // GuardDescriptions returns a description of each safety limit (guard) that the canary scenarios check, by ID.
 func GuardDescriptions() map[string]string { return defaultGuards.Descriptions() }

@@ -61,12 +61,12 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 		"a replicaProgressThreshold of %d %% is out of range; use 0 to 100", p.ThresholdValue)
 	c.RejectIf(p.ReadyCanaryPods > p.Replicas, "ready",
 		"%d ready pods exceed the Rollout's replicas (%d); lower the ready parameter", p.ReadyCanaryPods, p.Replicas)
-	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
-	c.RejectIf(p.ReadyCanaryPods > c.ReplicaSetOf(runner.V2).SpecReplicas, "ready",
+	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(rollouts.V2))
+	c.RejectIf(p.ReadyCanaryPods > c.ReplicaSetOf(rollouts.V2).SpecReplicas, "ready",
 		"%d ready pods exceed the canary's size at its first step (%d); lower the ready parameter",
-		p.ReadyCanaryPods, c.ReplicaSetOf(runner.V2).SpecReplicas)
+		p.ReadyCanaryPods, c.ReplicaSetOf(rollouts.V2).SpecReplicas)
 	if p.ReadyCanaryPods > 0 {
-		c.MakePodsReady("some pods of v2 become ready", runner.V2, p.ReadyCanaryPods)
+		c.MakePodsReady("some pods of v2 become ready", rollouts.V2, p.ReadyCanaryPods)
 	}
 	if c.Machine.Status().Paused {
 		c.AddPhase("promote past the pause", rollouts.MoveOfKind(rollouts.MovePromote))
@@ -77,7 +77,7 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	if c.Machine.Status().Abort {
 		c.WaitForScaleDown("abort delay")
 	} else {
-		c.MakePodsReady("the others become ready", runner.V2, 0)
+		c.MakePodsReady("the others become ready", rollouts.V2, 0)
 	}
 	return p.BuildPlan(c, func(p *runner.RolloutPlan, out *judge.Prediction) {
 		out.Claims = append(out.Claims, p.AbortEventsClaim("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleWeightWhenAborted),
@@ -103,8 +103,8 @@ func deadlineClaim(p *runner.RolloutPlan) judge.Claim {
 	wait := time.Duration(p.Spec.ProgressDeadlineSeconds) * time.Second
 	sentence := fmt.Sprintf("the Rollout becomes Degraded %s after it last made progress", wait)
 	return p.NewClaim("deadline", "Progress deadline", sentence, judge.ElapsedTimeCheck{
-		StartCondition: runner.NewCondition(runner.AvailableSeries(runner.V2), judge.GreaterEqual,
-			phase.InitialRow.AvailableByVersion.Of(runner.V2)), EndCondition: degraded,
+		StartCondition: runner.NewCondition(runner.AvailableSeries(rollouts.V2), judge.GreaterEqual,
+			phase.InitialRow.AvailableByVersion.Of(rollouts.V2)), EndCondition: degraded,
 		Min: wait - time.Second, Max: wait + maxDeadlineLag,
 		Window: series.Window{FirstStep: PhaseTitleUpdateToV2, LastStep: phaseDeadline},
 	}, rules...)

@@ -66,9 +66,9 @@ func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c.Event = promoteEvents[p.Command] + " " + promotePoints[p.PromotePoint]
 	c.RejectIf(p.Replicas < 1, "replicas", "a Rollout without pods has nothing to promote; set replicas to 1 or more")
 	c.RejectIf(len(p.Steps) == 0, "steps", "an update without canary steps is promoted automatically; specify at least one step")
-	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
+	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(rollouts.V2))
 	if p.PromotePoint != promoteWithoutPods {
-		c.MakePodsReady(phaseV2Ready, runner.V2, 0)
+		c.MakePodsReady(phaseV2Ready, rollouts.V2, 0)
 		c.RejectIf(!c.Machine.Status().Paused, "steps",
 			"the canary steps %s never wait for a manual promotion; add an indefinite pause step, written as \"pause forever\"",
 			p.Steps)
@@ -76,21 +76,21 @@ func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	switch p.PromotePoint {
 	case promoteWhileScaling:
 		c.AddPhase("promote past the pause", rollouts.MoveOfKind(rollouts.MovePromote))
-		rs := c.ReplicaSetOf(runner.V2)
+		rs := c.ReplicaSetOf(rollouts.V2)
 		c.RejectIf(rs.SpecReplicas < rs.Available+2, "when",
 			"to promote during a scale-up (when=scaling), the step after the first pause must add at least 2 pods; "+
 				"with steps %s and replicas=%d it adds %d, so raise its weight or the replicas",
 			p.Steps, p.Replicas, rs.SpecReplicas-rs.Available)
-		c.AddPhase("one more pod of v2 becomes ready", rollouts.AllowReadyPods(runner.V2, rs.Available+1))
+		c.AddPhase("one more pod of v2 becomes ready", rollouts.AllowReadyPods(rollouts.V2, rs.Available+1))
 	case promoteWhileAborted:
 		c.AddPhase("abort", rollouts.MoveOfKind(rollouts.MoveAbort))
 	}
 	c.AddPhase("the command", rollouts.MoveOfKind(promoteCommands[p.Command]))
-	c.MakeAllPodsReady("v1 becomes ready after the command", runner.V1)
+	c.MakeAllPodsReady("v1 becomes ready after the command", rollouts.V1)
 	if c.Machine.Status().Abort {
 		c.WaitForScaleDown("abort delay")
 	} else {
-		c.MakePodsReady("v2 becomes ready after the command", runner.V2, 0)
+		c.MakePodsReady("v2 becomes ready after the command", rollouts.V2, 0)
 	}
 	return p.BuildPlan(c, addPromoteClaims)
 }
@@ -101,7 +101,7 @@ func addPromoteClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 			p.NewClaim("exposure", "Peak weight before ready",
 				"before v2 is fully available, the canary weight peaks at the predicted value, "+
 					"with the predicted number of available pods",
-				p.MaxCanaryWeightCheck(runner.V2), rollouts.RuleWeightOnPromoteFull, rollouts.RuleWeightOfPreviousStep,
+				p.MaxCanaryWeightCheck(rollouts.V2), rollouts.RuleWeightOnPromoteFull, rollouts.RuleWeightOfPreviousStep,
 				rollouts.RuleWeightOfCurrentStep,
 				rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard))
 	}

@@ -114,17 +114,17 @@ func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec.RoutesOmitted, spec.HasSecondVirtualService = p.RouteListing == routesOmitted, p.VirtualServiceCount > 1
 	switch p.Variant {
 	case routingPromoted:
-		drill = p.movesToFirstPause(runner.V2)
+		drill = p.movesToFirstPause(rollouts.V2)
 	case routingThirdVersion:
-		drill = slices.Concat(p.movesToFirstPause(runner.V2), p.movesToFirstPause(runner.V3))
+		drill = slices.Concat(p.movesToFirstPause(rollouts.V2), p.movesToFirstPause(rollouts.V3))
 	case routingWeightEdited:
-		drill = append(p.movesToFirstPause(runner.V2), rollouts.RolloutMove{Kind: rollouts.MoveEditWeight, Count: p.EditedWeight})
+		drill = append(p.movesToFirstPause(rollouts.V2), rollouts.RolloutMove{Kind: rollouts.MoveEditWeight, Count: p.EditedWeight})
 	case routingCanaryUnavailable:
-		drill = append(p.movesToFirstPause(runner.V2), rollouts.AllowReadyPods(runner.V2, 0),
-			rollouts.AllowReadyPods(runner.V2, p.Replicas))
+		drill = append(p.movesToFirstPause(rollouts.V2), rollouts.AllowReadyPods(rollouts.V2, 0),
+			rollouts.AllowReadyPods(rollouts.V2, p.Replicas))
 	case routingStableDegraded:
-		drill = slices.Concat(runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-1)}, p.movesToFirstPause(runner.V2),
-			runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas)})
+		drill = slices.Concat(runner.MoveList{rollouts.AllowReadyPods(rollouts.V1, p.Replicas-1)}, p.movesToFirstPause(rollouts.V2),
+			runner.MoveList{rollouts.AllowReadyPods(rollouts.V1, p.Replicas)})
 	}
 	plan := runner.PlanFromMoves(on, routingEvents[p.Variant], spec, p.QuietPeriod, nil, drill, promotions, p.WaitForScaleDown())
 	plan.NeedsBuiltInRoutes = spec.RoutesOmitted || spec.HasSecondVirtualService || p.HeaderRouteMode != headerRouteNone ||

@@ -45,10 +45,10 @@ func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	for range p.Steps {
 		if s := c.Machine.Status(); s.Paused && s.CurrentStepIndex < len(p.Steps) {
 			c.AddPhase(fmt.Sprintf("promote past step %d", s.CurrentStepIndex+1), rollouts.MoveOfKind(rollouts.MovePromote))
-			c.MakePodsReady(fmt.Sprintf("v2 becomes ready after step %d", s.CurrentStepIndex+1), runner.V2, 0)
+			c.MakePodsReady(fmt.Sprintf("v2 becomes ready after step %d", s.CurrentStepIndex+1), rollouts.V2, 0)
 		}
 	}
-	c.RejectIf(c.Machine.HasUnavailablePods(runner.V2), "steps", "with steps %s and %d replicas, the update never reaches a steady state",
+	c.RejectIf(c.Machine.HasUnavailablePods(rollouts.V2), "steps", "with steps %s and %d replicas, the update never reaches a steady state",
 		p.Steps, p.Replicas)
 	return p.BuildPlan(c, nil)
 }

@@ -82,21 +82,21 @@ func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec.RollbackWindowRevisions = p.RollbackWindow
 	switch p.Variant {
 	case supersededStableDegraded:
-		drill = slices.Concat(p.missingPodMoves(p.MissingPods), p.MovesToFirstPause(runner.V2), p.missingPodMoves(0),
+		drill = slices.Concat(p.missingPodMoves(p.MissingPods), p.MovesToFirstPause(rollouts.V2), p.missingPodMoves(0),
 			runner.PromoteEachPause(p.Steps))
 	case supersededByStable:
-		drill = slices.Concat(p.MovesToFirstPause(runner.V2), p.missingPodMoves(p.MissingPods), p.revertMoves(), p.missingPodMoves(0))
+		drill = slices.Concat(p.MovesToFirstPause(rollouts.V2), p.missingPodMoves(p.MissingPods), p.revertMoves(), p.missingPodMoves(0))
 	case supersededByOlder:
-		setUp = slices.Concat(p.MovesToFirstPause(runner.V2), runner.PromoteEachPause(p.Steps), p.WaitForScaleDown(),
+		setUp = slices.Concat(p.MovesToFirstPause(rollouts.V2), runner.PromoteEachPause(p.Steps), p.WaitForScaleDown(),
 			runner.MoveList{rollouts.AdvanceClock(rollouts.CreationGapSeconds)})
-		drill = slices.Concat(p.MovesToFirstPause(runner.V3), p.redeployMoves(runner.V1))
+		drill = slices.Concat(p.MovesToFirstPause(rollouts.V3), p.redeployMoves(rollouts.V1))
 	default:
-		drill = slices.Concat(p.MovesToFirstPause(runner.V2), runner.MoveList{rollouts.AdvanceClock(rollouts.CreationGapSeconds)},
+		drill = slices.Concat(p.MovesToFirstPause(rollouts.V2), runner.MoveList{rollouts.AdvanceClock(rollouts.CreationGapSeconds)},
 			p.missingPodMoves(p.MissingPods),
-			p.MovesToFirstPause(runner.V3), p.missingPodMoves(0), runner.PromoteEachPause(p.Steps))
+			p.MovesToFirstPause(rollouts.V3), p.missingPodMoves(0), runner.PromoteEachPause(p.Steps))
 	}
 	drill = append(drill, p.WaitForScaleDown()...)
-	if version, again := map[string]string{supersededByV3ThenV2: runner.V2, supersededByV3ThenV1: runner.V1}[p.Variant]; again {
+	if version, again := map[string]string{supersededByV3ThenV2: rollouts.V2, supersededByV3ThenV1: rollouts.V1}[p.Variant]; again {
 		drill = slices.Concat(drill, p.redeployMoves(version), p.WaitForScaleDown())
 	}
 	return runner.PlanFromMoves(on, supersededEvents[p.Variant], spec, p.QuietPeriod, setUp, drill)
@@ -111,12 +111,12 @@ func (p *SupersededParams) redeployMoves(version string) runner.MoveList {
 // revertMoves returns moves that redeploy v1. Pods that dynamicStableScale had removed from v1
 // become ready one by one.
 func (p *SupersededParams) revertMoves() runner.MoveList {
-	out := runner.MoveList{rollouts.Deploy(runner.V1)}
+	out := runner.MoveList{rollouts.Deploy(rollouts.V1)}
 	if !p.DynamicStableScale {
 		return out
 	}
 	left := rollouts.ReplicasForWeight(p.Replicas, 100-*p.Steps[0].SetWeight, 100)
-	return slices.Concat(runner.MoveList{rollouts.AllowReadyPods(runner.V1, left)}, out, runner.ReadyOneByOne(runner.V1, left, p.Replicas))
+	return slices.Concat(runner.MoveList{rollouts.AllowReadyPods(rollouts.V1, left)}, out, runner.ReadyOneByOne(rollouts.V1, left, p.Replicas))
 }
 
 // missingPodMoves returns the action that leaves the given number of stable pods unready; 0 makes all
@@ -125,5 +125,5 @@ func (p *SupersededParams) missingPodMoves(pods int) runner.MoveList {
 	if p.MissingPods == 0 {
 		return nil
 	}
-	return runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-pods)}
+	return runner.MoveList{rollouts.AllowReadyPods(rollouts.V1, p.Replicas-pods)}
 }

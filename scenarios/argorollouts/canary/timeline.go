@@ -3,6 +3,7 @@ package canary
 import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
@@ -37,8 +38,8 @@ func (c *Timeline) AddPhase(title string, moves ...rollouts.RolloutMove) {
 
 // UpdateToV2 deploys v2 and makes its pods ready.
 func (c *Timeline) UpdateToV2() {
-	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
-	c.MakePodsReady(phaseV2Ready, runner.V2, 0)
+	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(rollouts.V2))
+	c.MakePodsReady(phaseV2Ready, rollouts.V2, 0)
 }
 
 // MakePodsReady adds a phase in which pods of a version become ready one by one, until the given number is
@@ -86,7 +87,7 @@ func (p *Params) BuildPlan(c *Timeline, addClaims func(*runner.RolloutPlan, *jud
 	plan.Event, plan.ValidationErr, plan.Rules = c.Event, c.validationErr, c.Machine.Rules()
 	plan.AddClaims = func(out *judge.Prediction) {
 		out.Claims, out.SeriesDefinitions = commonClaims(plan), append(out.SeriesDefinitions, definitions(plan)...)
-		out.UncomparedSeries = WriteSeriesNames(plan, runner.ResourceRollouts, runner.ResourceReplicaSets)
+		out.UncomparedSeries = WriteSeriesNames(plan, recording.ResourceRollouts, recording.ResourceReplicaSets)
 		if addClaims != nil {
 			addClaims(plan, out)
 		}

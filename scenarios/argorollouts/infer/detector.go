@@ -87,9 +87,9 @@ func NewMoveDetector(namespace, name string) *MoveDetector {
 // isRelevant reports whether o is the Rollout, is owned by it, or may be referenced by it.
 func (r *MoveDetector) isRelevant(o recording.Object) bool {
 	switch {
-	case o.Resource == runner.ResourceRollouts:
+	case o.Resource == recording.ResourceRollouts:
 		return o.Namespace == r.Namespace && o.Name == r.Name
-	case o.Resource == runner.ResourceReplicaSets || o.Resource == runner.ResourceAnalysisRuns:
+	case o.Resource == recording.ResourceReplicaSets || o.Resource == recording.ResourceAnalysisRuns:
 		return o.Namespace == r.Namespace && owner(o.Body, "Rollout") == r.Name
 	}
 	return o.Namespace == r.Namespace && (o.Resource == workloads || slices.Contains(routingResources, o.Resource))
@@ -117,7 +117,7 @@ func (r *MoveDetector) Observe(at time.Duration, o recording.Object) error {
 	if !r.isRelevant(o) || r.stopReason != "" {
 		return nil
 	}
-	if o.Resource == runner.ResourceRollouts {
+	if o.Resource == recording.ResourceRollouts {
 		return r.observeRollout(at, o)
 	}
 	if why := r.unsupportedChange(o); why != "" && len(r.moves) > 0 {
@@ -125,10 +125,10 @@ func (r *MoveDetector) Observe(at time.Duration, o recording.Object) error {
 		return nil
 	}
 	before := r.now
-	if o.Resource == runner.ResourceReplicaSets {
+	if o.Resource == recording.ResourceReplicaSets {
 		before = r.now.clone()
 	}
-	if err := r.now.put(o); err != nil || o.Resource != runner.ResourceReplicaSets {
+	if err := r.now.put(o); err != nil || o.Resource != recording.ResourceReplicaSets {
 		return err
 	}
 	r.trackPodLoss(at, o.Name, before)
@@ -166,11 +166,11 @@ func (r *MoveDetector) unsupportedChange(o recording.Object) string {
 		return ""
 	}
 	switch o.Resource {
-	case runner.ResourceAnalysisRuns:
+	case recording.ResourceAnalysisRuns:
 		if slices.Contains([]string{"Failed", "Error", "Inconclusive"}, v.Status.Phase) {
 			return fmt.Sprintf("AnalysisRun %s ended with phase %s", o.Name, v.Status.Phase)
 		}
-	case runner.ResourceVirtualServices, runner.ResourceDestinationRules, runner.ResourceServices:
+	case recording.ResourceVirtualServices, recording.ResourceDestinationRules, recording.ResourceServices:
 		was := r.now.routes[o.Resource+"/"+o.Name]
 		who := lastWriter(o.Body, "spec")
 		if was != nil && !reflect.DeepEqual(was.Spec, v.Spec) && who != "" && r.now.rollout != nil && who != controllerManager(r.now.body) {
@@ -327,9 +327,9 @@ func (a *ObservedMove) deployMove() rolloutscript.ScriptMove {
 	}
 	switch {
 	case to < 0:
-		return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate}
+		return rolloutscript.ScriptMove{Keyword: moves.Update}
 	case to == previous:
-		return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveRollBack}
+		return rolloutscript.ScriptMove{Keyword: moves.RollBack}
 	}
-	return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveRollBack, RollbackRevision: to}
+	return rolloutscript.ScriptMove{Keyword: moves.RollBack, RollbackRevision: to}
 }

@@ -9,7 +9,6 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // change is one write to an object: new values by field path, and the field manager.
@@ -28,7 +27,7 @@ func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 		"status":{"stableRS":"a","currentPodHash":"b","currentStepIndex":0,"observedGeneration":"2"}}`
 	const vs = `{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[{"weight":80},{"weight":20}]}]}}`
 	states, owners := map[string]map[string]any{}, map[string]map[string]string{}
-	for resource, text := range map[string]string{runner.ResourceRollouts: ro, runner.ResourceVirtualServices: vs} {
+	for resource, text := range map[string]string{recording.ResourceRollouts: ro, recording.ResourceVirtualServices: vs} {
 		v := map[string]any{}
 		if err := json.Unmarshal([]byte(text), &v); err != nil {
 			t.Fatal(err)
@@ -58,8 +57,8 @@ func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 			t.Fatal(err)
 		}
 	}
-	see(1, runner.ResourceVirtualServices, recording.ChangeListed)
-	see(2, runner.ResourceRollouts, recording.ChangeListed)
+	see(1, recording.ResourceVirtualServices, recording.ChangeListed)
+	see(2, recording.ResourceRollouts, recording.ChangeListed)
 	for i, c := range changes {
 		for path, value := range c.set {
 			at, parts := states[c.resource], strings.Split(path, ".")
@@ -77,7 +76,7 @@ func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 func TestManagedFieldsIdentifyWhoAdvancedTheStep(t *testing.T) {
 	t.Parallel()
 	index := func(by string) change {
-		return change{runner.ResourceRollouts, "checkout", map[string]any{"status.currentStepIndex": 1}, by}
+		return change{recording.ResourceRollouts, "checkout", map[string]any{"status.currentStepIndex": 1}, by}
 	}
 	for by, want := range map[string]string{"rollouts-controller": "", "kubectl-argo-rollouts": "promote by kubectl-argo-rollouts"} {
 		var got []string
@@ -92,9 +91,9 @@ func TestManagedFieldsIdentifyWhoAdvancedTheStep(t *testing.T) {
 
 func TestWeightWrittenByAnotherClientStopsDetection(t *testing.T) {
 	t.Parallel()
-	scale := change{runner.ResourceRollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
+	scale := change{recording.ResourceRollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
 	weight := func(by string) change {
-		return change{runner.ResourceVirtualServices, "checkout",
+		return change{recording.ResourceVirtualServices, "checkout",
 			map[string]any{"spec.http": []any{map[string]any{"name": "primary", "route": []any{map[string]any{"weight": 50}}}}}, by}
 	}
 	for by, want := range map[string]bool{"rollouts-controller": false, "kubectl-edit": true} {

@@ -45,15 +45,15 @@ func (o snapshot) clone() snapshot {
 const workloads = "deployments.apps"
 
 // routingResources lists the resources that route a Rollout's traffic.
-var routingResources = []string{runner.ResourceServices, runner.ResourceVirtualServices, runner.ResourceDestinationRules}
+var routingResources = []string{recording.ResourceServices, recording.ResourceVirtualServices, recording.ResourceDestinationRules}
 
 // put stores the state of an object other than the Rollout.
 func (o *snapshot) put(x recording.Object) error {
 	gone := x.Change == recording.Deleted
 	switch {
-	case x.Resource == runner.ResourceReplicaSets && gone:
+	case x.Resource == recording.ResourceReplicaSets && gone:
 		delete(o.sets, x.Name)
-	case x.Resource == runner.ResourceReplicaSets:
+	case x.Resource == recording.ResourceReplicaSets:
 		set := &appsv1.ReplicaSet{}
 		if err := json.Unmarshal(x.Body, set); err != nil {
 			return fmt.Errorf("decoding ReplicaSet %s: %w", x.Name, err)

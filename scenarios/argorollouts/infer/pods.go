@@ -11,7 +11,6 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // podCounts compares the recorded pods of one ReplicaSet with what its status reports.
@@ -29,7 +28,7 @@ type podCounts struct {
 func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owners []string, whyNot string) {
 	counts := map[string]*podCounts{}
 	for _, o := range states {
-		if o.Resource == runner.ResourceReplicaSets && counts[o.Name] == nil && r.isRelevant(o.Object) {
+		if o.Resource == recording.ResourceReplicaSets && counts[o.Name] == nil && r.isRelevant(o.Object) {
 			counts[o.Name] = &podCounts{recorded: sets.New[string](), running: sets.New[string]()}
 		}
 	}
@@ -38,7 +37,7 @@ func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owner
 	for _, o := range states {
 		if set := findSet(counts, r.Namespace, o.Object); set != nil {
 			set.update(o.Object)
-			recorded = recorded || o.Resource == runner.ResourcePods
+			recorded = recorded || o.Resource == recording.ResourcePods
 		}
 		for _, name := range owners {
 			if set := counts[name]; whyNot == "" && o.ResourceVersion >= from && len(set.recorded) < set.available {
@@ -65,9 +64,9 @@ func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owner
 func findSet(counts map[string]*podCounts, namespace string, o recording.Object) *podCounts {
 	switch {
 	case o.Namespace != namespace:
-	case o.Resource == runner.ResourceReplicaSets:
+	case o.Resource == recording.ResourceReplicaSets:
 		return counts[o.Name]
-	case o.Resource == runner.ResourcePods:
+	case o.Resource == recording.ResourcePods:
 		return counts[owner(o.Body, "ReplicaSet")]
 	}
 	return nil
@@ -76,7 +75,7 @@ func findSet(counts map[string]*podCounts, namespace string, o recording.Object)
 func (c *podCounts) update(o recording.Object) {
 	var v series.ObjectView
 	exists := o.Change != recording.Deleted && json.Unmarshal(o.Body, &v) == nil
-	if o.Resource == runner.ResourcePods {
+	if o.Resource == recording.ResourcePods {
 		c.recorded.Insert(o.Name)
 		c.running.Delete(o.Name)
 		if exists && v.Metadata.DeletionTimestamp == "" && v.Status.Phase != "Failed" && v.Status.Phase != "Succeeded" {

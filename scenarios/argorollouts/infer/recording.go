@@ -66,7 +66,7 @@ func InferFromRecording(source RecordingSource, base time.Time, namespace, name,
 	}
 	slices.SortStableFunc(all, func(a, b receivedObject) int { return cmp.Compare(a.ResourceVersion, b.ResourceVersion) })
 	r := NewMoveDetector(namespace, name)
-	others := slices.DeleteFunc(slices.Clone(all), func(o receivedObject) bool { return o.Resource == runner.ResourcePods })
+	others := slices.DeleteFunc(slices.Clone(all), func(o receivedObject) bool { return o.Resource == recording.ResourcePods })
 	for _, o := range others {
 		if fault != nil && o.at >= fault.ReceivedAt() {
 			break
@@ -167,9 +167,9 @@ func (s *InferredScript) WriteRecording(source RecordingSource, namespace, name 
 			return false, nil
 		case f.Object == nil:
 			return true, nil
-		case f.Object.Resource == runner.ResourceIngresses || f.Object.Resource == series.EndpointSlices:
+		case f.Object.Resource == recording.ResourceIngresses || f.Object.Resource == series.EndpointSlices:
 			return f.Object.Namespace == namespace, nil
-		case f.Object.Resource == runner.ResourcePods:
+		case f.Object.Resource == recording.ResourcePods:
 			return f.Object.Namespace == namespace && slices.Contains(s.podOwners, owner(f.Object.Body, "ReplicaSet")), nil
 		}
 		return mine.isRelevant(*f.Object) && (f.Object.Resource != workloads || f.Object.Name == workload), nil

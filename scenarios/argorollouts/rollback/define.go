@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // rollbackParams is implemented by parameters that embed Params.
@@ -39,7 +40,7 @@ func components(on cluster.Capabilities) []string {
 	return []string{scenario.ArgoRollouts}
 }
 
-var defaultGuards = runner.GuardSet{{Name: runner.GuardOverload, Metric: runner.GuardCanaryOverload}}
+var defaultGuards = runner.GuardSet{{Name: routing.GuardOverload, Metric: routing.GuardCanaryOverload}}
 
 // stepBefore is the step that sends requests before the rollback, as a baseline for comparison.
 const stepBefore, baselineDuration = "before", 5 * time.Second

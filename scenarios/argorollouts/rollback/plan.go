@@ -47,18 +47,18 @@ func (p *Params) planWithIntervention(on runner.Environment, opts rollouts.Rollb
 // and that the final state does not change.
 func rollbackClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Claim {
 	return slices.Concat(
-		[]judge.Claim{p.CanaryWeightsClaim(), p.ReplicaCountsClaim("canary-sizes", runner.V1),
-			p.ReplicaCountsClaim("stable-sizes", runner.V2)},
+		[]judge.Claim{p.CanaryWeightsClaim(), p.ReplicaCountsClaim("canary-sizes", rollouts.V1),
+			p.ReplicaCountsClaim("stable-sizes", rollouts.V2)},
 		exposureClaims(p, on), []judge.Claim{
 			p.PromotionClaim(),
 			p.FinalValueClaim("final-weight", "Final canary weight", "the canary weight ends at the predicted value",
 				runner.SeriesCanaryWeight,
 				rollouts.RuleWeightWhenFullyPromoted),
 			p.FinalValueClaim("final-canary", "Final desired pods of v1", "the v1 ReplicaSet ends at the predicted size",
-				runner.SizeSeries(runner.V1),
+				runner.SizeSeries(rollouts.V1),
 				rollouts.RuleDesiredReplicaCounts),
 			p.FinalValueClaim("final-stable", "Final desired pods of v2", "the v2 ReplicaSet ends at the predicted size",
-				runner.SizeSeries(runner.V2),
+				runner.SizeSeries(rollouts.V2),
 				rollouts.RuleScaleDownDelay),
 			p.FinalValueClaim("final-promoted", "Promoted at the end",
 				"v1 ends up promoted or not, as predicted", runner.SeriesPromoted, rollouts.RuleShouldFullPromote),
@@ -73,14 +73,14 @@ func exposureClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 	if replicas == 0 { // no pod can be overloaded
 		return nil
 	}
-	if p.InitialRow.AvailableByVersion.Of(runner.V1) >= replicas &&
-		!slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.AvailableByVersion.Of(runner.V1) < replicas }) {
-		whole := judge.AlwaysHoldsCheck{Cond: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, replicas),
+	if p.InitialRow.AvailableByVersion.Of(rollouts.V1) >= replicas &&
+		!slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.AvailableByVersion.Of(rollouts.V1) < replicas }) {
+		whole := judge.AlwaysHoldsCheck{Cond: runner.NewCondition(runner.AvailableSeries(rollouts.V1), judge.GreaterEqual, replicas),
 			Window: p.DrillWindow()}
 		return []judge.Claim{p.NewClaim("exposure", "Available canary pods",
 			fmt.Sprintf("the canary never has fewer than %d available pods", replicas), whole, rollouts.RuleRollbackToActive)}
 	}
-	check, rules := p.MaxCanaryWeightCheck(runner.V1),
+	check, rules := p.MaxCanaryWeightCheck(rollouts.V1),
 		[]rollouts.Rule{rollouts.RuleWeightWithoutCanaryPods, rollouts.RuleWeightOfPreviousStep,
 			rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard}
 	if !on.Has(cluster.CapabilityScriptedReadiness) { // real pods may become available two at a time
@@ -92,8 +92,8 @@ func exposureClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 	if check.AtFirstMax == nil {
 		return out
 	}
-	_, _, size := p.MaxWeightBelowAvailablePods(runner.V1, replicas)
-	check.AtFirstMax = &judge.ValueAtFirstMax{SeriesName: runner.SizeSeries(runner.V1), ExpectedValue: float64(size), Unit: "desired"}
+	_, _, size := p.MaxWeightBelowAvailablePods(rollouts.V1, replicas)
+	check.AtFirstMax = &judge.ValueAtFirstMax{SeriesName: runner.SizeSeries(rollouts.V1), ExpectedValue: float64(size), Unit: "desired"}
 	return append(out, p.NewClaim("exposure-size", "Desired pods at the peak weight",
 		"the canary ReplicaSet has the predicted size when the canary weight first peaks", check, rules...))
 }

@@ -70,7 +70,7 @@ func (k requestPredictor) target(service, subset string) string {
 
 // v1Requests selects the requests that are routed to v1.
 func (k requestPredictor) v1Requests() judge.RequestTarget {
-	return judge.RequestTarget{Client: driver.GRPCClient, Version: runner.V1,
+	return judge.RequestTarget{Client: driver.GRPCClient, Version: rollouts.V1,
 		Targets: []string{k.target(runner.CanaryService, runner.CanarySubset)}}
 }
 
@@ -132,10 +132,10 @@ func (k requestPredictor) claims() []judge.Claim {
 // measures returns the request statistics to report before, during and after the rollback.
 func (k requestPredictor) measures() []judge.TrafficMeasure {
 	aim := k.v1Requests()
-	v1Incomplete := []judge.Cond{runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, k.Spec.Replicas),
+	v1Incomplete := []judge.Cond{runner.NewCondition(runner.AvailableSeries(rollouts.V1), judge.Less, k.Spec.Replicas),
 		runner.NewCondition(seriesDeliveredWeight, judge.Greater, 0)}
 	v2Remains := []judge.Cond{runner.NewCondition(runner.SeriesPromoted, judge.Equal, 1),
-		runner.NewCondition(runner.AvailableSeries(runner.V2), judge.Greater, 0)}
+		runner.NewCondition(runner.AvailableSeries(rollouts.V2), judge.Greater, 0)}
 	during := series.Window{FirstStep: rollouts.PhaseTitleRollBackToV1, LastStep: rollouts.PhaseTitleWaitForScaleDownDelays}
 	return []judge.TrafficMeasure{{
 		Title: "rollback", Client: driver.GRPCClient, Versions: k.Versions, BusiestPodCount: 3,
@@ -190,7 +190,7 @@ func (k requestPredictor) maxRejectedPercent() (float64, bool) {
 	perPod := float64(k.Concurrency) / k.WorkPerRequest.AsTimeDuration().Seconds()
 	worst := 0.0
 	for _, r := range k.Rows {
-		pods, sent := float64(r.AvailableByVersion.Of(runner.V1)), float64(k.RequestsPerSecond)*float64(r.CanaryWeight)/100
+		pods, sent := float64(r.AvailableByVersion.Of(rollouts.V1)), float64(k.RequestsPerSecond)*float64(r.CanaryWeight)/100
 		if sent > pods*perPod {
 			worst = max(worst, 100*(sent-pods*(perPod-float64(k.Concurrency)))/float64(k.RequestsPerSecond))
 		}

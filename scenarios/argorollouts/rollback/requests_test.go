@@ -62,23 +62,23 @@ func TestAlteredRequestsBreakTheirClaims(t *testing.T) {
 	}{
 		"one request goes to v2 at a weight of 100": {incident, func(tp *enginetest.Recording) {
 			_, after := rampIntervals(tp)
-			tp.MoveResponses(after[len(after)/2:][:1], runner.V1, runner.V2, 1)
+			tp.MoveResponses(after[len(after)/2:][:1], rollouts.V1, rollouts.V2, 1)
 		}, "share"},
 		"one request goes to v1 at a weight of 0": {incident, func(tp *enginetest.Recording) {
 			before, _ := rampIntervals(tp)
-			tp.MoveResponses(before[:1], runner.V2, runner.V1, 1)
+			tp.MoveResponses(before[:1], rollouts.V2, rollouts.V1, 1)
 		}, "share"},
 		"one request goes to v2 when v2 is gone": {incident, func(tp *enginetest.Recording) {
 			tp.MoveResponses(tp.TrafficIndexesDuringStep(runner.StepQuietPeriod, tp.TrafficRecordIndexes(driver.GRPCClient))[10:11],
-				runner.V1, runner.V2, 1)
+				rollouts.V1, rollouts.V2, 1)
 		}, "share"},
 		"v1 gets ten percent instead of five": {fivePercent, func(tp *enginetest.Recording) {
 			_, after := rampIntervals(tp)
-			tp.MoveResponses(after, runner.V2, runner.V1, 1)
+			tp.MoveResponses(after, rollouts.V2, rollouts.V1, 1)
 		}, "share"},
 		"v2 goes on answering for two seconds": {incident, func(tp *enginetest.Recording) {
 			_, after := rampIntervals(tp)
-			tp.MoveResponses(after[len(after)-20:], runner.V1, runner.V2, 20)
+			tp.MoveResponses(after[len(after)-20:], rollouts.V1, rollouts.V2, 20)
 		}, "weights-agree"},
 		"istiod delivers a weight that was never written": {incident, func(tp *enginetest.Recording) {
 			for _, i := range append(deliveredWeightRecords(tp, "drill-canary")[:1], deliveredWeightRecords(tp, "drill-stable")[1]) {
@@ -147,7 +147,7 @@ func TestClientRacesDoNotCountAsErrors(t *testing.T) {
 	before := rec.Verdict()
 	_, after := rampIntervals(rec)
 	race := recording.Failure{Cause: recording.CauseClientRace, Target: "drill-canary", FirstError: "unknown cluster selected for RPC"}
-	if n := rec.FailRequests(after[:5], runner.V1, race, 2); n != 10 {
+	if n := rec.FailRequests(after[:5], rollouts.V1, race, 2); n != 10 {
 		t.Fatalf("%d requests fail, want 10", n)
 	}
 	v := rec.Verdict()

@@ -8,7 +8,6 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 func TestAnalysisOutcomes(t *testing.T) {
@@ -57,7 +56,7 @@ func TestAnalysisOutcomes(t *testing.T) {
 				got = "aborted"
 			case status.Paused:
 				got = "paused"
-			case status.StableVersion == runner.V2:
+			case status.StableVersion == rollouts.V2:
 				got = "promoted"
 			}
 			if c.spec.BlueGreen != nil {

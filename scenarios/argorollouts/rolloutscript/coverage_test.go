@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 func TestCoverage(t *testing.T) {
@@ -66,7 +67,7 @@ func TestCoverage(t *testing.T) {
 				if g.PredictedWorst != nil && !g.IsPredictedUnsafe() {
 					t.Errorf("guard %s is predicted to hold", g.ID)
 				}
-				if g.ID == runner.GuardOverload && (!strings.HasPrefix(g.Window.FirstStep, "1: ") || g.Window.LastStep != runner.StepQuietPeriod) {
+				if g.ID == routing.GuardOverload && (!strings.HasPrefix(g.Window.FirstStep, "1: ") || g.Window.LastStep != runner.StepQuietPeriod) {
 					t.Errorf("guard %s covers only %v", g.ID, g.Window)
 				}
 			}

@@ -11,10 +11,12 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // LiveRollout describes a Rollout that existed on a user's cluster before the first move. Versions
@@ -118,7 +120,7 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 		not.skip(&out, reason, func(claim judge.Claim) bool { return unrecorded.HasAny(claim.Check.Series()...) })
 		out.Guards = slices.DeleteFunc(out.Guards, func(g judge.Guard) bool {
 			isSkipped := unrecorded.Has(g.Series) ||
-				outcome.ReadsObjects(g.ID) && p.LiveRollout.UnrecordedResources[runner.ResourceReplicaSets] == reason
+				outcome.ReadsObjects(g.ID) && p.LiveRollout.UnrecordedResources[recording.ResourceReplicaSets] == reason
 			if isSkipped {
 				out.SkippedGuards = append(out.SkippedGuards, judge.SkippedGuard{ID: g.ID, Title: g.Title, Reason: reason})
 			}
@@ -126,11 +128,11 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 		})
 	}
 	if p.LiveRollout.NoPodsReason != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool {
-		return g.ID == runner.GuardNoReadyPodTraffic
+		return g.ID == routing.GuardNoReadyPodTraffic
 	}) {
 		out.Notes = append(out.Notes, fmt.Sprintf("the safety check %s is based on the status of ReplicaSets, because %s. "+
 			"The status lags behind deleted pods, so the check can miss a short time without any pod",
-			runner.GuardNoReadyPodTraffic, p.LiveRollout.NoPodsReason))
+			routing.GuardNoReadyPodTraffic, p.LiveRollout.NoPodsReason))
 	}
 	out.Chart.EventMarkSeries = nil // marks come from the controller log, which was not recorded
 	out.Chart.Window.LastStep, out.RoutingWindow.LastStep = "", ""

@@ -90,7 +90,7 @@ func (c *Simulation) load(m ScriptMove) {
 // addTo adds the claims on the HPA's decision and the guard on pod usage to out.
 func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *judge.Prediction) {
 	if p.Gap != nil && l.Replicas == l.replicas && !slices.ContainsFunc(p.MoveResults, func(r rollouts.MoveResult) bool {
-		return r.FinalRow.CurrentVersion != runner.V1
+		return r.FinalRow.CurrentVersion != rollouts.V1
 	}) { // the predicted moves may not wake the controller, whose silent log then proves nothing
 		out.Claims = slices.DeleteFunc(out.Claims, func(c judge.Claim) bool { return slices.Contains(c.Check.Series(), runner.SeriesLogLines) })
 	}
@@ -113,7 +113,7 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 	out.SeriesDefinitions = append(out.SeriesDefinitions,
 		runner.DefineDerivedSeries(podUsageGuardID, "%", usageDescription, func(in []float64) float64 {
 			return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1)))
-		}, runner.GuardOverload, runner.SeriesReplicas))
+		}, routing.GuardOverload, runner.SeriesReplicas))
 	out.Guards = append(out.Guards,
 		judge.Guard{ID: podUsageGuardID, Title: "Usage of the busiest pod", Sentence: usageDescription,
 			Basis: []string{"load x overload"}, Series: podUsageGuardID, Impact: usageImpact,

@@ -17,8 +17,6 @@ import (
 
 // Keywords of script moves, as users write them in a drill file.
 const (
-	MoveUpdate               = moves.Update
-	MoveRollBack             = moves.RollBack
 	MovePromote              = "promote"
 	MovePromoteFull          = "promote full"
 	MoveSkipStep             = "skip step"

@@ -129,9 +129,9 @@ func TestMovesAreReadAndWritten(t *testing.T) {
 		want rolloutscript.ScriptMove
 		as   string // the expected encoding; "" means the same as the input
 	}{
-		`"update"`:         {rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate}, ""},
+		`"update"`:         {rolloutscript.ScriptMove{Keyword: moves.Update}, ""},
 		`"promote --full"`: {rolloutscript.ScriptMove{Keyword: rolloutscript.MovePromoteFull}, `"promote full"`},
-		`"rollback"`:       {rolloutscript.ScriptMove{Keyword: rolloutscript.MoveRollBack}, `"roll back"`},
+		`"rollback"`:       {rolloutscript.ScriptMove{Keyword: moves.RollBack}, `"roll back"`},
 		`"abort  at once"`: {rolloutscript.ScriptMove{Keyword: rolloutscript.MoveAbort, MoveArguments: rolloutscript.MoveArguments{Arguments: moves.Arguments{WithoutWaiting: true}}},
 			`"abort at once"`},
 		`"lose 3 canary"`:                   {rolloutscript.MoveWith(moves.Arguments{MakeUnready: canary3}), ""},

@@ -134,7 +134,7 @@ func (p *Params) CheckNodes(nodes, zones []string) error {
 func defaultParams() *Params {
 	c := runner.DefaultCanaryParams()
 	return &Params{
-		Script: Script{{Keyword: MoveUpdate}, MoveWith(moves.Arguments{MakeUnready: &moves.PodSelection{Count: 3, Role: moves.RoleCanary}}),
+		Script: Script{{Keyword: moves.Update}, MoveWith(moves.Arguments{MakeUnready: &moves.PodSelection{Count: 3, Role: moves.RoleCanary}}),
 			{Keyword: MoveAbort}, {Keyword: MoveRetry}, {Keyword: MovePromote}},
 		Replicas: c.Replicas, Steps: c.Steps, Routing: c.Routing, ScaleDownDelay: c.ScaleDownDelay, AbortScaleDownDelay: 5,
 		QuietPeriod: scenario.Duration(10 * time.Second),

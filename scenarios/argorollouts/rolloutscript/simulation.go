@@ -94,7 +94,7 @@ const maxWaitSeconds = 60
 
 // NewSimulation returns a simulation in which v1 is deployed and ready.
 func NewSimulation(rules rollouts.ReleaseRules, spec rollouts.Spec) *Simulation {
-	return resumeSimulation(runner.DeployInitialVersion(rollouts.NewMachine(rules, spec)), runner.V1)
+	return resumeSimulation(runner.DeployInitialVersion(rollouts.NewMachine(rules, spec)), rollouts.V1)
 }
 
 // resumeSimulation starts a simulation from a simulator in which versions are already deployed.

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // describe returns a sentence on the violation that move causes.
@@ -32,7 +33,7 @@ func (r *SearchTarget) describe(what string, before *state, move rolloutscript.S
 			return fmt.Sprintf("the result of the analysis is ignored and %s is promoted", current)
 		}
 		return fmt.Sprintf("the Rollout returns to %s, which had been aborted", s.machine().Status().CurrentVersion)
-	case runner.GuardNoReadyPodTraffic:
+	case routing.GuardNoReadyPodTraffic:
 		if worst.value == 0 { // only pods that the script removed are missing
 			return r.describeStrandedTraffic(s)
 		}
@@ -64,7 +65,7 @@ func (w *peakTracker) describe(at *rollouts.World, value float64) string {
 	busiest, load := 0, -1.0
 	for i, share := range w.meter.TrafficShares() {
 		ready := float64(w.of.effectiveReady(&at.ReplicaSets[i]))
-		if w.what == runner.GuardNoReadyPodTraffic && ready > 0 {
+		if w.what == routing.GuardNoReadyPodTraffic && ready > 0 {
 			continue
 		}
 		if each := share / max(ready, 1); each > load {
@@ -72,7 +73,7 @@ func (w *peakTracker) describe(at *rollouts.World, value float64) string {
 		}
 	}
 	rs, share := at.ReplicaSets[busiest], w.meter.TrafficShares()[busiest]
-	if w.what == runner.GuardNoReadyPodTraffic {
+	if w.what == routing.GuardNoReadyPodTraffic {
 		return fmt.Sprintf("%.4g %% of the traffic goes to %s, which has no ready pod", share, rs.Version)
 	}
 	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s (%.3gx the normal load per pod)", rs.Version,

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/model/sourceref"
 	"reckon.dev/reckon/harness/scenario/explore"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
@@ -36,7 +37,7 @@ type HarmfulScript struct {
 	// NearestUnaffectedRelease is the nearest group of releases without the fault. CauseSourceRefs cites the
 	// controller code that differs between the releases.
 	NearestUnaffectedRelease rollouts.ReleaseGroup
-	CauseSourceRefs          []rollouts.Basis
+	CauseSourceRefs          []sourceref.Basis
 
 	steps []timedMove
 }
@@ -45,7 +46,7 @@ type HarmfulScript struct {
 // constants, and Basis cites the responsible controller source code.
 type Violation struct {
 	ID, Description string
-	Basis           []rollouts.Basis
+	Basis           []sourceref.Basis
 }
 
 // searchSpace returns the search space for a single release.
@@ -68,8 +69,8 @@ func (r *SearchTarget) Search(ctx context.Context, moves int) SearchResult {
 	}, r.findAffectedReleases)
 }
 
-func (r *SearchTarget) basis(rules []rollouts.Rule) []rollouts.Basis {
-	var out []rollouts.Basis
+func (r *SearchTarget) basis(rules []rollouts.Rule) []sourceref.Basis {
+	var out []sourceref.Basis
 	for _, rule := range rules {
 		out = append(out, r.Rules.Basis(rule))
 	}
@@ -160,7 +161,7 @@ func (r *SearchTarget) findAffectedReleases(f *HarmfulScript) {
 
 // minimalCauses finds the differences between two releases that explain a fault. It returns the source
 // locations of a minimal set of behaviors that removes the fault when copied from others into rules.
-func minimalCauses(rules, others rollouts.ReleaseRules, has func(rollouts.ReleaseRules) bool) []rollouts.Basis {
+func minimalCauses(rules, others rollouts.ReleaseRules, has func(rollouts.ReleaseRules) bool) []sourceref.Basis {
 	needed := rollouts.BehaviourDifferences(rules, others)
 	for i := 0; i < len(needed); {
 		fewer := slices.Delete(slices.Clone(needed), i, i+1)
@@ -170,7 +171,7 @@ func minimalCauses(rules, others rollouts.ReleaseRules, has func(rollouts.Releas
 		}
 		needed = fewer
 	}
-	var out []rollouts.Basis
+	var out []sourceref.Basis
 	for _, b := range needed {
 		basis := rules.Basis(b.Rule)
 		if basis.Line == 0 { // the rule exists only in the other release

@@ -16,14 +16,14 @@ import (
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // versions lists one release from each group that the model distinguishes.
 var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
 func allLimits() map[string]float64 {
-	return map[string]float64{runner.GuardOverload: runner.OverloadLimit, runner.GuardNoReadyPodTraffic: runner.NoReadyPodTrafficLimit,
+	return map[string]float64{routing.GuardOverload: routing.OverloadLimit, routing.GuardNoReadyPodTraffic: routing.NoReadyPodTrafficLimit,
 		ViolationStuck: 0, ViolationOppositeEffect: 0}
 }
 
@@ -63,15 +63,15 @@ func TestUpstreamBugsAreFoundOnAffectedReleasesOnly(t *testing.T) {
 		report, params, what, script string
 		versions                     []string
 	}{
-		{"argo-rollouts#3941", specs[5], runner.GuardOverload, "[update promote roll back]", versions},
+		{"argo-rollouts#3941", specs[5], routing.GuardOverload, "[update promote roll back]", versions},
 		{"argo-rollouts#4841", specs[6], ViolationStuck, "[update abort]", since19},
 		{"argo-rollouts#4898", specs[7], ViolationStuck, "[update abort]", since19},
-		{"none of them", specs[0], runner.GuardOverload, "[update promote roll back]", nil},
+		{"none of them", specs[0], routing.GuardOverload, "[update promote roll back]", nil},
 		{"none of them", specs[0], ViolationStuck, "[update abort]", nil},
 	} {
 		for _, version := range versions {
 			searched := newTarget(paramsWith(t, c.params), version,
-				map[string]float64{runner.GuardOverload: runner.OverloadLimit, ViolationStuck: 0}).Search(t.Context(), 3)
+				map[string]float64{routing.GuardOverload: routing.OverloadLimit, ViolationStuck: 0}).Search(t.Context(), 3)
 			found := slices.ContainsFunc(searched.Faults, func(f HarmfulScript) bool {
 				return f.matches(ruleViolation{id: c.what}) && fmt.Sprint(f.Script) == c.script
 			})
@@ -107,7 +107,7 @@ func TestGeneralFaultsAreSeparate(t *testing.T) {
 
 func TestUpdateThatAlsoScalesIsSearched(t *testing.T) {
 	t.Parallel()
-	r := newTarget(paramsWith(t, `{routing: none, replicas: 6}`), "v1.8.2", map[string]float64{runner.GuardNoReadyPodTraffic: 0})
+	r := newTarget(paramsWith(t, `{routing: none, replicas: 6}`), "v1.8.2", map[string]float64{routing.GuardNoReadyPodTraffic: 0})
 	r.Spec.MaxUnavailable = new(4)
 	if found := r.Search(t.Context(), 1); len(found.Faults) != 1 || fmt.Sprint(found.Faults[0].Script) != "[update and scale 4]" {
 		t.Errorf("found:\n%s", formatResult(found))

@@ -57,13 +57,13 @@ func (s *state) moves(r *SearchTarget) []rolloutscript.ScriptMove {
 	status := m.Status()
 	under := status.StableVersion != status.CurrentVersion
 	_, older := rollouts.UndoTarget(m.ReplicaSets(), 0)
-	out := []rolloutscript.ScriptMove{{Keyword: rolloutscript.MoveUpdate}}
+	out := []rolloutscript.ScriptMove{{Keyword: moves.Update}}
 	addIf := func(useful bool, keyword string) {
 		if useful {
 			out = append(out, rolloutscript.ScriptMove{Keyword: keyword})
 		}
 	}
-	addIf(older, rolloutscript.MoveRollBack)
+	addIf(older, moves.RollBack)
 	addIf(under || status.Paused, rolloutscript.MovePromote)
 	addIf(under && !status.Abort, rolloutscript.MoveAbort)
 	addIf(status.Abort, rolloutscript.MoveRetry)

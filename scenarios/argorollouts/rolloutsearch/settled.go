@@ -6,6 +6,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // hadOppositeEffect reports whether a command did the opposite of its purpose: an abort or a bad
@@ -18,7 +19,7 @@ func (s *state) hadOppositeEffect(from *state, move rolloutscript.ScriptMove) bo
 		return before.Abort && now.Abort && s.machine().HasFailedAnalysis()
 	case rolloutscript.MoveAbort, rolloutscript.MoveAnalysisFails, rolloutscript.MoveAnalysisInconclusive:
 		return before.StableVersion != before.CurrentVersion && now.StableVersion == before.CurrentVersion
-	case rolloutscript.MoveRollBack:
+	case moves.RollBack:
 		return from.aborted[now.CurrentVersion] && now.CurrentVersion != before.CurrentVersion
 	}
 	return false

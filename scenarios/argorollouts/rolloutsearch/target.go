@@ -7,6 +7,8 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // IDs of the problems that a search reports in addition to exceeded safety limits.
@@ -20,7 +22,7 @@ const (
 // DefaultLimits returns the violations to search for by default, with their limits. It omits the
 // guard on missing pods, because every update is missing the pods that maxUnavailable allows.
 func DefaultLimits() map[string]float64 {
-	return map[string]float64{runner.GuardOverload: runner.OverloadLimit, runner.GuardNoReadyPodTraffic: runner.NoReadyPodTrafficLimit,
+	return map[string]float64{routing.GuardOverload: routing.OverloadLimit, routing.GuardNoReadyPodTraffic: routing.NoReadyPodTrafficLimit,
 		ViolationStuck: 0, ViolationOppositeEffect: 0}
 }
 
@@ -142,7 +144,7 @@ func (r *SearchTarget) causedViolations(from, to *state, move rolloutscript.Scri
 	}
 	all := r.collectViolations(to, w, annotate)
 	// Only an abort that is lost because of rollbackWindow depends on the spec.
-	general := move.Keyword == rolloutscript.MoveRollBack || from.machine().Status().PromoteFull
+	general := move.Keyword == moves.RollBack || from.machine().Status().PromoteFull
 	if f, news := annotate(ruleViolation{id: ViolationOppositeEffect, general: general}); news &&
 		r.isEnabled(ViolationOppositeEffect) &&
 		to.hadOppositeEffect(from, move) {
@@ -163,7 +165,7 @@ func commandRules(from *state, move rolloutscript.ScriptMove, what string) []rol
 	switch {
 	case move.Keyword == rolloutscript.MovePromote && !from.machine().Status().Paused && from.machine().Spec().BlueGreen == nil:
 		return []rollouts.Rule{rollouts.RulePromoteSkipsStep}
-	case move.Keyword == rolloutscript.MoveRollBack && what == ViolationOppositeEffect:
+	case move.Keyword == moves.RollBack && what == ViolationOppositeEffect:
 		return []rollouts.Rule{rollouts.RuleUndo}
 	case move.Keyword == rolloutscript.MoveRetry && what == ViolationOppositeEffect:
 		return []rollouts.Rule{rollouts.RuleSkipAnalysis, rollouts.RuleNeedsNewAnalysisRun}
@@ -193,9 +195,9 @@ func (r *SearchTarget) collectViolations(s *state, w *guardMonitor, annotate fun
 		}
 	}
 	here := s.machine().DecidingRules()
-	if f, include := annotate(ruleViolation{id: runner.GuardNoReadyPodTraffic, rules: here}); include && r.isEnabled(runner.GuardNoReadyPodTraffic) &&
-		!containsViolation(w.broken, runner.GuardNoReadyPodTraffic) &&
-		judge.Exceeds(r.strandedTraffic(s), r.ViolationLimits[runner.GuardNoReadyPodTraffic]) {
+	if f, include := annotate(ruleViolation{id: routing.GuardNoReadyPodTraffic, rules: here}); include && r.isEnabled(routing.GuardNoReadyPodTraffic) &&
+		!containsViolation(w.broken, routing.GuardNoReadyPodTraffic) &&
+		judge.Exceeds(r.strandedTraffic(s), r.ViolationLimits[routing.GuardNoReadyPodTraffic]) {
 		out = append(out, f)
 	}
 	if f, include := annotate(ruleViolation{id: ViolationStuck, rules: here}); include && r.isEnabled(ViolationStuck) &&

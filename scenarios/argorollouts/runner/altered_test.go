@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // alteration tampers with a real recording.
@@ -31,12 +32,12 @@ func where(resource string, match func(*series.ObjectView) bool) objectSelector 
 }
 
 var (
-	rollout, sets, routes, services = where(runner.ResourceRollouts, nil), where(runner.ResourceReplicaSets,
-		nil), where(runner.ResourceVirtualServices, nil), where(runner.ResourceServices, nil)
+	rollout, sets, routes, services = where(recording.ResourceRollouts, nil), where(recording.ResourceReplicaSets,
+		nil), where(recording.ResourceVirtualServices, nil), where(recording.ResourceServices, nil)
 
 	scaler   = where(autoscaling.ResourceHPAs, nil)
-	degraded = where(runner.ResourceRollouts, func(v *series.ObjectView) bool { return v.Status.Phase == "Degraded" })
-	at30     = where(runner.ResourceVirtualServices, func(v *series.ObjectView) bool {
+	degraded = where(recording.ResourceRollouts, func(v *series.ObjectView) bool { return v.Status.Phase == "Degraded" })
+	at30     = where(recording.ResourceVirtualServices, func(v *series.ObjectView) bool {
 		return v.Spec.HTTP[len(v.Spec.HTTP)-1].Route[1].Weight == 30
 	})
 	lease = where("leases.coordination.k8s.io", func(v *series.ObjectView) bool { return v.Metadata.Name == argorollouts.LeaseName })
@@ -44,7 +45,7 @@ var (
 
 // sized selects the ReplicaSet of version while it has the given size.
 func sized(version string, size int) objectSelector {
-	return where(runner.ResourceReplicaSets, func(v *series.ObjectView) bool {
+	return where(recording.ResourceReplicaSets, func(v *series.ObjectView) bool {
 		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == size
 	})
 }
@@ -201,7 +202,7 @@ var alterations = map[string]map[string][]alteration{
 	real + "v1.8.2-scaling-by-subsets": {
 		"exposure":    {sized("v2", 6).setFrom("v2 becomes ready after the command", 5, "status", "availableReplicas")},
 		"weights":     {routes.setFrom("the command", nil)},
-		"unwritten":   {where(runner.ResourceDestinationRules, nil).writeAgain(quiet, nil)},
+		"unwritten":   {where(recording.ResourceDestinationRules, nil).writeAgain(quiet, nil)},
 		"final-index": {rollout.setFrom("the command", 4, "status", "currentStepIndex")},
 	},
 	real + "v1.8.3-deadline-abort": {
@@ -308,9 +309,9 @@ func TestGuardsOfRealRecordings(t *testing.T) {
 		"a canary pod that is adopted": {scaled + "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1",
 			"excess", judge.StatusBroken},
 		"pods that end before their status says so": {real + "v1.9.2-routed-before-the-status",
-			runner.GuardNoReadyPodTraffic, judge.StatusBroken},
+			routing.GuardNoReadyPodTraffic, judge.StatusBroken},
 		"terminating pods that serve until the selector changes": {real + "v1.8.3-routed-before-the-status",
-			runner.GuardNoReadyPodTraffic, judge.StatusHeld},
+			routing.GuardNoReadyPodTraffic, judge.StatusHeld},
 	} {
 		guards := enginetest.Load(t, c.dir).Verdict().Guards
 		if !slices.ContainsFunc(guards, func(g judge.GuardResult) bool { return g.ID == c.guard && g.Status == c.want }) {

@@ -98,7 +98,7 @@ func TestAppliedObjectsDifferFromTheManifestsOnlyByListedSubstitutions(t *testin
 			applied := map[string]*userobjects.Object{}
 			st := &driver.Driver{Client: creationRecorder{created: applied}, Namespace: "run-1", Capabilities: c.on, Versions: versions,
 				TestAppImage: "test-app"}
-			if err := runner.NewExecutor(params.(runner.DrillParams), st).SendMove(t.Context(), rollouts.Deploy(runner.V1)); err != nil {
+			if err := runner.NewExecutor(params.(runner.DrillParams), st).SendMove(t.Context(), rollouts.Deploy(rollouts.V1)); err != nil {
 				t.Fatal(err)
 			}
 			for _, problem := range compare(readManifests(t, path), applied, prediction.Substitutions) {

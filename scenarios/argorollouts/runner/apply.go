@@ -14,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -191,7 +192,7 @@ func (s *Executor) RemoveStableSelectorHash(ctx context.Context, _ *v1alpha1.Rol
 		name = s.names().canary
 	}
 	err := s.PatchSpec(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}}, fields{"selector": fields{hashLabel: nil}})
-	if err := cmp.Or(err, s.Driver.WaitUnchanged(ctx, ResourceRollouts, settlePeriod, idleLimit)); err != nil {
+	if err := cmp.Or(err, s.Driver.WaitUnchanged(ctx, recording.ResourceRollouts, settlePeriod, idleLimit)); err != nil {
 		return err
 	}
 	return s.triggerReconcile(ctx)

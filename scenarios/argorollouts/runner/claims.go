@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/model/sourceref"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
 )
@@ -73,7 +74,7 @@ func (p *RolloutPlan) SourceRefs(rules ...rollouts.Rule) (out []string) {
 }
 
 // AppendSourceRefs appends the upstream source locations that refs does not contain yet.
-func AppendSourceRefs(refs []string, locations ...rollouts.Basis) []string {
+func AppendSourceRefs(refs []string, locations ...sourceref.Basis) []string {
 	for _, b := range locations {
 		if text := b.String(); text != "" && !slices.Contains(refs, text) {
 			refs = append(refs, text)
@@ -122,7 +123,7 @@ func (p *RolloutPlan) WeightSourceRefs(t rollouts.Trace) (out []string) {
 	if p.onlyClaims != nil {
 		return nil
 	}
-	var seen []rollouts.Basis
+	var seen []sourceref.Basis
 	for i, weight := 0, t.InitialRow.CanaryWeight; i < len(t.Rows); i++ {
 		r := &t.Rows[i]
 		if r.Basis.Line > 0 && (!isWeightWithheld(r) || r.CanaryWeight != weight) && !slices.Contains(seen, r.Basis) {

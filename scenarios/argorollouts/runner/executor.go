@@ -251,12 +251,12 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 	case stop.PhaseTitle == rollouts.PhaseTitlePodsBecomeReady && mv.Count == 1 && stop.FinalRow.Err != "":
 		still = firstPodReactionTime
 	case within && ahead[1].Move.Kind == rollouts.MoveAllowReadyPods:
-		return s.Driver.WaitUnchanged(ctx, ResourceRollouts, idleBetweenPods, idleLimit)
+		return s.Driver.WaitUnchanged(ctx, recording.ResourceRollouts, idleBetweenPods, idleLimit)
 	case s.PodReadyInterval > 0 && (idle || stop.ReconcilesForever): // let an unexpected reaction appear within this step
 		still = settlePeriod
 	}
 	if stop.ReconcilesForever || stop.ControllerDown {
-		return s.Driver.WaitUnchanged(ctx, ResourceRollouts, still, idleLimit)
+		return s.Driver.WaitUnchanged(ctx, recording.ResourceRollouts, still, idleLimit)
 	}
 	return s.waitForEmptyQueue(ctx, still)
 }
@@ -290,7 +290,7 @@ func sameState(a, b rollouts.Row) bool {
 // waitForState polls the recorded state until differs finds no difference. After limit it returns
 // driver.ErrNotReached with the remaining differences.
 func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differs func(observedState) differences) error {
-	if err := s.Driver.Recorder.Sync(ctx, ResourceRollouts); err != nil { // otherwise the move itself may not be recorded yet
+	if err := s.Driver.Recorder.Sync(ctx, recording.ResourceRollouts); err != nil { // otherwise the move itself may not be recorded yet
 		return err
 	}
 	for begin := s.Driver.Clock.Now(); ; {
@@ -311,9 +311,9 @@ func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differ
 // WaitForWeight waits until the VirtualService has a matching canary weight. It does not wait for
 // the rest of the reconcile.
 func (s *Executor) WaitForWeight(ctx context.Context, limit time.Duration, is func(weight int) bool) error {
-	resource, read := ResourceVirtualServices, s.weightReader(s.names().virtualService)
+	resource, read := recording.ResourceVirtualServices, s.weightReader(s.names().virtualService)
 	if s.names().ingress != "" {
-		resource, read = ResourceRollouts, DefineStatusWeight("").Object.Value
+		resource, read = recording.ResourceRollouts, DefineStatusWeight("").Object.Value
 	}
 	return s.Driver.WaitFor(ctx, "the expected canary weight", resource, limit, func(v *series.ObjectView) bool {
 		weight, ok := read(v)
@@ -329,8 +329,8 @@ func (s *Executor) waitUntilIdle(ctx context.Context) error {
 	case observed:
 		return s.waiter().Await(ctx, func() bool { return false })
 	}
-	for _, resource := range []string{ResourceRollouts, ResourceReplicaSets, ResourceServices} {
-		if resource == ResourceServices && s.IsHotLooping() {
+	for _, resource := range []string{recording.ResourceRollouts, recording.ResourceReplicaSets, recording.ResourceServices} {
+		if resource == recording.ResourceServices && s.IsHotLooping() {
 			continue
 		}
 		if err := s.Driver.WaitUnchanged(ctx, resource, settlePeriod, idleLimit); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 )
 
@@ -50,11 +51,11 @@ func (p *RolloutPlan) experimentSeries() []series.Definition {
 	}
 	return []series.Definition{
 		{Name: seriesExperimentPods, Unit: "pods", Description: "desired pods of all Experiments",
-			Sum: &series.SumOfObjects{Resource: ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
+			Sum: &series.SumOfObjects{Resource: recording.ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
 				return intValue(v.Spec.Replicas).Num, belongsToExperiment(v)
 			}}},
 		{Name: seriesExperimentWeight, Unit: "%", Description: "weight of the destinations other than stable and canary",
-			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: weight}},
+			Object: &series.FromObject{Resource: recording.ResourceVirtualServices, Value: weight}},
 	}
 }
 

@@ -17,41 +17,32 @@ import (
 // IDs and default limits of the guards of Rollout scenarios. Each guard is evaluated on the time series
 // of the same name.
 const (
-	GuardOverload           = routing.GuardOverload
-	GuardCanaryOverload     = routing.GuardCanaryOverload
-	GuardMissingPods        = routing.GuardMissingPods
-	GuardMissingPodsPercent = routing.GuardMissingPodsPercent
-	GuardNoReadyPodTraffic  = routing.GuardNoReadyPodTraffic
 	// GuardMissingPodsAlias is a guard ID that means GuardMissingPods in some scenarios and
 	// GuardMissingPodsPercent in others.
 	GuardMissingPodsAlias = "missing"
-
-	OverloadLimit          = routing.OverloadLimit
-	NoReadyPodTrafficLimit = routing.NoReadyPodTrafficLimit
-	MissingPodsLimit       = routing.MissingPodsLimit
 )
 
 // predictedMetrics computes each metric for a simulated state.
 var predictedMetrics = map[string]func(*trafficLoad) float64{
-	GuardOverload:           (*trafficLoad).overload,
-	GuardCanaryOverload:     (*trafficLoad).canaryOverload,
-	GuardMissingPods:        (*trafficLoad).missingPods,
-	GuardMissingPodsPercent: (*trafficLoad).missingPercent,
-	GuardNoReadyPodTraffic:  (*trafficLoad).noReadyPodTraffic,
+	routing.GuardOverload:           (*trafficLoad).overload,
+	routing.GuardCanaryOverload:     (*trafficLoad).canaryOverload,
+	routing.GuardMissingPods:        (*trafficLoad).missingPods,
+	routing.GuardMissingPodsPercent: (*trafficLoad).missingPercent,
+	routing.GuardNoReadyPodTraffic:  (*trafficLoad).noReadyPodTraffic,
 }
 
 // GuardSet lists the safety limits (guards) that a scenario checks by default. The first must be the
 // limit on load per pod. A drill file enables any other guard by setting a limit for it.
 type GuardSet []routing.GuardAlias
 
-var defaultGuards = GuardSet{{Name: GuardOverload, Metric: GuardOverload}, {Name: GuardMissingPodsAlias, Metric: GuardMissingPods},
-	{Name: GuardNoReadyPodTraffic, Metric: GuardNoReadyPodTraffic}}
+var defaultGuards = GuardSet{{Name: routing.GuardOverload, Metric: routing.GuardOverload}, {Name: GuardMissingPodsAlias, Metric: routing.GuardMissingPods},
+	{Name: routing.GuardNoReadyPodTraffic, Metric: routing.GuardNoReadyPodTraffic}}
 
 // Descriptions returns the description of every guard that a drill can set a limit for, by name.
 func (all GuardSet) Descriptions() map[string]string {
 	out := routing.ServiceGuardDescriptions()
 	maps.Copy(out, outcome.Descriptions(recording.KindRollout))
-	for _, g := range append(slices.Clone(defaultGuards), routing.GuardAlias{Metric: GuardMissingPodsPercent}) {
+	for _, g := range append(slices.Clone(defaultGuards), routing.GuardAlias{Metric: routing.GuardMissingPodsPercent}) {
 		out[g.Metric] = routing.Describe(g.Metric)
 	}
 	for _, g := range all {
@@ -87,7 +78,7 @@ func (p *RolloutPlan) withManifestLimits(guards GuardSet, limits map[string]floa
 	}
 	out := map[string]float64{}
 	for _, g := range guards {
-		if g.Metric == GuardMissingPods {
+		if g.Metric == routing.GuardMissingPods {
 			out[g.Name] = float64(p.Spec.MaxUnavailablePods())
 		}
 	}

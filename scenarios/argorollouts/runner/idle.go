@@ -29,7 +29,7 @@ func (s *Executor) waitForEmptyQueue(ctx context.Context, d time.Duration) error
 	limited, cancel := context.WithTimeout(ctx, idleLimit)
 	defer cancel()
 	for ; ; d = idleBetweenPods {
-		if err := s.Driver.WaitUnchanged(ctx, ResourceRollouts, d, idleLimit); err != nil || s.Driver.ProbeController == nil {
+		if err := s.Driver.WaitUnchanged(ctx, recording.ResourceRollouts, d, idleLimit); err != nil || s.Driver.ProbeController == nil {
 			return err
 		}
 		// A controller that stays silent or busy is for the claims to report.

@@ -18,7 +18,7 @@ type MoveList = []rollouts.RolloutMove
 // is still in the set-up phase.
 func DeployInitialVersion(m *rollouts.Machine) *rollouts.Simulator {
 	p := rollouts.NewSimulator(m)
-	p.StartPhase(stepSetUp, rollouts.Deploy(V1), rollouts.AllowReadyPods(V1, m.Spec().Replicas),
+	p.StartPhase(stepSetUp, rollouts.Deploy(rollouts.V1), rollouts.AllowReadyPods(rollouts.V1, m.Spec().Replicas),
 		rollouts.AdvanceClock(rollouts.CreationGapSeconds))
 	return p
 }

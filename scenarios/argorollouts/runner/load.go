@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // trafficLoad holds each version's percentage of the traffic and its number of available pods in a
@@ -123,8 +124,8 @@ type GuardValues struct{ Overload, MissingPods, NoReadyPodTraffic float64 }
 // All yields each guard's ID and value.
 func (v GuardValues) All() iter.Seq2[string, float64] {
 	return func(yield func(string, float64) bool) {
-		_ = yield(GuardOverload, v.Overload) && yield(GuardMissingPodsAlias, v.MissingPods) &&
-			yield(GuardNoReadyPodTraffic, v.NoReadyPodTraffic)
+		_ = yield(routing.GuardOverload, v.Overload) && yield(GuardMissingPodsAlias, v.MissingPods) &&
+			yield(routing.GuardNoReadyPodTraffic, v.NoReadyPodTraffic)
 	}
 }
 

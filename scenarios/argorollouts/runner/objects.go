@@ -87,7 +87,7 @@ func (p *RolloutPlan) buildDefaultRollout(ro *v1alpha1.Rollout) error {
 	if err := decoder.DecodeFile(manifests.Files, "rollback/workload.yaml", ro); err != nil {
 		return fmt.Errorf("reading the Rollout's manifest: %w", err)
 	}
-	ro.Spec.Template.Labels[driver.VersionLabel] = V1
+	ro.Spec.Template.Labels[driver.VersionLabel] = rollouts.V1
 	ro.Spec.Strategy, ro.Spec.ProgressDeadlineAbort = p.builtInStrategy(), p.Spec.ProgressDeadlineAbort
 	ro.Spec.ProgressDeadlineSeconds = cmp.Or(nilIfZero(p.Spec.ProgressDeadlineSeconds), ro.Spec.ProgressDeadlineSeconds)
 	return nil

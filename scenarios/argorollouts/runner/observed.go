@@ -90,7 +90,7 @@ func (s *Executor) steadyStep(move ScriptedMove, do func(context.Context) error)
 // has been given. It is 100 once the Rollout is fully promoted.
 func (s *Executor) reachedWeight() int {
 	ro, weight := &v1alpha1.Rollout{}, int32(0)
-	body, _ := s.Driver.Recorder.LatestObject(ResourceRollouts, s.Driver.Namespace, s.names().rollout)
+	body, _ := s.Driver.Recorder.LatestObject(recording.ResourceRollouts, s.Driver.Namespace, s.names().rollout)
 	if json.Unmarshal(body, ro) != nil {
 		return 0
 	}
@@ -109,7 +109,7 @@ func (s *Executor) reachedWeight() int {
 
 // setUpUnpredicted deploys v1 and waits until it is steady.
 func (s *Executor) setUpUnpredicted(ctx context.Context) error {
-	deploy := func(ctx context.Context) error { return s.SendMove(ctx, rollouts.Deploy(V1)) }
+	deploy := func(ctx context.Context) error { return s.SendMove(ctx, rollouts.Deploy(rollouts.V1)) }
 	if s.SharedMoves.CreatesWorkload() { // the first move creates the Rollout
 		if err := deploy(ctx); err != nil || s.SharedMoves[0].Keyword != moves.CreateBeside {
 			return err

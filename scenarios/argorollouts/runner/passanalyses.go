@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 )
 
@@ -34,7 +35,7 @@ func (s *Executor) WithAnalysesPassing(ctx context.Context, script func(context.
 	passing.Go(func() {
 		for s.Driver.Sleep(ctx, analysisPollInterval) == nil {
 			running := false
-			for _, resource := range []string{ResourceAnalysisRuns, ResourceExperiments} {
+			for _, resource := range []string{recording.ResourceAnalysisRuns, ResourceExperiments} {
 				s.ForEachObject(resource, func(v *series.ObjectView) { running = running || isAnalysisRunning(v) })
 			}
 			if running {

@@ -90,13 +90,6 @@ type RolloutPlan struct {
 	onlyClaims []string
 }
 
-// V1, V2 and V3 are versions of the workload.
-const (
-	V1 = rollouts.V1
-	V2 = rollouts.V2
-	V3 = rollouts.V3
-)
-
 // Names of the script steps that every run has before and after the scenario's own actions.
 const (
 	stepSetUp         = "set-up"

@@ -10,6 +10,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -153,7 +154,7 @@ func (tp tamperedRecording) sized(t testing.TB, at int, version string, change f
 		tp.changeBriefly(t, at, "replicasets.apps", ofVersion(version), change)
 		return
 	}
-	tp.changeBriefly(t, at, "replicasets.apps", ofVersion(runner.V1), func(body obj) {
+	tp.changeBriefly(t, at, "replicasets.apps", ofVersion(rollouts.V1), func(body obj) {
 		in(body, "metadata")["name"] = "drill-" + version
 		in(body, "spec", "template", "metadata", "labels")[driver.VersionLabel] = version
 		change(body)
@@ -172,7 +173,7 @@ func (tp tamperedRecording) alter(t testing.TB, claim string) bool {
 		end := tp.IndexOfStepStart(runner.StepQuietPeriod)
 		tp.SetObjectField(tp.last(end, "replicasets.apps", ofVersion("v"+version)), 77, "status", "availableReplicas")
 	case "most-pods":
-		tp.sized(t, begin, runner.V1, more)
+		tp.sized(t, begin, rollouts.V1, more)
 	case "to-nobody":
 		tp.MakeAllPodsUnready()
 	case "active", "preview", "canary-to", "stable-to":
@@ -196,7 +197,7 @@ func (tp tamperedRecording) alter(t testing.TB, claim string) bool {
 	case "promotions":
 		addLogLine(runner.StepWaitUntilIdle, 0, "Rollout completed update to revision 9 (abc): Unexpected reason")(tp.Recording)
 	case "quiet":
-		tp.sized(t, tp.IndexOfStepStart(runner.StepQuietPeriod)+1, runner.V1, more)
+		tp.sized(t, tp.IndexOfStepStart(runner.StepQuietPeriod)+1, rollouts.V1, more)
 	case "calm":
 		for range 30 {
 			addLogLine(quiet, 0, "Reconciliation completed")(tp.Recording)

@@ -4,6 +4,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -106,7 +107,7 @@ func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, 
 	if w.CanaryWeight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
 		w.Subsets = rollouts.Subsets{Canary: noted.CanaryVersion, Stable: noted.StableVersion}
 	}
-	each(ResourceServices, func(v *series.ObjectView) {
+	each(recording.ResourceServices, func(v *series.ObjectView) {
 		of := map[string]*rollouts.Service{names.canary: &w.CanaryService, names.stable: &w.StableService,
 			names.active: &w.ActiveService, names.preview: &w.PreviewService}
 		if s := of[v.Metadata.Name]; s != nil {
@@ -114,7 +115,7 @@ func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, 
 			*s = rollouts.Service{Selector: version(selectorHash(v)), ManagedByController: managed}
 		}
 	})
-	each(ResourceVirtualServices, func(v *series.ObjectView) {
+	each(recording.ResourceVirtualServices, func(v *series.ObjectView) {
 		weight, ok := p.weightReader(v.Metadata.Name)(v)
 		switch {
 		case ok && v.Metadata.Name == names.virtualService:
@@ -123,7 +124,7 @@ func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, 
 			w.SecondCanaryWeight = int(weight.Num)
 		}
 	})
-	each(ResourceDestinationRules, func(v *series.ObjectView) {
+	each(recording.ResourceDestinationRules, func(v *series.ObjectView) {
 		if v.Metadata.Name == names.destinationRule {
 			canary, _ := subsetHash(v, names.canarySubset)
 			stable, _ := subsetHash(v, names.stableSubset)
@@ -139,7 +140,7 @@ func (p *RolloutPlan) DefaultRouteName(each func(resource string, yield func(*se
 	if names.virtualService == "" || names.route != "" {
 		return ""
 	}
-	each(ResourceVirtualServices, func(v *series.ObjectView) {
+	each(recording.ResourceVirtualServices, func(v *series.ObjectView) {
 		if n := len(v.Spec.HTTP); n > 0 && v.Metadata.Name == names.virtualService {
 			out = v.Spec.HTTP[n-1].Name
 		}

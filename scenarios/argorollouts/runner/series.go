@@ -20,18 +20,6 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Resources that the series are read from.
-const (
-	ResourceRollouts         = recording.ResourceRollouts
-	ResourceReplicaSets      = recording.ResourceReplicaSets
-	ResourcePods             = recording.ResourcePods
-	ResourceAnalysisRuns     = recording.ResourceAnalysisRuns
-	ResourceServices         = recording.ResourceServices
-	ResourceIngresses        = recording.ResourceIngresses
-	ResourceVirtualServices  = recording.ResourceVirtualServices
-	ResourceDestinationRules = recording.ResourceDestinationRules
-)
-
 // Names of the time series that are derived from the recording of a Rollout. Those that hold a
 // workload version use a number: 1 for v1, 2 for v2, and 0 for none.
 const (
@@ -117,7 +105,7 @@ func (p *RolloutPlan) definitions() []series.Definition {
 			return series.Text(v.Status.Phase), v.Status.Phase != ""
 		}),
 		{Name: SeriesPromoted, Unit: judge.UnitYesNo, Description: "1 while the current version is fully promoted",
-			Object: &series.FromObject{Resource: ResourceRollouts, Value: func(v *series.ObjectView) (series.Value, bool) {
+			Object: &series.FromObject{Resource: recording.ResourceRollouts, Value: func(v *series.ObjectView) (series.Value, bool) {
 				return BoolToSeriesValue(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
 			}}},
 		defineLogSeries(SeriesCompleted, "reason that the controller logged for a promotion",
@@ -129,7 +117,7 @@ func (p *RolloutPlan) definitions() []series.Definition {
 		defineLogSeries(SeriesSelectorSwitches, "Service selector changes by the controller", `"event_reason":"SwitchService"`),
 		defineLogSeries(SeriesRestartedPods, "pods that the controller evicted for a restart", `restarting Pod that's older`),
 		{Name: SeriesRunningAnalyses, Description: "number of running AnalysisRuns",
-			Sum: &series.SumOfObjects{Resource: ResourceAnalysisRuns, Value: func(v *series.ObjectView) (float64, bool) {
+			Sum: &series.SumOfObjects{Resource: recording.ResourceAnalysisRuns, Value: func(v *series.ObjectView) (float64, bool) {
 				return BoolToSeriesValue(isAnalysisRunning(v)).Num, true
 			}}},
 		defineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`),
@@ -147,10 +135,10 @@ func (p *RolloutPlan) definitions() []series.Definition {
 			}))
 	}
 	return slices.Concat(append(defs, p.defineReplicaSetSeries(SeriesTotalPods, "desired pods of all versions", "", size)),
-		p.defineVersionSeries(SeriesStableVersion, "the stable version", ResourceRollouts, func(v *series.ObjectView) (string, bool) {
+		p.defineVersionSeries(SeriesStableVersion, "the stable version", recording.ResourceRollouts, func(v *series.ObjectView) (string, bool) {
 			return v.Status.StableRS, true
 		}),
-		p.defineVersionSeries(SeriesCurrentVersion, "the desired version", ResourceRollouts,
+		p.defineVersionSeries(SeriesCurrentVersion, "the desired version", recording.ResourceRollouts,
 			func(v *series.ObjectView) (string, bool) { return v.Status.CurrentPodHash, true }),
 		p.routingSeries(), p.experimentSeries())
 }
@@ -160,13 +148,13 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 	names := p.names()
 	to := func(name, role, service, subset string) []series.Definition {
 		if p.RoutesBySubsets() {
-			return p.defineVersionSeries(name, "the version that the "+role+" subset selects", ResourceDestinationRules,
+			return p.defineVersionSeries(name, "the version that the "+role+" subset selects", recording.ResourceDestinationRules,
 				func(v *series.ObjectView) (string, bool) {
 					hash, ok := subsetHash(v, subset)
 					return hash, ok && v.Metadata.Name == names.destinationRule
 				})
 		}
-		return p.defineVersionSeries(name, "the version that the "+role+" Service selects", ResourceServices,
+		return p.defineVersionSeries(name, "the version that the "+role+" Service selects", recording.ResourceServices,
 			func(v *series.ObjectView) (string, bool) { return selectorHash(v), v.Metadata.Name == service })
 	}
 	switch {
@@ -179,11 +167,11 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 	}
 	defs := []series.Definition{
 		{Name: SeriesCanaryWeight, Unit: "%", Description: "canary weight of the VirtualService",
-			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.weightReader(names.virtualService)}},
+			Object: &series.FromObject{Resource: recording.ResourceVirtualServices, Value: p.weightReader(names.virtualService)}},
 		{Name: SeriesSecondCanaryWeight, Unit: "%", Description: "canary weight of the second VirtualService",
-			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.weightReader(names.second)}},
+			Object: &series.FromObject{Resource: recording.ResourceVirtualServices, Value: p.weightReader(names.second)}},
 		{Name: SeriesHeaderRoute, Description: "1 while the VirtualService has the managed header route",
-			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: func(v *series.ObjectView) (series.Value, bool) {
+			Object: &series.FromObject{Resource: recording.ResourceVirtualServices, Value: func(v *series.ObjectView) (series.Value, bool) {
 				return BoolToSeriesValue(hasHeader(v)), v.Metadata.Name == names.virtualService
 			}}},
 	}
@@ -266,7 +254,7 @@ func (p *RolloutPlan) defineVersionSeries(name, doc, resource string, hash func(
 // ReplicaSets if version is empty. It is 0 while no ReplicaSet exists.
 func (p *RolloutPlan) defineReplicaSetSeries(name, doc, version string, value func(*series.ObjectView) series.Value) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Description: doc,
-		Sum: &series.SumOfObjects{Resource: ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
+		Sum: &series.SumOfObjects{Resource: recording.ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
 			is := v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
 			if p.TemplateHashByVersion != nil {
 				is = v.Metadata.Labels[hashLabel] == p.TemplateHashByVersion[version]
@@ -277,7 +265,7 @@ func (p *RolloutPlan) defineReplicaSetSeries(name, doc, version string, value fu
 
 // DefineRolloutSeries defines a series read from the Rollout object.
 func DefineRolloutSeries(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Description: doc, Object: &series.FromObject{Resource: ResourceRollouts, Value: value}}
+	return series.Definition{Name: name, Description: doc, Object: &series.FromObject{Resource: recording.ResourceRollouts, Value: value}}
 }
 
 // DefineRolloutFlag defines a series that is 1 while the predicate holds for the Rollout, and 0 otherwise.

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -79,7 +80,7 @@ func (p *RolloutPlan) hasFailingReconciles() bool {
 // retry backoff is reset, which delays the next reconcile by 10 s (utils/controller/controller.go,
 // v1.8.2). A later event is not delayed.
 func (s *Executor) skipBackoff(ctx context.Context, stop *rollouts.MoveResult, before string, limit time.Duration) error {
-	err := s.Driver.WaitFor(ctx, "a successful reconcile", ResourceRollouts, limit,
+	err := s.Driver.WaitFor(ctx, "a successful reconcile", recording.ResourceRollouts, limit,
 		func(v *series.ObjectView) bool { return v.Metadata.ResourceVersion != before })
 	if err != nil {
 		return err

@@ -26,8 +26,8 @@ type observedState struct {
 // observe returns the most recently recorded state.
 func (s *Executor) observe() observedState {
 	out := observedState{sets: map[string]series.ObjectView{}, versions: map[string]string{}}
-	s.ForEachObject(ResourceRollouts, func(v *series.ObjectView) { out.rollout = *v })
-	s.ForEachObject(ResourceReplicaSets, func(v *series.ObjectView) {
+	s.ForEachObject(recording.ResourceRollouts, func(v *series.ObjectView) { out.rollout = *v })
+	s.ForEachObject(recording.ResourceReplicaSets, func(v *series.ObjectView) {
 		if hash := v.Metadata.Labels[hashLabel]; hash != "" && !belongsToExperiment(v) { // no label: the Deployment in workloadRef
 			out.versions[hash] = v.Spec.Template.Metadata.Labels[driver.VersionLabel]
 			out.sets[out.versions[hash]] = *v
@@ -38,7 +38,7 @@ func (s *Executor) observe() observedState {
 	if pingIsStable(&out.rollout) {
 		out.routes.SwapPingPong()
 	}
-	s.ForEachObject(ResourceAnalysisRuns, func(v *series.ObjectView) { out.analyses += boolToInt(isAnalysisRunning(v)) })
+	s.ForEachObject(recording.ResourceAnalysisRuns, func(v *series.ObjectView) { out.analyses += boolToInt(isAnalysisRunning(v)) })
 	s.ForEachObject(ResourceExperiments, func(v *series.ObjectView) { out.experiments += boolToInt(isAnalysisRunning(v)) })
 	return out
 }

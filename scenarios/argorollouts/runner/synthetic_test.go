@@ -76,7 +76,7 @@ func (tp *syntheticRecording) second(restless bool) {
 }
 
 func (tp *syntheticRecording) set(version string, size, available int) {
-	tp.object(runner.ResourceReplicaSets, version,
+	tp.object(recording.ResourceReplicaSets, version,
 		obj{"spec": obj{"replicas": size, "template": obj{"metadata": obj{"labels": selector(version, driver.VersionLabel)}}},
 			"status": obj{"availableReplicas": available}})
 }
@@ -103,7 +103,7 @@ func (tp *syntheticRecording) weight(name string, weight int, header bool) {
 	routes := []obj{{"name": runner.RouteName,
 		"route": []obj{{"destination": stable, "weight": 100 - weight}, {"destination": canary, "weight": weight}}},
 		{"name": runner.HeaderRouteName}}
-	tp.object(runner.ResourceVirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.BoolToSeriesValue(header).Num)]}})
+	tp.object(recording.ResourceVirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.BoolToSeriesValue(header).Num)]}})
 }
 
 // row records the changes of one reconcile in order: pod availability, routing objects, the
@@ -116,17 +116,17 @@ func (tp *syntheticRecording) row(r, before rollouts.Row) {
 	}
 	for _, s := range [][2]string{{"preview", r.PreviewSelector}, {"active", r.ActiveSelector},
 		{"stable", r.StableService}, {"canary", r.CanaryService}} {
-		tp.object(runner.ResourceServices, "drill-"+s[0], obj{"spec": obj{"selector": selector(s[1])}})
+		tp.object(recording.ResourceServices, "drill-"+s[0], obj{"spec": obj{"selector": selector(s[1])}})
 	}
 	if r.WeightWrittenBeforeSubsets {
 		tp.weight(runner.RolloutName, r.CanaryWeight, r.HasHeaderRoute)
 	}
-	tp.object(runner.ResourceDestinationRules, runner.RolloutName,
+	tp.object(recording.ResourceDestinationRules, runner.RolloutName,
 		obj{"spec": obj{"host": "drill", "subsets": []obj{{"name": "stable", "labels": selector(r.Subsets.Stable)},
 			{"name": "canary", "labels": selector(r.Subsets.Canary)}}}})
 	tp.weight(runner.RolloutName, r.CanaryWeight, r.HasHeaderRoute)
 	tp.weight("drill-second", r.SecondCanaryWeight, r.HasHeaderRoute)
-	tp.object(runner.ResourceAnalysisRuns, runner.RolloutName, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.RunningAnalyses > 0]}})
+	tp.object(recording.ResourceAnalysisRuns, runner.RolloutName, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.RunningAnalyses > 0]}})
 	status := obj{"phase": r.Phase, "currentPodHash": r.CurrentVersion, "stableRS": r.StableVersion, "currentStepIndex": r.StepIndex,
 		"abort": r.Abort, "pauseConditions": make([]obj, int(runner.BoolToSeriesValue(r.Paused).Num))}
 	strategy := obj{"canary": obj{"canaryService": runner.CanaryService,
@@ -136,7 +136,7 @@ func (tp *syntheticRecording) row(r, before rollouts.Row) {
 	} else if tp.IsBasicCanary() {
 		strategy = nil
 	}
-	tp.object(runner.ResourceRollouts, runner.RolloutName, obj{"spec": obj{"replicas": r.Replicas, "strategy": strategy}, "status": status})
+	tp.object(recording.ResourceRollouts, runner.RolloutName, obj{"spec": obj{"replicas": r.Replicas, "strategy": strategy}, "status": status})
 	for _, v := range tp.Versions {
 		tp.set(v, r.SizeByVersion.Of(v), r.AvailableByVersion.Of(v))
 	}

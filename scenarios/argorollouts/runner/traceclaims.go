@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // DefaultClaims returns the default predictions for a whole run: traffic routing, ReplicaSet sizes,
@@ -154,7 +155,7 @@ func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
 	if !p.WantsClaim("to-nobody") {
 		return judge.Claim{ID: "to-nobody"}
 	}
-	check := judge.BoundCheck{SeriesName: GuardNoReadyPodTraffic, Extreme: judge.ExtremumMax, Unit: "%", Window: p.ClaimWindow()}
+	check := judge.BoundCheck{SeriesName: routing.GuardNoReadyPodTraffic, Extreme: judge.ExtremumMax, Unit: "%", Window: p.ClaimWindow()}
 	p.forEachLoad(func(l *trafficLoad, sure bool) {
 		check.High = max(check.High, l.noReadyPodTraffic())
 		if sure {

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // The recording shows an upgrade from v1.9.2 to v1.10.1 with testdata/names.yaml.
@@ -15,7 +15,7 @@ func TestAVirtualServicesFullNameDegradesARollout(t *testing.T) {
 	enginetest.AssertPass(t, real)
 	enginetest.AssertTamperingBreaks(t, "it stays Healthy", real, func(tp *enginetest.Recording) {
 		for i, f := range tp.Records {
-			if f.Object != nil && f.Object.Resource == runner.ResourceRollouts &&
+			if f.Object != nil && f.Object.Resource == recording.ResourceRollouts &&
 				bytes.Contains(f.Object.Body, []byte(`"phase":"Degraded"`)) {
 				tp.SetObjectField(i, "Healthy", "status", "phase")
 			}

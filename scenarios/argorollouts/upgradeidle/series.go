@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/upgrades"
@@ -89,10 +90,10 @@ func definitions() []series.Definition {
 		replicaSet(seriesSetSize, func(v view) series.Value { return series.Number(float64(ptr.Deref(v.Spec.Replicas, 1))) }),
 		replicaSet(seriesDeadline, func(v view) series.Value { return series.Text(v.Metadata.Annotations[deadlineAnnotation]) }),
 		owner(seriesPod, podResource, "ReplicaSet"),
-		owner(seriesRuns, runner.ResourceAnalysisRuns, "Rollout"),
-		text(seriesSelector, runner.ResourceServices, func(v view) string { return string(v.Spec.Selector) }),
-		text(seriesRoutes, runner.ResourceVirtualServices, routes),
-		text(seriesSubsets, runner.ResourceDestinationRules, subsets),
+		owner(seriesRuns, recording.ResourceAnalysisRuns, "Rollout"),
+		text(seriesSelector, recording.ResourceServices, func(v view) string { return string(v.Spec.Selector) }),
+		text(seriesRoutes, recording.ResourceVirtualServices, routes),
+		text(seriesSubsets, recording.ResourceDestinationRules, subsets),
 		upgrades.RejectedObjectsSeries,
 		{Name: seriesLost, Log: &series.FromLog{Component: logLost, Match: regexp.MustCompile(`^(.*)$`)}},
 		{Name: seriesDisturbed, Unit: "Rollouts", Description: disturbedDescription,

@@ -66,8 +66,8 @@ func (p *Params) setUp(from rollouts.ReleaseRules) *canary.Timeline {
 	}
 	spec.RollbackWindowRevisions = rollbackRevisions
 	c := canary.NewTimeline(from, spec)
-	c.StartPhase(stepSetUp, rollouts.Deploy(runner.V2), rollouts.MoveOfKind(rollouts.MovePromoteFull))
-	c.MakePodsReady(stepSetUp, runner.V2, 0)
+	c.StartPhase(stepSetUp, rollouts.Deploy(rollouts.V2), rollouts.MoveOfKind(rollouts.MovePromoteFull))
+	c.MakePodsReady(stepSetUp, rollouts.V2, 0)
 	c.EndSetUp()
 	return c
 }
@@ -78,25 +78,25 @@ func (p *Params) setUp(from rollouts.ReleaseRules) *canary.Timeline {
 func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.RolloutMove) {
 	switch writes := p.StopPoint == stopAtWeightWrite; p.UpdateStateAtUpgrade {
 	case whenScaling:
-		c.AddPhase(canary.PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
+		c.AddPhase(canary.PhaseTitleUpdateToV2, rollouts.Deploy(rollouts.V2))
 		if writes { // a promotion would skip a step that is complete but not yet recorded as complete
-			return readyHalf(c, runner.V2), next
+			return readyHalf(c, rollouts.V2), next
 		}
-		return last, readyHalf(c, runner.V2)
+		return last, readyHalf(c, rollouts.V2)
 	case whenRollingBack:
-		c.AddPhase(rollouts.PhaseTitleRollBackToV1, rollouts.Deploy(runner.V1))
+		c.AddPhase(rollouts.PhaseTitleRollBackToV1, rollouts.Deploy(rollouts.V1))
 		if writes {
-			return rollouts.AllowReadyPods(runner.V1, 1), rollouts.AllowReadyPods(runner.V1, p.Replicas)
+			return rollouts.AllowReadyPods(rollouts.V1, 1), rollouts.AllowReadyPods(rollouts.V1, p.Replicas)
 		}
-		return last, readyHalf(c, runner.V1)
+		return last, readyHalf(c, rollouts.V1)
 	case whenAborting:
 		c.UpdateToV2()
 		if writes {
 			return rollouts.MoveOfKind(rollouts.MoveAbort), rollouts.AdvanceClock(p.AbortScaleDownDelay)
 		}
 		c.AddPhase("abort", rollouts.MoveOfKind(rollouts.MoveAbort))
-		if c.Machine.HasUnavailablePods(runner.V1) {
-			return last, readyHalf(c, runner.V1)
+		if c.Machine.HasUnavailablePods(rollouts.V1) {
+			return last, readyHalf(c, rollouts.V1)
 		}
 		seconds, _ := c.Machine.SecondsToNextScaleDown()
 		return last, rollouts.AdvanceClock(seconds)
@@ -173,10 +173,10 @@ func finishUpdate(c *canary.Timeline) {
 	for n, suffix := 1, ""; n <= maxPhases; n, suffix = n+1, fmt.Sprintf(", %d", n+1) {
 		_, delayed := c.Machine.SecondsToNextScaleDown()
 		switch s := c.Machine.Status(); {
-		case c.Machine.HasUnavailablePods(runner.V1):
-			c.MakeAllPodsReady("v1 becomes whole"+suffix, runner.V1)
-		case c.Machine.HasUnavailablePods(runner.V2):
-			c.MakeAllPodsReady("v2 becomes whole"+suffix, runner.V2)
+		case c.Machine.HasUnavailablePods(rollouts.V1):
+			c.MakeAllPodsReady("v1 becomes whole"+suffix, rollouts.V1)
+		case c.Machine.HasUnavailablePods(rollouts.V2):
+			c.MakeAllPodsReady("v2 becomes whole"+suffix, rollouts.V2)
 		case s.Abort && delayed && c.PhaseTitle == "abort delay"+suffix: // the new controller has set its own deadline
 			c.WaitForScaleDown(c.PhaseTitle + ", again")
 		case s.Abort && delayed:

@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/canary"
@@ -28,7 +29,7 @@ func definitions() []series.Definition {
 		}}
 	}
 	return []series.Definition{
-		number(seriesSets, runner.ResourceReplicaSets), number(seriesAnalyses, runner.ResourceAnalysisRuns),
+		number(seriesSets, recording.ResourceReplicaSets), number(seriesAnalyses, recording.ResourceAnalysisRuns),
 		runner.DefineRolloutSeries(seriesRevision, "the Rollout's revision", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Metadata.Annotations[runner.RevisionAnnotation]), true
 		}),
@@ -121,11 +122,11 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 
 // writtenByControllers returns the names of the series that only a controller changes.
 func (k upgradePredictor) writtenByControllers() []string {
-	out := []string{runner.SizeSeries(runner.V1), runner.SizeSeries(runner.V2), runner.SeriesStepIndex}
+	out := []string{runner.SizeSeries(rollouts.V1), runner.SizeSeries(rollouts.V2), runner.SeriesStepIndex}
 	if phase, _ := k.PhaseByTitle(stepNoController); phase.FirstMove().Kind == rollouts.MovePromote { // the promote command itself writes the Rollout
 		return append(out, canary.WriteSeriesNames(k.RolloutPlan)...)
 	}
-	return append(out, canary.WriteSeriesNames(k.RolloutPlan, runner.ResourceRollouts)...)
+	return append(out, canary.WriteSeriesNames(k.RolloutPlan, recording.ResourceRollouts)...)
 }
 
 // sourceRefs returns the source locations in both releases that decide whether the new controller

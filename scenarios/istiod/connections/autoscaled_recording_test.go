@@ -7,7 +7,6 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/istiod/connections"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
@@ -21,7 +20,7 @@ func TestAutoscaledRecordingPasses(t *testing.T) {
 func TestTamperedAutoscaledRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	enginetest.AssertTamperingBreaks(t, "one replica more", autoscaledRecording, func(tp *enginetest.Recording) {
-		tp.SetObjectField(tp.IndexOfObject(workload.ResourceDeployments, 0,
+		tp.SetObjectField(tp.IndexOfObject(recording.ResourceDeployments, 0,
 			func(_ *recording.Object, v *series.ObjectView) bool { return *v.Spec.Replicas == 6 }),
 			7, "spec", "replicas")
 	}, "sizes")

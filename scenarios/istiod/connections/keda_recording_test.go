@@ -9,7 +9,6 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/istiod/connections"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
@@ -61,11 +60,11 @@ func TestTamperedKEDARecordingsBreakClaims(t *testing.T) {
 		claim string
 	}{
 		"scaled out before the growth": {
-			setFieldFrom(connections.StepAutoscale, workload.ResourceDeployments, 5, "spec", "replicas"), "replicas-before"},
+			setFieldFrom(connections.StepAutoscale, recording.ResourceDeployments, 5, "spec", "replicas"), "replicas-before"},
 		"scaled out too little": {
-			setFieldFrom(connections.StepGrowMesh, workload.ResourceDeployments, 4, "spec", "replicas"), "replicas-after"},
+			setFieldFrom(connections.StepGrowMesh, recording.ResourceDeployments, 4, "spec", "replicas"), "replicas-after"},
 		"scaled out too much": {
-			setFieldFrom(connections.StepGrowMesh, workload.ResourceDeployments, 6, "spec", "replicas"), "replicas-after"},
+			setFieldFrom(connections.StepGrowMesh, recording.ResourceDeployments, 6, "spec", "replicas"), "replicas-after"},
 		"one replica is not scraped": {setFieldFrom(connections.StepGrowMesh, autoscaling.ResourceHPAs,
 			[]any{map[string]any{"external": map[string]any{"current": map[string]any{"averageValue": "64"}}}},
 			"status", "currentMetrics"), "trigger"},
@@ -105,7 +104,7 @@ func TestMissedScaleOutOnASlowMachineIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, kedaIncident)
 	setAttemptDelay(tp, 2*time.Second)
-	setFieldFrom(connections.StepGrowMesh, workload.ResourceDeployments, 1, "spec", "replicas")(tp)
+	setFieldFrom(connections.StepGrowMesh, recording.ResourceDeployments, 1, "spec", "replicas")(tp)
 	if v := tp.Verdict(); v.Outcome != judge.OutcomeInconclusive {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -96,7 +97,7 @@ func (p *ApplyParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w.AddDeployStep()
 	w.AddStep(stepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, st) })
 	w.AddStep(workload.StepUpdate, w.ReadyAfter(workload.V2, 0), w.Patch("%s", p.patch()))
-	back := w.WaitUntil("a complete rollout at maxReplicas", workload.ResourceDeployments, func(v *series.ObjectView) bool {
+	back := w.WaitUntil("a complete rollout at maxReplicas", recording.ResourceDeployments, func(v *series.ObjectView) bool {
 		return workload.IsRolloutComplete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
 	})
 	w.AddStep(workload.StepSettle, func(ctx context.Context) error { return cmp.Or(back(ctx), w.WaitUntilSettled(workload.V2)(ctx)) })

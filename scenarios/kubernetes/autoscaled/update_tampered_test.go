@@ -74,7 +74,7 @@ func insertChange(tp *enginetest.Recording, at, i int, value any, path ...string
 
 // resize inserts a change of the Deployment's replica count during the update.
 func resize(tp *enginetest.Recording, size int) {
-	i := firstEventAfter(tp, workload.StepSettle, workload.ResourceDeployments)
+	i := firstEventAfter(tp, workload.StepSettle, recording.ResourceDeployments)
 	insertChange(tp, i, i, size, "spec", "replicas")
 }
 
@@ -133,18 +133,18 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		}, []string{"reading", "syncs"}},
 		"the size changes after the end": {atTarget, func(tp *enginetest.Recording) {
 			at := tp.IndexOfStepStart(workload.StepQuietPeriod)
-			at = insertChange(tp, at, tp.IndexOfObject(workload.ResourceDeployments, 0, every), 9, "spec", "replicas")
+			at = insertChange(tp, at, tp.IndexOfObject(recording.ResourceDeployments, 0, every), 9, "spec", "replicas")
 			tp.Records[at].ReceivedNS++ // after the start of the step
 		}, []string{"quiet-autoscaler"}},
 		"the size before the update is another": {above, func(tp *enginetest.Recording) {
-			i := tp.IndexOfObject(workload.ResourceDeployments, 0,
+			i := tp.IndexOfObject(recording.ResourceDeployments, 0,
 				func(_ *recording.Object, v *series.ObjectView) bool { return *v.Spec.Replicas == 11 })
 			tp.SetObjectField(i, 13, "spec", "replicas")
 		}, []string{"settled"}},
 		"more than maxReplicas": {above, func(tp *enginetest.Recording) { resize(tp, 15) }, []string{"replicas"}},
 		"the size is not raised": {below, func(tp *enginetest.Recording) {
 			for i, f := range tp.Records {
-				if f.Object != nil && f.Object.Resource == workload.ResourceDeployments {
+				if f.Object != nil && f.Object.Resource == recording.ResourceDeployments {
 					tp.SetObjectField(i, 8, "spec", "replicas")
 				}
 			}
@@ -153,7 +153,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"it is raised by more than the surge explains": {unbound, func(tp *enginetest.Recording) { resize(tp, 14) }, []string{"rescales"}},
 		"it is raised beyond maxReplicas":              {unbound, func(tp *enginetest.Recording) { resize(tp, 41) }, []string{"rescales", "replicas"}},
 		"it falls again": {unbound, func(tp *enginetest.Recording) {
-			i := firstEventAfter(tp, workload.StepQuietPeriod, workload.ResourceDeployments)
+			i := firstEventAfter(tp, workload.StepQuietPeriod, recording.ResourceDeployments)
 			insertChange(tp, tp.IndexOfStepStart(workload.StepQuietPeriod), i, 8, "spec", "replicas")
 		}, []string{"rescales"}},
 	} {

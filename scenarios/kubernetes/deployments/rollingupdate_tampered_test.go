@@ -15,14 +15,14 @@ import (
 // findReplicaSet returns the index of the nth event in which a version's ReplicaSet has the given
 // size.
 func findReplicaSet(tp *enginetest.Recording, version string, size, nth int) int {
-	return tp.IndexOfObject(workload.ResourceReplicaSets, nth, func(_ *recording.Object, v *series.ObjectView) bool {
+	return tp.IndexOfObject(recording.ResourceReplicaSets, nth, func(_ *recording.Object, v *series.ObjectView) bool {
 		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == size
 	})
 }
 
 // readyPod returns the index of the nth event in which a pod of a version is ready.
 func readyPod(tp *enginetest.Recording, version string, nth int) int {
-	return tp.IndexOfObject(workload.ResourcePods, nth, func(_ *recording.Object, v *series.ObjectView) bool {
+	return tp.IndexOfObject(recording.ResourcePods, nth, func(_ *recording.Object, v *series.ObjectView) bool {
 		return v.Metadata.Labels[driver.VersionLabel] == version && v.HasCondition("Ready", "True") && v.Metadata.DeletionTimestamp == ""
 	})
 }
@@ -79,7 +79,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		}, "sizes-v2"},
 		"a scaling is split differently": {"scaled-up", func(tp *enginetest.Recording) {
 			at := tp.IndexOfStepStart("scale")
-			i := tp.IndexOfObject(workload.ResourceReplicaSets, 0, func(o *recording.Object, v *series.ObjectView) bool {
+			i := tp.IndexOfObject(recording.ResourceReplicaSets, 0, func(o *recording.Object, v *series.ObjectView) bool {
 				return int64(o.ResourceVersion) > 0 && v.Metadata.Annotations["deployment.kubernetes.io/desired-replicas"] == "20" &&
 					v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v1"
 			})
@@ -94,12 +94,12 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 			tp.SetObjectField(i, 4, "spec", "replicas")
 		}, "moves"},
 		"a terminating pod never goes": {"lingering", func(tp *enginetest.Recording) {
-			tp.DropRecord(tp.IndexOfObject(workload.ResourcePods, 0,
+			tp.DropRecord(tp.IndexOfObject(recording.ResourcePods, 0,
 				func(o *recording.Object, _ *series.ObjectView) bool { return o.Change == recording.Deleted }))
 		}, "done-early"},
 		"an old pod never goes": {"four", func(tp *enginetest.Recording) {
-			tp.DropRecord(tp.IndexOfObject(workload.ResourcePods, 0, deleted("v1")))
-			drop := tp.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
+			tp.DropRecord(tp.IndexOfObject(recording.ResourcePods, 0, deleted("v1")))
+			drop := tp.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 				return v.Metadata.DeletionTimestamp != "" && v.Metadata.Labels[driver.VersionLabel] == "v1"
 			})
 			tp.DropRecord(drop)
@@ -120,7 +120,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		"a new pod is never ready": {"rollover", func(tp *enginetest.Recording) {
 			name := tp.Records[readyPod(tp, "v3", 0)].Object.Name
 			for i, f := range tp.Records {
-				if f.Object != nil && f.Object.Resource == workload.ResourcePods && f.Object.Name == name {
+				if f.Object != nil && f.Object.Resource == recording.ResourcePods && f.Object.Name == name {
 					tp.SetObjectField(i, nil, "status", "conditions")
 				}
 			}
@@ -128,7 +128,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		"a pod appears with zero replicas": {"none", func(tp *enginetest.Recording) {
 			fact := enginetest.Load(t, "testdata/rolling-update/four").Records
 			i := slices.IndexFunc(fact, func(f recording.Record) bool {
-				return f.Object != nil && f.Object.Resource == workload.ResourcePods
+				return f.Object != nil && f.Object.Resource == recording.ResourcePods
 			})
 			at := tp.IndexOfStepStart(workload.StepQuietPeriod)
 			pod := fact[i]
@@ -141,7 +141,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		}, "one-set-v1"},
 		"the new ReplicaSet has an old number": {"four", func(tp *enginetest.Recording) {
 			for i, f := range tp.Records {
-				if f.Object != nil && f.Object.Resource == workload.ResourceReplicaSets &&
+				if f.Object != nil && f.Object.Resource == recording.ResourceReplicaSets &&
 					tp.ObjectMatches(i, func(_ *recording.Object, v *series.ObjectView) bool {
 						return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v2"
 					}) {
@@ -151,7 +151,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		}, "revisions-v2"},
 		"the revision is an old one": {"four", func(tp *enginetest.Recording) {
 			for i, f := range tp.Records {
-				if f.Object != nil && f.Object.Resource == workload.ResourceDeployments {
+				if f.Object != nil && f.Object.Resource == recording.ResourceDeployments {
 					tp.SetObjectField(i, "1", "metadata", "annotations", "deployment.kubernetes.io/revision")
 				}
 			}
@@ -181,7 +181,7 @@ func TestDeadControllerIsInconclusive(t *testing.T) {
 	tp := enginetest.Load(t, "testdata/rolling-update/four")
 	checkStart := tp.IndexOfStepStart(workload.StepLivenessCheck)
 	for i := len(tp.Records) - 1; i > checkStart; i-- {
-		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourceDeployments {
+		if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourceDeployments {
 			tp.DropRecord(i)
 		}
 	}

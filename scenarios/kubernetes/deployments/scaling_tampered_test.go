@@ -6,7 +6,6 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 func TestScalingTamperedRecordingsBreakClaims(t *testing.T) {
@@ -17,13 +16,13 @@ func TestScalingTamperedRecordingsBreakClaims(t *testing.T) {
 		claim string
 	}{
 		"a step between": {func(tp *enginetest.Recording) {
-			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0, empty), 2, "spec", "replicas")
+			tp.SetObjectField(tp.IndexOfObject(recording.ResourceReplicaSets, 0, empty), 2, "spec", "replicas")
 		}, "sizes"},
 		"an unrequested size": {func(tp *enginetest.Recording) {
-			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0, empty), 2, "spec", "replicas")
+			tp.SetObjectField(tp.IndexOfObject(recording.ResourceReplicaSets, 0, empty), 2, "spec", "replicas")
 		}, "moves"},
 		"a new revision": {func(tp *enginetest.Recording) {
-			i := tp.IndexOfObject(workload.ResourceDeployments, 0, empty)
+			i := tp.IndexOfObject(recording.ResourceDeployments, 0, empty)
 			tp.SetObjectField(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
 		}, "no-revision"},
 	} {

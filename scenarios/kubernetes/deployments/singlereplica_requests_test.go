@@ -54,7 +54,7 @@ func turnIntoSuccesses(tp *enginetest.Recording, intervals []int, version string
 func dropSucceededEvents(tp *enginetest.Recording) {
 	for i := len(tp.Records) - 1; i >= 0; i-- {
 		o := tp.Records[i].Object
-		if o != nil && o.Resource == workload.ResourcePods && o.Change == recording.Modified &&
+		if o != nil && o.Resource == recording.ResourcePods && o.Change == recording.Modified &&
 			tp.ObjectMatches(i, of("v1", func(v *series.ObjectView) bool { return v.Status.Phase == "Succeeded" })) {
 			tp.DropRecord(i)
 		}

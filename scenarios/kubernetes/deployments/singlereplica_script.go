@@ -6,6 +6,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -66,12 +67,12 @@ func (p *SingleReplicaRestartParams) createPDB(ctx context.Context, st *driver.D
 // for a while.
 func (p *SingleReplicaRestartParams) flap(w *workload.DeploymentScript) []workload.Action {
 	isNew := func(v *series.ObjectView) bool { return workload.TemplateVersion(v) == workload.V2 }
-	created := w.WaitUntil("a new pod", workload.ResourceReplicaSets,
+	created := w.WaitUntil("a new pod", recording.ResourceReplicaSets,
 		func(v *series.ObjectView) bool { return isNew(v) && v.Status.Replicas == 1 })
 	actions := []workload.Action{w.WithTimeout(workload.ControllerTimeout+p.TerminationDelay.AsTimeDuration(), created),
 		w.Pause(p.PodStartupTime.AsTimeDuration())}
 	for _, n := range []int{1, 0} {
-		noticed := w.WaitUntil("the readiness change in the ReplicaSet status", workload.ResourceReplicaSets,
+		noticed := w.WaitUntil("the readiness change in the ReplicaSet status", recording.ResourceReplicaSets,
 			func(v *series.ObjectView) bool {
 				return isNew(v) && v.Status.ReadyReplicas == n
 			})

@@ -34,56 +34,56 @@ func TestSingleReplicaTamperedRecordingsBreakClaims(t *testing.T) {
 	}{
 		"the old pod is removed early": {"defaults", func(tp *enginetest.Recording) {
 			i := tp.InsertModifiedCopy(tp.IndexOfStepStart(workload.StepSettle),
-				tp.IndexOfObject(workload.ResourcePods, 0, of("v1", ready)),
+				tp.IndexOfObject(recording.ResourcePods, 0, of("v1", ready)),
 				func(o *recording.Object) { o.Change = recording.Modified })
 			tp.SetObjectField(i, "2026-01-01T00:00:00Z", "metadata", "deletionTimestamp")
 		}, "old-goes-last"},
 		"the old pod is gone before the new one is ready": {"defaults", func(tp *enginetest.Recording) {
-			tp.InsertModifiedCopy(tp.IndexOfStepStart(workload.StepSettle), tp.IndexOfObject(workload.ResourcePods, 0, of("v1", ready)),
+			tp.InsertModifiedCopy(tp.IndexOfStepStart(workload.StepSettle), tp.IndexOfObject(recording.ResourcePods, 0, of("v1", ready)),
 				func(o *recording.Object) { o.Change = recording.Deleted })
 		}, "floor-pods"},
 		"two new pods are desired": {"defaults", func(tp *enginetest.Recording) {
-			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+			tp.SetObjectField(tp.IndexOfObject(recording.ResourceReplicaSets, 0,
 				of("v2", func(v *series.ObjectView) bool { return *v.Spec.Replicas == 1 })),
 				2, "spec", "replicas")
 		}, "ceiling"},
 		"the old ReplicaSet is scaled down first": {"defaults", func(tp *enginetest.Recording) {
-			at := tp.IndexOfObject(workload.ResourceReplicaSets, 0, of("v2", func(v *series.ObjectView) bool { return true }))
+			at := tp.IndexOfObject(recording.ResourceReplicaSets, 0, of("v2", func(v *series.ObjectView) bool { return true }))
 			tp.InsertModifiedCopy(at,
-				tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+				tp.IndexOfObject(recording.ResourceReplicaSets, 0,
 					of("v1", func(v *series.ObjectView) bool { return *v.Spec.Replicas == 0 })),
 				func(*recording.Object) {})
 		}, "moves"},
 		"the outage is over too soon": {"no-surge", func(tp *enginetest.Recording) {
-			i := tp.IndexOfObject(workload.ResourcePods, 0, of("v2", func(*series.ObjectView) bool { return true }))
-			tp.InsertModifiedCopy(i, tp.IndexOfObject(workload.ResourcePods, 0, of("v2", ready)), func(*recording.Object) {})
+			i := tp.IndexOfObject(recording.ResourcePods, 0, of("v2", func(*series.ObjectView) bool { return true }))
+			tp.InsertModifiedCopy(i, tp.IndexOfObject(recording.ResourcePods, 0, of("v2", ready)), func(*recording.Object) {})
 		}, "outage"},
 		"there is no outage": {"no-surge", func(tp *enginetest.Recording) {
 			for i := len(tp.Records) - 1; i >= 0; i-- {
-				if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourcePods && o.Change == recording.Deleted {
+				if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourcePods && o.Change == recording.Deleted {
 					tp.DropRecord(i)
 				}
 			}
 			for i, f := range tp.Records {
-				if f.Object != nil && f.Object.Resource == workload.ResourcePods {
+				if f.Object != nil && f.Object.Resource == recording.ResourcePods {
 					tp.SetObjectField(i, nil, "metadata", "deletionTimestamp")
 				}
 			}
 		}, "none-ready"},
 		"Recreate does not wait for the old pod": {"Recreate-and-lingering", func(tp *enginetest.Recording) {
-			at := tp.IndexOfObject(workload.ResourcePods, 0,
+			at := tp.IndexOfObject(recording.ResourcePods, 0,
 				of("v1", func(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp != "" }))
-			tp.InsertModifiedCopy(at, tp.IndexOfObject(workload.ResourcePods, 0, of("v2", ready)), func(*recording.Object) {})
+			tp.InsertModifiedCopy(at, tp.IndexOfObject(recording.ResourcePods, 0, of("v2", ready)), func(*recording.Object) {})
 		}, "outage"},
 		"a flapping pod is available": {"flapping", func(tp *enginetest.Recording) {
-			i := tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+			i := tp.IndexOfObject(recording.ResourceReplicaSets, 0,
 				of("v2", func(v *series.ObjectView) bool { return v.Status.ReadyReplicas == 1 }))
 			tp.SetObjectField(i, 1, "status", "availableReplicas")
 		}, "flap-available"},
 		"a ready pod skips minReadySeconds": {"flapping", func(tp *enginetest.Recording) {
 			i, n := -1, 0
 			for begin := tp.IndexOfStepStart(deployments.StepStaysReady); i < begin; n++ {
-				i = tp.IndexOfObject(workload.ResourceReplicaSets, n,
+				i = tp.IndexOfObject(recording.ResourceReplicaSets, n,
 					of("v2", func(v *series.ObjectView) bool { return v.Status.ReadyReplicas == 1 }))
 			}
 			tp.SetObjectField(i, 1, "status", "availableReplicas")

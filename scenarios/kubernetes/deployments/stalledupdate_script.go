@@ -3,6 +3,7 @@ package deployments
 import (
 	"context"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -24,7 +25,7 @@ func (p *StalledUpdateParams) runScript(ctx context.Context, st *driver.Driver) 
 	w.AddStep(workload.StepUpdate, w.KeepReady(workload.V2, p.ReadyPodsBeforeStall), w.UpdateToVersion(workload.V2))
 	w.AddStep(StepStall, w.WaitIdle)
 	w.AddStep(stepWaitForDeadline,
-		w.WaitUntil("the condition Progressing=False", workload.ResourceDeployments, func(v *series.ObjectView) bool {
+		w.WaitUntil("the condition Progressing=False", recording.ResourceDeployments, func(v *series.ObjectView) bool {
 			return v.HasCondition("Progressing", "False")
 		}))
 	w.AddStep(StepVerifyNoRollback, w.WaitWhileAlive(p.WatchAfterDeadline.AsTimeDuration()))

@@ -8,7 +8,6 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/kubernetes/deployments"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 func size(version string, n int) func(*recording.Object, *series.ObjectView) bool {
@@ -28,31 +27,31 @@ func TestStalledUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		claim string
 	}{
 		"one more old pod is given up": {func(tp *enginetest.Recording) {
-			i := tp.InsertModifiedCopy(tp.IndexOfObject(workload.ResourceReplicaSets, 0, size("v1", 8)),
-				tp.IndexOfObject(workload.ResourceReplicaSets, 0, size("v1", 8)),
+			i := tp.InsertModifiedCopy(tp.IndexOfObject(recording.ResourceReplicaSets, 0, size("v1", 8)),
+				tp.IndexOfObject(recording.ResourceReplicaSets, 0, size("v1", 8)),
 				func(*recording.Object) {})
 			tp.SetObjectField(i, 7, "spec", "replicas")
 		}, "moves"},
 		"the stall is elsewhere": {func(tp *enginetest.Recording) {
 			for i, f := range tp.Records {
-				if f.Object != nil && f.Object.Resource == workload.ResourceReplicaSets && tp.ObjectMatches(i, size("v2", 5)) {
+				if f.Object != nil && f.Object.Resource == recording.ResourceReplicaSets && tp.ObjectMatches(i, size("v2", 5)) {
 					tp.SetObjectField(i, 4, "spec", "replicas")
 				}
 			}
 		}, "stalled-v2"},
 		"the deadline comes early": {func(tp *enginetest.Recording) {
 			tp.InsertModifiedCopy(tp.IndexOfStepStart(deployments.StepStall),
-				tp.IndexOfObject(workload.ResourceDeployments, 0, deadlineExceeded), func(*recording.Object) {})
+				tp.IndexOfObject(recording.ResourceDeployments, 0, deadlineExceeded), func(*recording.Object) {})
 		}, "deadline"},
 		"it rolls back by itself": {func(tp *enginetest.Recording) {
 			at := tp.IndexOfStepStart(deployments.StepVerifyNoRollback)
-			i := tp.InsertModifiedCopy(at, tp.IndexOfObject(workload.ResourceReplicaSets, 0, size("v1", 8)), func(*recording.Object) {})
+			i := tp.InsertModifiedCopy(at, tp.IndexOfObject(recording.ResourceReplicaSets, 0, size("v1", 8)), func(*recording.Object) {})
 			tp.Records[i].ReceivedNS++ // after the start of the step
 			tp.SetObjectField(i, 10, "spec", "replicas")
 		}, "no-rollback"},
 		"a revision number is used twice": {func(tp *enginetest.Recording) {
 			for i := tp.IndexOfStepStart(deployments.StepUndo); i < len(tp.Records); i++ {
-				if f := tp.Records[i]; f.Object != nil && f.Object.Resource == workload.ResourceReplicaSets &&
+				if f := tp.Records[i]; f.Object != nil && f.Object.Resource == recording.ResourceReplicaSets &&
 					tp.ObjectMatches(i, func(_ *recording.Object, v *series.ObjectView) bool {
 						return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v1"
 					}) {
@@ -62,7 +61,7 @@ func TestStalledUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		}, "revisions-v1"},
 		"the undo does not complete": {func(tp *enginetest.Recording) {
 			for i := tp.IndexOfStepStart(deployments.StepUndo); i < len(tp.Records); i++ {
-				if f := tp.Records[i]; f.Object != nil && f.Object.Resource == workload.ResourceReplicaSets &&
+				if f := tp.Records[i]; f.Object != nil && f.Object.Resource == recording.ResourceReplicaSets &&
 					tp.ObjectMatches(i, size("v1", 10)) {
 					tp.SetObjectField(i, 9, "spec", "replicas")
 				}

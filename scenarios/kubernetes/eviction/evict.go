@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -23,7 +23,7 @@ func (r *scriptRun) evict(ctx context.Context, name string) (code int, err error
 	if response.Code != created {
 		return response.Code, err
 	}
-	return created, r.Recorder.WaitGone(ctx, workload.ResourcePods, r.Namespace, name)
+	return created, r.Recorder.WaitGone(ctx, recording.ResourcePods, r.Namespace, name)
 }
 
 func (r *scriptRun) makeNode(suffix string) func(context.Context) error {

@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/disruption"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -53,7 +54,7 @@ func (r *scriptRun) evictWithRetry(ctx, limited context.Context, pod string) err
 	if err := moves.EvictWithRetry(ctx, limited, r.Driver, pod, r.Interval.AsTimeDuration(), func(moves.EvictionResponse) {}); err != nil {
 		return err
 	}
-	return r.Recorder.WaitGone(limited, workload.ResourcePods, r.Namespace, pod)
+	return r.Recorder.WaitGone(limited, recording.ResourcePods, r.Namespace, pod)
 }
 
 // conflictRetryTime is how long the API server retries when parallel evictions conflict on the

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -113,13 +114,13 @@ func (s sharedBudgetScript) await(ordinal int, version string, healthy int) work
 	var actions []workload.Action
 	for i := range s.StatefulSetCount {
 		name := fmt.Sprintf("%s-%d", statefulSetName(i), ordinal)
-		actions = append(actions, s.WaitUntil(name+" at "+version, workload.ResourcePods, func(v *series.ObjectView) bool {
+		actions = append(actions, s.WaitUntil(name+" at "+version, recording.ResourcePods, func(v *series.ObjectView) bool {
 			return v.Metadata.Name == name && v.Metadata.Labels[driver.VersionLabel] == version && v.Status.Phase == "Running"
 		}))
 	}
 	return workload.ChainActions(append(actions,
 		func(ctx context.Context) error {
-			return s.WaitUnchanged(ctx, workload.ResourcePods, time.Second, s.Timeout)
+			return s.WaitUnchanged(ctx, recording.ResourcePods, time.Second, s.Timeout)
 		},
 		s.WaitUntil(fmt.Sprintf("a PDB status with %d healthy pods", healthy), workload.ResourcePDBs, func(v *series.ObjectView) bool {
 			return workload.IsGenerationObserved(v) && v.Status.CurrentHealthy == healthy

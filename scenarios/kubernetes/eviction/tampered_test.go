@@ -67,7 +67,7 @@ func ready(_ *recording.Object, v *series.ObjectView) bool { return v.HasConditi
 
 // deleteReadyPod inserts the deletion of a ready pod at the start of a step.
 func deleteReadyPod(rec *enginetest.Recording, step string) {
-	pod := rec.IndexOfObject(workload.ResourcePods, 0, ready)
+	pod := rec.IndexOfObject(recording.ResourcePods, 0, ready)
 	rec.InsertModifiedCopy(rec.IndexOfStepStart(step), pod, func(o *recording.Object) {
 		o.Change, o.ResourceVersion = recording.Deleted, 1<<40
 	})
@@ -121,31 +121,31 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			rec.SetObjectField(rec.IndexOfObject(workload.ResourcePDBs, 1, allows(1)), 1, "status", "desiredHealthy")
 		}, []string{"desired"}},
 		"a pod was made before one went": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
-			rec.InsertModifiedCopy(rec.IndexOfStepStart(eviction.StepEvict), rec.IndexOfObject(workload.ResourcePods, 0, every),
+			rec.InsertModifiedCopy(rec.IndexOfStepStart(eviction.StepEvict), rec.IndexOfObject(recording.ResourcePods, 0, every),
 				func(o *recording.Object) {
 					o.Name, o.Change, o.ResourceVersion = "drill-other", recording.Added, 1<<40
 				})
 		}, []string{"no-surge", "live"}},
 		"the ReplicaSet was made larger": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
 			at := rec.InsertModifiedCopy(rec.IndexOfStepStart(eviction.StepEvict),
-				rec.IndexOfObject(workload.ResourceReplicaSets, 0, every),
+				rec.IndexOfObject(recording.ResourceReplicaSets, 0, every),
 				func(o *recording.Object) { o.ResourceVersion = 1 << 40 })
 			rec.SetObjectField(at, 2, "spec", "replicas")
 		}, []string{"size"}},
 		"the new pod was ready at once": {noBudget, func(_ *testing.T, rec *enginetest.Recording) {
 			old := ""
-			rec.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, _ *series.ObjectView) bool { old = o.Name; return true })
-			at := rec.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, _ *series.ObjectView) bool { return o.Name != old })
+			rec.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, _ *series.ObjectView) bool { old = o.Name; return true })
+			at := rec.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, _ *series.ObjectView) bool { return o.Name != old })
 			rec.SetObjectField(at, []obj{{"type": "Ready", "status": "True"}}, "status", "conditions")
 		}, []string{"outage"}},
 		"a pod stayed on the node": {drain, func(_ *testing.T, rec *enginetest.Recording) {
-			pod := rec.IndexOfObject(workload.ResourcePods, 0, ready)
+			pod := rec.IndexOfObject(recording.ResourcePods, 0, ready)
 			rec.InsertModifiedCopy(rec.IndexOfStepStart(workload.StepQuietPeriod), pod, func(o *recording.Object) {
 				o.Name, o.ResourceVersion = "drill-stayed", 1<<40
 			})
 		}, []string{"left-on-node"}},
 		"a replacement pod has no node": {drain, func(_ *testing.T, rec *enginetest.Recording) {
-			pod := rec.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
+			pod := rec.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 				return len(v.Spec.NodeName) > 7 && v.Spec.NodeName[len(v.Spec.NodeName)-7:] == "-refuge"
 			})
 			rec.InsertModifiedCopy(rec.IndexOfStepStart(workload.StepQuietPeriod), pod, func(o *recording.Object) {

@@ -9,6 +9,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -19,7 +20,7 @@ import (
 
 // pods returns the recorder's current pods, sorted by name.
 func (r *scriptRun) pods() []corev1.Pod {
-	return workload.LatestRecordedObjects[corev1.Pod](r.Driver, workload.ResourcePods)
+	return workload.LatestRecordedObjects[corev1.Pod](r.Driver, recording.ResourcePods)
 }
 
 // countReady counts the pods that are ready and not terminating.
@@ -64,7 +65,7 @@ func (r *scriptRun) readyNewPods(ctx context.Context) error {
 // waitAllRunning waits until all desired pods are running, none is terminating, and the PDB status
 // is current.
 func (r *scriptRun) waitAllRunning(ctx context.Context) error {
-	err := r.WaitFor(ctx, "all pods running", workload.ResourcePods, workload.ControllerTimeout, func(*series.ObjectView) bool {
+	err := r.WaitFor(ctx, "all pods running", recording.ResourcePods, workload.ControllerTimeout, func(*series.ObjectView) bool {
 		pods := r.pods()
 		return len(pods) == r.Replicas && !slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
 			return pod.DeletionTimestamp != nil || pod.Status.Phase != corev1.PodRunning
@@ -77,7 +78,7 @@ func (r *scriptRun) waitAllRunning(ctx context.Context) error {
 }
 
 func (r *scriptRun) waitReadyPods(ctx context.Context, n int) error {
-	return r.WaitFor(ctx, fmt.Sprintf("%d pods ready", n), workload.ResourcePods, workload.ControllerTimeout,
+	return r.WaitFor(ctx, fmt.Sprintf("%d pods ready", n), recording.ResourcePods, workload.ControllerTimeout,
 		func(*series.ObjectView) bool {
 			return countReady(r.pods()) == n
 		})

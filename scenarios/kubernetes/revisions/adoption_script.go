@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -36,11 +37,11 @@ const (
 
 func (run *scriptRun) addAdoptionSteps() {
 	run.AddStep(StepCreateForeignPod, func(ctx context.Context) error { return run.create(ctx, RoleWithoutTemplateHash, "") },
-		run.WaitUntil("readiness of the pod without pod-template-hash", workload.ResourcePods, func(v *series.ObjectView) bool {
+		run.WaitUntil("readiness of the pod without pod-template-hash", recording.ResourcePods, func(v *series.ObjectView) bool {
 			return v.Metadata.Name == RoleWithoutTemplateHash && v.IsReady()
 		}), run.WaitIdle)
 	run.AddStep(StepCreateStrayPod, run.createStrayPod,
-		run.gone(workload.ResourcePods, func(v series.ObjectView) bool { return v.Metadata.Name == RoleOwnerless }), run.WaitIdle)
+		run.gone(recording.ResourcePods, func(v series.ObjectView) bool { return v.Metadata.Name == RoleOwnerless }), run.WaitIdle)
 	run.AddStep(StepReleasePod, run.releasePod, run.WaitIdle)
 	run.AddFinalSteps(run.p.QuietPeriod.AsTimeDuration())
 }
@@ -48,7 +49,7 @@ func (run *scriptRun) addAdoptionSteps() {
 // createStrayPod creates a pod that the selector matches. The pod never becomes ready, so the
 // controller always picks it as the surplus pod.
 func (run *scriptRun) createStrayPod(ctx context.Context) error {
-	sets := run.objects(workload.ResourceReplicaSets, ofVersion(workload.V1))
+	sets := run.objects(recording.ResourceReplicaSets, ofVersion(workload.V1))
 	if len(sets) != 1 {
 		return fmt.Errorf("found %d ReplicaSets of v1 after setup; expected 1", len(sets))
 	}
@@ -57,13 +58,13 @@ func (run *scriptRun) createStrayPod(ctx context.Context) error {
 		return err
 	}
 	// The create call may return before the watch has delivered the pod.
-	return run.Recorder.Sync(ctx, workload.ResourcePods)
+	return run.Recorder.Sync(ctx, recording.ResourcePods)
 }
 
 // releasePod changes a selector label of one of the ReplicaSet's pods, as users do to debug a pod, and
 // waits for its replacement.
 func (run *scriptRun) releasePod(ctx context.Context) error {
-	known := run.objects(workload.ResourcePods, everything)
+	known := run.objects(recording.ResourcePods, everything)
 	names := map[string]bool{}
 	mine := ""
 	for i := range known {
@@ -80,14 +81,14 @@ func (run *scriptRun) releasePod(ctx context.Context) error {
 	if err := run.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
 		return fmt.Errorf("changing the pod's label: %w", err)
 	}
-	return run.WaitFor(ctx, "a ready replacement pod", workload.ResourcePods, run.Timeout, func(v *series.ObjectView) bool {
+	return run.WaitFor(ctx, "a ready replacement pod", recording.ResourcePods, run.Timeout, func(v *series.ObjectView) bool {
 		return !names[v.Metadata.Name] && v.IsReady()
 	})
 }
 
 // selectorLabel returns a label that the ReplicaSet's selector requires.
 func (run *scriptRun) selectorLabel() string {
-	for _, d := range workload.LatestRecordedObjects[appsv1.Deployment](run.Driver, workload.ResourceDeployments) {
+	for _, d := range workload.LatestRecordedObjects[appsv1.Deployment](run.Driver, recording.ResourceDeployments) {
 		if keys := slices.Sorted(maps.Keys(d.Spec.Selector.MatchLabels)); len(keys) > 0 {
 			return keys[0]
 		}

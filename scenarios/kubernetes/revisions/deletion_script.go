@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -23,11 +24,11 @@ var policies = map[string]metav1.DeletionPropagation{
 
 func (run *scriptRun) addDeletionSteps() {
 	run.AddStep(workload.StepUpdate, run.update(workload.V2, nil))
-	cascade := workload.ChainActions(run.gone(workload.ResourceReplicaSets, everything), run.gone(workload.ResourcePods, everything))
+	cascade := workload.ChainActions(run.gone(recording.ResourceReplicaSets, everything), run.gone(recording.ResourcePods, everything))
 	if run.p.DeletionPropagation == PropagationOrphan {
 		cascade = workload.ChainActions()
 	}
-	run.AddStep(StepDelete, run.remove, run.gone(workload.ResourceDeployments, everything), cascade,
+	run.AddStep(StepDelete, run.remove, run.gone(recording.ResourceDeployments, everything), cascade,
 		run.WaitUntilUnchanged(workload.IdleTime))
 	run.AddStep(workload.StepQuietPeriod, run.WaitWhileAlive(run.p.QuietPeriod.AsTimeDuration()))
 	run.AddStep(workload.StepLivenessCheck, run.recreateDeployment)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/model/deployment"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -62,9 +63,9 @@ func (run *scriptRun) update(version string, removed []string) workload.Action {
 // ReplicaSets beyond revisionHistoryLimit are deleted.
 func (run *scriptRun) settle(version string, removed []string) workload.Action {
 	others := func(v series.ObjectView) bool { return v.Metadata.Labels[driver.VersionLabel] != version }
-	actions := []workload.Action{run.WaitForRollout(version), run.gone(workload.ResourcePods, others)}
+	actions := []workload.Action{run.WaitForRollout(version), run.gone(recording.ResourcePods, others)}
 	for _, r := range removed {
-		actions = append(actions, run.gone(workload.ResourceReplicaSets, ofVersion(r)))
+		actions = append(actions, run.gone(recording.ResourceReplicaSets, ofVersion(r)))
 	}
 	return workload.ChainActions(append(actions, run.WaitIdle)...)
 }

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -48,19 +49,19 @@ func definitions(versions []string) []series.Definition {
 	defs := []series.Definition{
 		{Name: seriesKubectlOutput, Description: "output of kubectl rollout undo",
 			Log: &series.FromLog{Component: kubectl, Match: regexp.MustCompile(`.+`)}},
-		defineState(seriesDeploymentState, "state and finalizers of the Deployment", workload.ResourceDeployments,
+		defineState(seriesDeploymentState, "state and finalizers of the Deployment", recording.ResourceDeployments,
 			func(*series.ObjectView) (string, bool) { return there, true }),
-		count(seriesDeploymentExists, "Deployments", workload.ResourceDeployments, func(*series.ObjectView) bool { return true }),
-		count(seriesOrphanedReplicaSets, "ReplicaSets without an owning Deployment", workload.ResourceReplicaSets,
+		count(seriesDeploymentExists, "Deployments", recording.ResourceDeployments, func(*series.ObjectView) bool { return true }),
+		count(seriesOrphanedReplicaSets, "ReplicaSets without an owning Deployment", recording.ResourceReplicaSets,
 			func(v *series.ObjectView) bool { return v.Controller().Kind != "Deployment" }),
-		count(seriesOwnedPods, "pods owned by a ReplicaSet", workload.ResourcePods, isOwned),
-		count(seriesCreatedPods, "pods created and owned by a ReplicaSet", workload.ResourcePods, isCreatedByReplicaSet),
+		count(seriesOwnedPods, "pods owned by a ReplicaSet", recording.ResourcePods, isOwned),
+		count(seriesCreatedPods, "pods created and owned by a ReplicaSet", recording.ResourcePods, isCreatedByReplicaSet),
 	}
 	for _, role := range []string{RoleWithoutTemplateHash, RoleOwnerless, RoleReleased} {
 		defs = append(defs,
-			count(nonTerminatingPodsSeries(role), role+" pods, excluding terminating ones", workload.ResourcePods,
+			count(nonTerminatingPodsSeries(role), role+" pods, excluding terminating ones", recording.ResourcePods,
 				func(v *series.ObjectView) bool { return workload.IsNotTerminating(v) && hasRole(v, role) }),
-			count(ownedPodsSeries(role), role+" pods owned by a ReplicaSet", workload.ResourcePods,
+			count(ownedPodsSeries(role), role+" pods owned by a ReplicaSet", recording.ResourcePods,
 				func(v *series.ObjectView) bool { return isOwned(v) && hasRole(v, role) }),
 		)
 	}
@@ -76,7 +77,7 @@ func definitions(versions []string) []series.Definition {
 
 func defineReplicaSetState(version string) series.Definition {
 	return defineState(replicaSetStateSeries(version), "the ReplicaSet of "+version+", its owner and its finalizers",
-		workload.ResourceReplicaSets, func(v *series.ObjectView) (string, bool) {
+		recording.ResourceReplicaSets, func(v *series.ObjectView) (string, bool) {
 			state := ownerless
 			if v.Controller().Kind == "Deployment" {
 				state = controlled
@@ -88,7 +89,7 @@ func defineReplicaSetState(version string) series.Definition {
 func defineRevisionHistory(version string) series.Definition {
 	return series.Definition{Name: revisionHistorySeries(version), Description: "former revisions of the ReplicaSet of " + version,
 		Object: &series.FromObject{
-			Resource: workload.ResourceReplicaSets, Value: func(v *series.ObjectView) (series.Value, bool) {
+			Resource: recording.ResourceReplicaSets, Value: func(v *series.ObjectView) (series.Value, bool) {
 				past := v.Metadata.Annotations[revisionHistoryAnnotation]
 				return series.Text(past), past != "" && workload.TemplateVersion(v) == version
 			},

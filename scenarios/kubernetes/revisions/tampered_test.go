@@ -126,9 +126,9 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"a ReplicaSet outlives its owner":  {background, func(tp *editableRecording) { tp.keep(workload.V1) }, "left-replicasets"},
 		"a pod outlives its owner":         {foreground, func(tp *editableRecording) { tp.deletePodAfterReplicaSet(workload.V2) }, "order"},
 		"the Deployment goes first":        {foreground, func(tp *editableRecording) { tp.deleteDeploymentFirst() }, "order"},
-		"no finalizer holds the Deployment": {foreground, func(tp *editableRecording) { tp.unhold(workload.ResourceDeployments) },
+		"no finalizer holds the Deployment": {foreground, func(tp *editableRecording) { tp.unhold(recording.ResourceDeployments) },
 			"deployment"},
-		"no finalizer holds the ReplicaSet": {foreground, func(tp *editableRecording) { tp.unhold(workload.ResourceReplicaSets) },
+		"no finalizer holds the ReplicaSet": {foreground, func(tp *editableRecording) { tp.unhold(recording.ResourceReplicaSets) },
 			"replicaset-v2"},
 		"a dying ReplicaSet makes a pod": {foreground, func(tp *editableRecording) { tp.addPodDuringDeletion() }, "no-new-pod"},
 		"an orphan goes":                 {orphan, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepQuietPeriod) }, "left-replicasets"},
@@ -173,7 +173,7 @@ func TestObservedValues(t *testing.T) {
 func TestDeadControllerIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := load(t, limit10)
-	tp.each(workload.ResourceDeployments, func(v *series.ObjectView) bool {
+	tp.each(recording.ResourceDeployments, func(v *series.ObjectView) bool {
 		return v.Metadata.Labels[workload.LivenessCheckLabel] != ""
 	}, func(i int) {
 		tp.SetObjectField(i, 0, "status", "observedGeneration")
@@ -284,7 +284,7 @@ func (tp *editableRecording) newest(before int) uint64 {
 }
 
 func (tp *editableRecording) annotate(version, annotation, value string) {
-	tp.each(workload.ResourceReplicaSets, of(version), func(i int) {
+	tp.each(recording.ResourceReplicaSets, of(version), func(i int) {
 		if tp.view(i).Metadata.Annotations[annotation] != "" {
 			tp.SetObjectField(i, value, "metadata", "annotations", annotation)
 		}
@@ -292,7 +292,7 @@ func (tp *editableRecording) annotate(version, annotation, value string) {
 }
 
 func (tp *editableRecording) number(version, from, to string) {
-	tp.each(workload.ResourceReplicaSets, of(version), func(i int) {
+	tp.each(recording.ResourceReplicaSets, of(version), func(i int) {
 		if tp.view(i).Metadata.Annotations[revisionAnnotation] == from {
 			tp.SetObjectField(i, to, "metadata", "annotations", revisionAnnotation)
 		}
@@ -300,7 +300,7 @@ func (tp *editableRecording) number(version, from, to string) {
 }
 
 func (tp *editableRecording) deploymentNumber(from, to string) {
-	tp.each(workload.ResourceDeployments, func(v *series.ObjectView) bool {
+	tp.each(recording.ResourceDeployments, func(v *series.ObjectView) bool {
 		return v.Metadata.Annotations[revisionAnnotation] == from
 	}, func(i int) {
 		tp.SetObjectField(i, to, "metadata", "annotations", revisionAnnotation)
@@ -309,7 +309,7 @@ func (tp *editableRecording) deploymentNumber(from, to string) {
 
 // changeRevisionInQuietPeriod changes the Deployment's revision during the quiet period.
 func (tp *editableRecording) changeRevisionInQuietPeriod(number string) {
-	i := tp.lastBefore(workload.ResourceDeployments, workload.StepQuietPeriod, func(*series.ObjectView) bool { return true })
+	i := tp.lastBefore(recording.ResourceDeployments, workload.StepQuietPeriod, func(*series.ObjectView) bool { return true })
 	at := tp.IndexOfStepStart(workload.StepQuietPeriod)
 	rv := tp.newest(at)
 	n := tp.InsertModifiedCopy(at, i, func(o *recording.Object) { o.ResourceVersion = rv + 1 })
@@ -319,12 +319,12 @@ func (tp *editableRecording) changeRevisionInQuietPeriod(number string) {
 
 // remove deletes a version's ReplicaSet at the start of a step.
 func (tp *editableRecording) remove(version, step string) {
-	tp.deleteAt(step, tp.lastBefore(workload.ResourceReplicaSets, step, of(version)))
+	tp.deleteAt(step, tp.lastBefore(recording.ResourceReplicaSets, step, of(version)))
 }
 
 // keep drops the deletion of a version's ReplicaSet.
 func (tp *editableRecording) keep(version string) {
-	tp.dropWhere(workload.ResourceReplicaSets, func(o *recording.Object, v *series.ObjectView) bool {
+	tp.dropWhere(recording.ResourceReplicaSets, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change == recording.Deleted && of(version)(v)
 	})
 }
@@ -348,13 +348,13 @@ func (tp *editableRecording) setKubectlOutput(text string) {
 }
 
 func (tp *editableRecording) resize(version string, to int) {
-	found := tp.indexes(workload.ResourceReplicaSets, of(version))
+	found := tp.indexes(recording.ResourceReplicaSets, of(version))
 	tp.SetObjectField(found[len(found)-1], to, "spec", "replicas")
 }
 
 // deletePod deletes a pod with the given role at the start of a step.
 func (tp *editableRecording) deletePod(name, step string) {
-	tp.deleteAt(step, tp.lastBefore(workload.ResourcePods, step, func(v *series.ObjectView) bool {
+	tp.deleteAt(step, tp.lastBefore(recording.ResourcePods, step, func(v *series.ObjectView) bool {
 		return role(name)(v) && v.Metadata.DeletionTimestamp == "" && tp.existsAt(v.Metadata.Name, step)
 	}))
 }
@@ -362,7 +362,7 @@ func (tp *editableRecording) deletePod(name, step string) {
 // existsAt reports whether the named pod still exists when a step starts.
 func (tp *editableRecording) existsAt(name, step string) bool {
 	end := tp.IndexOfStepStart(step)
-	for _, i := range tp.indexes(workload.ResourcePods, func(v *series.ObjectView) bool { return v.Metadata.Name == name }) {
+	for _, i := range tp.indexes(recording.ResourcePods, func(v *series.ObjectView) bool { return v.Metadata.Name == name }) {
 		if i < end && tp.Records[i].Object.Change == recording.Deleted {
 			return false
 		}
@@ -375,33 +375,33 @@ func owner(kind string) []any {
 }
 
 func (tp *editableRecording) own(name string) {
-	tp.each(workload.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, owner("ReplicaSet"), "metadata", "ownerReferences") })
+	tp.each(recording.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, owner("ReplicaSet"), "metadata", "ownerReferences") })
 }
 
 func (tp *editableRecording) disown(name string) {
-	tp.each(workload.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, []any{}, "metadata", "ownerReferences") })
+	tp.each(recording.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, []any{}, "metadata", "ownerReferences") })
 }
 
 func (tp *editableRecording) disownAll() {
-	tp.each(workload.ResourcePods, func(*series.ObjectView) bool { return true }, func(i int) {
+	tp.each(recording.ResourcePods, func(*series.ObjectView) bool { return true }, func(i int) {
 		tp.SetObjectField(i, []any{}, "metadata", "ownerReferences")
 	})
 }
 
 func (tp *editableRecording) unready(name string) {
-	tp.each(workload.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, []any{}, "status", "conditions") })
+	tp.each(recording.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, []any{}, "status", "conditions") })
 }
 
 // keepPod drops a pod's deletion.
 func (tp *editableRecording) keepPod(name string) {
-	tp.dropWhere(workload.ResourcePods, func(o *recording.Object, v *series.ObjectView) bool {
+	tp.dropWhere(recording.ResourcePods, func(o *recording.Object, v *series.ObjectView) bool {
 		return role(name)(v) && (o.Change == recording.Deleted || v.Metadata.DeletionTimestamp != "")
 	})
 }
 
 // setStatusReplicas sets the ReplicaSet's status.replicas from the start of a step onward.
 func (tp *editableRecording) setStatusReplicas(step string, n int) {
-	i := tp.lastBefore(workload.ResourceReplicaSets, step, of(workload.V1))
+	i := tp.lastBefore(recording.ResourceReplicaSets, step, of(workload.V1))
 	at := tp.IndexOfStepStart(step)
 	rv := tp.newest(at)
 	tp.SetObjectField(tp.InsertModifiedCopy(at, i, func(o *recording.Object) { o.ResourceVersion = rv }), n, "status", "replicas")
@@ -411,17 +411,17 @@ func (tp *editableRecording) setStatusReplicas(step string, n int) {
 func (tp *editableRecording) withoutReplacement() {
 	step := tp.IndexOfStepStart(revisions.StepReleasePod)
 	known := map[string]bool{}
-	for _, i := range tp.indexes(workload.ResourcePods, func(*series.ObjectView) bool { return true }) {
+	for _, i := range tp.indexes(recording.ResourcePods, func(*series.ObjectView) bool { return true }) {
 		if i < step {
 			known[tp.Records[i].Object.Name] = true
 		}
 	}
-	tp.dropWhere(workload.ResourcePods, func(o *recording.Object, _ *series.ObjectView) bool { return !known[o.Name] })
+	tp.dropWhere(recording.ResourcePods, func(o *recording.Object, _ *series.ObjectView) bool { return !known[o.Name] })
 }
 
 // deletion returns the index of the event that deletes a version's ReplicaSet.
 func (tp *editableRecording) deletion(version string) int {
-	return tp.IndexOfObject(workload.ResourceReplicaSets, 0, func(o *recording.Object, v *series.ObjectView) bool {
+	return tp.IndexOfObject(recording.ResourceReplicaSets, 0, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change == recording.Deleted && of(version)(v)
 	})
 }
@@ -430,7 +430,7 @@ func (tp *editableRecording) deletion(version string) int {
 // deletion.
 func (tp *editableRecording) deletePodBeforeReplicaSet(version string) {
 	rv := tp.Records[tp.deletion(version)].Object.ResourceVersion
-	i := tp.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
+	i := tp.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 		return v.Metadata.Labels[driver.VersionLabel] == version && v.Metadata.DeletionTimestamp != ""
 	})
 	tp.Records[i].Object.ResourceVersion = rv - 1
@@ -438,7 +438,7 @@ func (tp *editableRecording) deletePodBeforeReplicaSet(version string) {
 
 // dropPodDeletion drops the deletion of one pod.
 func (tp *editableRecording) dropPodDeletion() {
-	tp.DropRecord(tp.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
+	tp.DropRecord(tp.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == workload.V2
 	}))
 }
@@ -447,7 +447,7 @@ func (tp *editableRecording) dropPodDeletion() {
 // deletion.
 func (tp *editableRecording) deletePodAfterReplicaSet(version string) {
 	rv := tp.Records[tp.deletion(version)].Object.ResourceVersion
-	i := tp.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
+	i := tp.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == version
 	})
 	tp.Records[i].Object.ResourceVersion = rv + 1
@@ -457,10 +457,10 @@ func (tp *editableRecording) deletePodAfterReplicaSet(version string) {
 // deletion.
 func (tp *editableRecording) deleteDeploymentFirst() {
 	rv := tp.Records[tp.deletion(workload.V2)].Object.ResourceVersion
-	i := tp.IndexOfObject(workload.ResourceDeployments, 0,
+	i := tp.IndexOfObject(recording.ResourceDeployments, 0,
 		func(o *recording.Object, _ *series.ObjectView) bool { return o.Change == recording.Deleted })
 	tp.Records[i].Object.ResourceVersion = rv - 1
-	tp.dropWhere(workload.ResourceDeployments, func(o *recording.Object, v *series.ObjectView) bool {
+	tp.dropWhere(recording.ResourceDeployments, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change != recording.Deleted && v.Metadata.DeletionTimestamp != "" && o.ResourceVersion >= rv-1
 	})
 }
@@ -478,7 +478,7 @@ func (tp *editableRecording) addPodDuringDeletion() { tp.addPod(revisions.StepDe
 func (tp *editableRecording) addPodAfterRecreation() { tp.addPod(workload.StepLivenessCheck) }
 
 func (tp *editableRecording) addPod(step string) {
-	i := tp.lastBefore(workload.ResourcePods, step, func(v *series.ObjectView) bool {
+	i := tp.lastBefore(recording.ResourcePods, step, func(v *series.ObjectView) bool {
 		return v.Metadata.Labels[driver.VersionLabel] == workload.V2 && v.Metadata.DeletionTimestamp == ""
 	})
 	at := tp.IndexOfStepStart(step)
@@ -490,7 +490,7 @@ func (tp *editableRecording) addPod(step string) {
 }
 
 func (tp *editableRecording) ownSets() {
-	tp.each(workload.ResourceReplicaSets, func(*series.ObjectView) bool { return true }, func(i int) {
+	tp.each(recording.ResourceReplicaSets, func(*series.ObjectView) bool { return true }, func(i int) {
 		tp.SetObjectField(i, owner("Deployment"), "metadata", "ownerReferences")
 	})
 }
@@ -498,7 +498,7 @@ func (tp *editableRecording) ownSets() {
 // keepOrphaned leaves the ReplicaSets without an owner after the Deployment was created again.
 func (tp *editableRecording) keepOrphaned() {
 	step := tp.IndexOfStepStart(workload.StepLivenessCheck)
-	tp.each(workload.ResourceReplicaSets, func(*series.ObjectView) bool { return true }, func(i int) {
+	tp.each(recording.ResourceReplicaSets, func(*series.ObjectView) bool { return true }, func(i int) {
 		if i > step {
 			tp.SetObjectField(i, []any{}, "metadata", "ownerReferences")
 		}
@@ -507,7 +507,7 @@ func (tp *editableRecording) keepOrphaned() {
 
 func (tp *editableRecording) numberLater(number string) {
 	step := tp.IndexOfStepStart(workload.StepLivenessCheck)
-	tp.each(workload.ResourceReplicaSets, of(workload.V2), func(i int) {
+	tp.each(recording.ResourceReplicaSets, of(workload.V2), func(i int) {
 		if i > step {
 			tp.SetObjectField(i, number, "metadata", "annotations", revisionAnnotation)
 		}

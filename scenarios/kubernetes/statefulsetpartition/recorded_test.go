@@ -48,7 +48,7 @@ type editableRecording struct{ *enginetest.Recording }
 func (tp editableRecording) podEvents(ordinal int, step string) []int {
 	var out []int
 	for i := tp.IndexOfStepStart(step); i < len(tp.Records); i++ {
-		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourcePods && o.Name == podName(ordinal) {
+		if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourcePods && o.Name == podName(ordinal) {
 			out = append(out, i)
 		}
 	}
@@ -58,7 +58,7 @@ func (tp editableRecording) podEvents(ordinal int, step string) []int {
 // before returns the index of the last event about a pod before another event.
 func (tp editableRecording) before(ordinal, fact int) int {
 	for i := fact; i >= 0; i-- {
-		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourcePods && o.Name == podName(ordinal) {
+		if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourcePods && o.Name == podName(ordinal) {
 			return i
 		}
 	}
@@ -67,7 +67,7 @@ func (tp editableRecording) before(ordinal, fact int) int {
 
 // gone returns the index of a pod's nth deletion, counted from 0.
 func (tp editableRecording) gone(ordinal, nth int) int {
-	return tp.IndexOfObject(workload.ResourcePods, nth, func(o *recording.Object, _ *series.ObjectView) bool {
+	return tp.IndexOfObject(recording.ResourcePods, nth, func(o *recording.Object, _ *series.ObjectView) bool {
 		return o.Name == podName(ordinal) && o.Change == recording.Deleted
 	})
 }
@@ -90,7 +90,7 @@ func (tp editableRecording) deleteAndRestorePod(ordinal, after int) {
 func (tp editableRecording) last(step string) int {
 	end := tp.IndexOfStepStart(step)
 	for i := end; i >= 0; i-- {
-		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourceStatefulSets {
+		if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourceStatefulSets {
 			return i
 		}
 	}
@@ -115,7 +115,7 @@ func (tp editableRecording) view(i int) series.ObjectView {
 func (tp editableRecording) swap(a, b int) {
 	names := map[string]string{podName(a): podName(b), podName(b): podName(a)}
 	for i, f := range tp.Records {
-		if o := f.Object; o != nil && o.Resource == workload.ResourcePods && names[o.Name] != "" {
+		if o := f.Object; o != nil && o.Resource == recording.ResourcePods && names[o.Name] != "" {
 			tp.SetObjectField(i, names[o.Name], "metadata", "name")
 			o.Name = names[o.Name]
 		}
@@ -134,7 +134,7 @@ func (tp editableRecording) setKubernetesVersion(version string) {
 // setPodVersion changes the version of an ordinal's pods, from an event onward.
 func (tp editableRecording) setPodVersion(ordinal, from int, version string) {
 	for i := from; i < len(tp.Records); i++ {
-		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourcePods && o.Name == podName(ordinal) {
+		if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourcePods && o.Name == podName(ordinal) {
 			tp.SetObjectField(i, version, "metadata", "labels", driver.VersionLabel)
 		}
 	}
@@ -217,7 +217,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		}, "staged-completed"},
 		"a template that is never observed": {"nothing-moves", func(tp editableRecording) {
 			for i := tp.IndexOfStepStart(workload.StepUpdate); i < len(tp.Records); i++ {
-				if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourceStatefulSets {
+				if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourceStatefulSets {
 					tp.SetObjectField(i, 1, "status", "observedGeneration")
 				}
 			}
@@ -312,7 +312,7 @@ func TestDeadControllerIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := editableRecording{enginetest.Load(t, "testdata/ordered")}
 	for i := len(tp.Records) - 1; i > tp.IndexOfStepStart(workload.StepLivenessCheck); i-- {
-		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourceStatefulSets {
+		if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourceStatefulSets {
 			tp.DropRecord(i)
 		}
 	}

@@ -3,6 +3,7 @@ package statefulsetpartition
 import (
 	"context"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -52,7 +53,7 @@ func (p *Params) addPartitionSteps(w *workload.StatefulSetScript) {
 // for a specific state, because the claims are about which pods change.
 func (p *Params) addRollbackSteps(w *workload.StatefulSetScript) {
 	pod := w.PodName(p.NeverReadyOrdinal)
-	w.AddStep(stepPodStuckUnready, w.WaitUntil(pod+" at "+workload.V2, workload.ResourcePods, func(v *series.ObjectView) bool {
+	w.AddStep(stepPodStuckUnready, w.WaitUntil(pod+" at "+workload.V2, recording.ResourcePods, func(v *series.ObjectView) bool {
 		return v.Metadata.Name == pod && v.Metadata.Labels[driver.VersionLabel] == workload.V2
 	}), w.WaitUntilUnchanged(p.idleTime()))
 	w.AddStep(StepRollback, w.UpdateToVersion(workload.V1))

@@ -29,7 +29,7 @@ type DeploymentScript struct {
 func (p DeploymentParams) NewScript(st *driver.Driver, timeout time.Duration) *DeploymentScript {
 	return &DeploymentScript{Deployment: p, Script: Script{
 		Driver: st, Workload: p.Workload(), Timeout: st.AdjustTimeout(timeout + p.Origin.MinReady()),
-		resources: []string{ResourceDeployments, ResourceReplicaSets, ResourcePods},
+		resources: []string{recording.ResourceDeployments, recording.ResourceReplicaSets, recording.ResourcePods},
 		newObject: func() client.Object { return &appsv1.Deployment{} }, origin: p.Origin,
 	}}
 }
@@ -85,7 +85,7 @@ func (s *DeploymentScript) WaitDeployed() Action {
 // WaitForRollout waits until the controller has observed the script's last write and reports that all
 // desired pods are at the version and available.
 func (s *DeploymentScript) WaitForRollout(version string) Action {
-	return s.WaitUntil(version+" complete", ResourceDeployments, func(v *series.ObjectView) bool {
+	return s.WaitUntil(version+" complete", recording.ResourceDeployments, func(v *series.ObjectView) bool {
 		return s.observedLastWrite(v) && IsRolloutComplete(v, version)
 	})
 }
@@ -128,10 +128,10 @@ func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
 }
 
 func (s *DeploymentScript) hasConverged() bool {
-	return !slices.ContainsFunc(LatestRecordedObjects[series.ObjectView](s.Driver, ResourceReplicaSets), func(v series.ObjectView) bool {
+	return !slices.ContainsFunc(LatestRecordedObjects[series.ObjectView](s.Driver, recording.ResourceReplicaSets), func(v series.ObjectView) bool {
 		return !IsGenerationObserved(&v) || v.Status.Replicas != int(number(v.Spec.Replicas)) ||
 			v.Status.ReadyReplicas != v.Status.AvailableReplicas
-	}) && !slices.ContainsFunc(LatestRecordedObjects[series.ObjectView](s.Driver, ResourcePods), func(v series.ObjectView) bool {
+	}) && !slices.ContainsFunc(LatestRecordedObjects[series.ObjectView](s.Driver, recording.ResourcePods), func(v series.ObjectView) bool {
 		return v.IsTerminating()
 	})
 }

@@ -13,11 +13,7 @@ import (
 
 // Names of the recorded resources that the series are read from.
 const (
-	ResourceDeployments  = recording.ResourceDeployments
-	ResourceReplicaSets  = recording.ResourceReplicaSets
-	ResourceStatefulSets = recording.ResourceStatefulSets
-	ResourcePods         = recording.ResourcePods
-	ResourcePDBs         = "poddisruptionbudgets.policy"
+	ResourcePDBs = "poddisruptionbudgets.policy"
 )
 
 // Annotations that the Deployment controller maintains
@@ -135,7 +131,7 @@ func DeploymentSeriesDefinitions(versions ...string) []series.Definition {
 }
 
 func ofDeployment(name, doc string, read ValueReader) series.Definition {
-	return DefineWorkloadSeries(ResourceDeployments, name, doc, read)
+	return DefineWorkloadSeries(recording.ResourceDeployments, name, doc, read)
 }
 
 // ValueReader returns the value that a time series takes from an object, or false if it has none.
@@ -196,7 +192,7 @@ func BoolValue(b bool) series.Value {
 
 func replicaSets(name, version, doc string, value func(*series.ObjectView) float64) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Description: doc + " of the ReplicaSets of " + version, Sum: &series.SumOfObjects{
-		Resource: ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
+		Resource: recording.ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
 			return value(v), TemplateVersion(v) == version
 		},
 	}}
@@ -216,7 +212,7 @@ func annotation(name string) func(*series.ObjectView) float64 {
 // is empty. It ignores Reckon's helper pods.
 func DefinePodCount(name, version, doc string, counts func(*series.ObjectView) bool) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Description: doc, Sum: &series.SumOfObjects{
-		Resource: ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
+		Resource: recording.ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
 			labels := v.Metadata.Labels
 			return 1, labels[driver.HelperPodLabel] == "" && (version == "" || labels[driver.VersionLabel] == version) && counts(v)
 		},

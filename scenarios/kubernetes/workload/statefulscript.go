@@ -25,7 +25,7 @@ type StatefulSetScript struct {
 func (p StatefulSetParams) NewScript(st *driver.Driver, timeout time.Duration) *StatefulSetScript {
 	return &StatefulSetScript{StatefulSet: p, Script: Script{
 		Driver: st, Workload: p.Workload(), Timeout: timeout + time.Duration(p.Replicas)*p.Origin.MinReady(),
-		resources: []string{ResourceStatefulSets, ResourcePods},
+		resources: []string{recording.ResourceStatefulSets, recording.ResourcePods},
 		newObject: func() client.Object { return &appsv1.StatefulSet{} }, origin: p.Origin,
 	}}
 }
@@ -66,7 +66,7 @@ func (p StatefulSetParams) Workload() recording.Workload {
 // WaitForUpdatedPods waits until the controller has observed the current spec, the given number of pods are at
 // the update revision, all replicas are available, and nothing changes any more.
 func (s *StatefulSetScript) WaitForUpdatedPods(version string, pods int) Action {
-	return ChainActions(s.WaitUntil(fmt.Sprintf("%d pods at version %s", pods, version), ResourceStatefulSets,
+	return ChainActions(s.WaitUntil(fmt.Sprintf("%d pods at version %s", pods, version), recording.ResourceStatefulSets,
 		func(v *series.ObjectView) bool {
 			n := s.StatefulSet.Replicas
 			return IsGenerationObserved(v) && TemplateVersion(v) == version &&
@@ -78,7 +78,7 @@ func (s *StatefulSetScript) WaitForUpdatedPods(version string, pods int) Action 
 // ready pods are available.
 func (s *StatefulSetScript) WaitIdle(ctx context.Context) error {
 	return ChainActions(s.waitObserved, s.WaitUntilUnchanged(IdleTime),
-		s.WaitUntil("the availability of all ready pods", ResourceStatefulSets, func(v *series.ObjectView) bool {
+		s.WaitUntil("the availability of all ready pods", recording.ResourceStatefulSets, func(v *series.ObjectView) bool {
 			return v.Status.AvailableReplicas == v.Status.ReadyReplicas
 		}))(ctx)
 }

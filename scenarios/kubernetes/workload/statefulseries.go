@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
@@ -85,7 +86,7 @@ func StatefulSetSeriesDefinitions(ordinals int, partitions []int, versions ...st
 
 func ofStatefulSet() []series.Definition {
 	set := func(name, doc string, read ValueReader) series.Definition {
-		return DefineWorkloadSeries(ResourceStatefulSets, name, doc, read)
+		return DefineWorkloadSeries(recording.ResourceStatefulSets, name, doc, read)
 	}
 	name := func(s string) (series.Value, bool) { return series.Text(s), s != "" }
 	return []series.Definition{
@@ -121,7 +122,7 @@ func ofStatefulSet() []series.Definition {
 
 func ofPod(name string, ordinal int, doc string, value func(*series.ObjectView) string) series.Definition {
 	return series.Definition{Name: name, Description: doc, Object: &series.FromObject{
-		Resource: ResourcePods, ValueWhenDeleted: new(series.Text(ValueNoPod)), Value: func(v *series.ObjectView) (series.Value, bool) {
+		Resource: recording.ResourcePods, ValueWhenDeleted: new(series.Text(ValueNoPod)), Value: func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(value(v)), ordinalOf(v.Metadata.Name) == ordinal
 		},
 	}}

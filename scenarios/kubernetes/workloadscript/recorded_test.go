@@ -8,7 +8,6 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 	"reckon.dev/reckon/scenarios/shared/routing"
@@ -27,14 +26,14 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		return func(tp *enginetest.Recording) {
 			begin := tp.IndexOfStepStart(from)
 			tp.KeepRecordsWhere(func(i int, f *recording.Record) bool {
-				return i < begin || f.Object == nil || f.Object.Resource != workload.ResourcePods
+				return i < begin || f.Object == nil || f.Object.Resource != recording.ResourcePods
 			})
 		}
 	}
 	enginetest.AssertTamperingBreaks(t, "the scaling takes no pod", short, podsStand("5 scale 10"), "5-scale-10-answer")
 	enginetest.AssertTamperingBreaks(t, "the good pod is there", stuck, podsStand("1 bad update"), "2-roll-back-rest")
 	enginetest.AssertTamperingBreaks(t, "another surge", short, func(tp *enginetest.Recording) {
-		tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+		tp.SetObjectField(tp.IndexOfObject(recording.ResourceReplicaSets, 0,
 			func(_ *recording.Object, v *series.ObjectView) bool { return *v.Spec.Replicas == 5 }),
 			9, "spec", "replicas")
 	}, "moves")

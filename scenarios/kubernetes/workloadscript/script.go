@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -145,7 +146,7 @@ func (r scriptRun) await(ctx context.Context, want podCounts) error {
 // has reports whether the current pods match want and none is terminating.
 func (r scriptRun) has(want podCounts) bool {
 	now := make(podCounts, len(r.versions))
-	for _, v := range workload.LatestRecordedObjects[series.ObjectView](r.Driver, workload.ResourcePods) {
+	for _, v := range workload.LatestRecordedObjects[series.ObjectView](r.Driver, recording.ResourcePods) {
 		if v.IsTerminating() {
 			return false
 		}

@@ -7,9 +7,6 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 )
 
-// Basis is the source location of a formula's assumption, in a Go module or a repository.
-type Basis = sourceref.Basis
-
 // Rule identifies one formula of the model.
 type Rule string
 
@@ -47,7 +44,7 @@ type Formula struct {
 	Rule    Rule
 	Formula string // A age, g grace, L = A+g, N connections, k replicas
 	Note    string
-	Bases   []Basis
+	Bases   []sourceref.Basis
 }
 
 // String returns the formula and its source locations, as cited in a claim.
@@ -88,8 +85,8 @@ const (
 )
 
 // age returns the source locations behind every formula about connection lifetimes.
-func age() []Basis {
-	return []Basis{
+func age() []sourceref.Basis {
+	return []sourceref.Basis{
 		{FilePath: transport, Line: 234, ReleaseTag: grpcTag, Note: "each connection's maximum age is chosen once"},
 		{FilePath: transport, Line: 1490, ReleaseTag: grpcTag, Note: "getJitter: uniform within ±10 %"},
 	}
@@ -101,9 +98,9 @@ func Formulas() []Formula {
 		{RuleConnectionLifetime,
 			"lifetime = A*U(0.9, 1.1) + g, for maximum age A; g is 11 s if the proxy waits for istiod to close, 0 if it closes on GOAWAY",
 			"connections never expire if A is 0 or unset", append(age(),
-				Basis{FilePath: transport, Line: 1234, ReleaseTag: grpcTag, Note: "sends GOAWAY, then waits for the grace period"},
-				Basis{FilePath: transport, Line: 362, ReleaseTag: grpcTag, Note: "waits 1 s more before closing the connection"},
-				Basis{FilePath: keepalive, Line: 75, ReleaseTag: istioTag, Note: "the grace period is 10 s and has no flag"})},
+				sourceref.Basis{FilePath: transport, Line: 1234, ReleaseTag: grpcTag, Note: "sends GOAWAY, then waits for the grace period"},
+				sourceref.Basis{FilePath: transport, Line: 362, ReleaseTag: grpcTag, Note: "waits 1 s more before closing the connection"},
+				sourceref.Basis{FilePath: keepalive, Line: 75, ReleaseTag: istioTag, Note: "the grace period is 10 s and has no flag"})},
 		{RuleSteadyReconnectRate, "N/(A+g) reconnects per second, for N connections, maximum age A and grace period g",
 			"because of the grace period, halving A does not quite double the rate", age()},
 		{RuleBaselineCoV,
@@ -134,17 +131,17 @@ func Formulas() []Formula {
 			"the factor is 0.937 at ages of 15 and 30 minutes, so the amplitude halves after 10.7 waves", age()},
 		{RuleRequestLimit,
 			"each replica admits min(15 + 5*GOMAXPROCS, 100) new streams per second (burst 1), and rejects a stream after a wait of 1 s",
-			"a connection ages from when it is accepted, before it waits for admission", []Basis{
+			"a connection ages from when it is accepted, before it waits for admission", []sourceref.Basis{
 				{FilePath: tuning, Line: 74, ReleaseTag: istioTag}, {FilePath: discovery, Line: 153, ReleaseTag: istioTag, Note: "burst 1"},
 				{FilePath: discovery, Line: 607, ReleaseTag: istioTag, Note: "a new stream waits up to 1 s for admission"}}},
 		{RuleBackOff, "a proxy retries within 500 ms after a disconnect and within 1 s after a rejection; the bound doubles up to 30 s",
 			"the backoff starts when the proxy sees the rejection, so proxies on an overloaded machine retry less often",
-			[]Basis{{FilePath: backOff, Line: 13, ReleaseTag: envoyTag, Note: "full jitter"}}},
+			[]sourceref.Basis{{FilePath: backOff, Line: 13, ReleaseTag: envoyTag, Note: "full jitter"}}},
 		{RuleUniformReplicaChoice, "a proxy picks one of the Ready replicas uniformly at random",
 			"this holds for kube-proxy's iptables and nftables modes; IPVS round-robin would be more even", nil},
 		{RuleServiceRouting, "a Service routes to the pods that were Ready when kube-proxy last began to sync its rules; " +
 			"it syncs on a change, at least 1 s after the previous sync",
-			"without Ready pods it routes to terminating pods that still serve; without those, connections are refused", []Basis{
+			"without Ready pods it routes to terminating pods that still serve; without those, connections are refused", []sourceref.Basis{
 				{FilePath: "k8s.io/kubernetes/pkg/proxy/runner/bounded_frequency_runner.go", Line: 132, ReleaseTag: kubeTag,
 					Note: "minSyncPeriod counts from the end of the previous sync"},
 				{FilePath: "k8s.io/kubernetes/pkg/proxy/topology.go",
@@ -152,12 +149,12 @@ func Formulas() []Formula {
 				{FilePath: proxier, Line: 653, ReleaseTag: kubeTag, Note: "reads the EndpointSlices"},
 				{FilePath: proxier, Line: 1467, ReleaseTag: kubeTag, Note: "picks each endpoint with equal probability"}}},
 		{RuleDialTimeout, "a terminated pod refuses connections until its network is removed; after that, attempts time out in 5 s",
-			"the proxy backs off after both a refusal and a timeout", []Basis{
+			"the proxy backs off after both a refusal and a timeout", []sourceref.Basis{
 				{FilePath: "k8s.io/kubernetes/pkg/kubelet/kuberuntime/kuberuntime_manager.go", Line: 2134, ReleaseTag: kubeTag,
 					Note: "the sandbox is stopped after the containers"},
 				{FilePath: "istio.io/istio/pkg/istio-agent/xds_proxy_delta.go", Line: 64, ReleaseTag: istioTag, Note: "5 s"}}},
 		{RuleSIGTERMClosesStreams, "SIGTERM closes all of istiod's connections within 0.2 s",
-			"istiod starts a graceful stop of up to shutdownDuration, but exits without waiting for it", []Basis{
+			"istiod starts a graceful stop of up to shutdownDuration, but exits without waiting for it", []sourceref.Basis{
 				{FilePath: server, Line: 737, ReleaseTag: istioTag, Note: "GracefulStop, in a goroutine"},
 				{FilePath: server, Line: 540, ReleaseTag: istioTag,
 					Note: "the process waits only for registered tasks, and GracefulStop is not one"}}},
@@ -170,19 +167,19 @@ func Formulas() []Formula {
 		{RulePushCounterSemantics,
 			"pilot_xds_pushes counts every response by type; without configuration changes, its cds rate is the reconnect rate",
 			"Istio 1.31.0 to 1.31.3 push CDS, LDS, RDS and NDS to every proxy whenever a ConfigMap with CA certificates changes, and each new namespace gets one: on a dashboard that looks like reconnects",
-			[]Basis{
+			[]sourceref.Basis{
 				{FilePath: monitor, Line: 182, ReleaseTag: istioTag},
 				{FilePath: "istio.io/istio/pilot/pkg/credentials/kube/secrets.go", Line: 117, ReleaseTag: istioTag,
 					Note: "a change of any ConfigMap with CA certificates"}}},
 		{RuleCounterExportedAfterFirstUse, "a counter is exported only after its first record",
-			"a metric that is missing from a scrape may still exist", []Basis{
+			"a metric that is missing from a scrape may still exist", []sourceref.Basis{
 				{FilePath: "istio.io/istio/pkg/monitoring/counter.go", Line: 35, ReleaseTag: istioTag, Note: "a synchronous counter"},
 				{FilePath: "istio.io/istio/pkg/xds/monitoring.go", Line: 68, ReleaseTag: istioTag, Note: "pilot_total_xds_rejects"},
 				{FilePath: "istio.io/istio/pkg/xds/monitoring.go", Line: 73, ReleaseTag: istioTag, Note: "pilot_xds_write_timeout"}}},
 		{RuleHistogramBuckets,
 			"a p99 within the first histogram bucket is interpolated from 0, so it is always 0.99 times the bucket's bound",
 			"compare counts per bucket, or sum and count",
-			[]Basis{{FilePath: monitor, Line: 72, ReleaseTag: istioTag, Note: "pilot_xds_push_time begins at 10 ms"},
+			[]sourceref.Basis{{FilePath: monitor, Line: 72, ReleaseTag: istioTag, Note: "pilot_xds_push_time begins at 10 ms"},
 				{FilePath: monitor, Line: 89, ReleaseTag: istioTag, Note: "pilot_proxy_convergence_time begins at 100 ms"}}},
 	}
 }

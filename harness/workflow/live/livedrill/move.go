@@ -9,6 +9,7 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
@@ -50,10 +51,10 @@ func scopeOf(m rolloutscript.ScriptMove) (moveScope, error) {
 
 var scopes = map[moves.WriteTarget]moveScope{
 	moves.WritesNothing:   {tier: trust.TierWatch},
-	moves.WritesStatus:    {tier: trust.TierStatus, resource: runner.ResourceRollouts + "/status"},
-	moves.WritesTemplate:  {trust.TierTemplate, runner.ResourceRollouts, templateField},
-	moves.WritesSteps:     {trust.TierTemplate, runner.ResourceRollouts, stepsField},
-	moves.WritesReplicas:  {trust.TierTemplate, runner.ResourceRollouts, replicasField},
+	moves.WritesStatus:    {tier: trust.TierStatus, resource: recording.ResourceRollouts + "/status"},
+	moves.WritesTemplate:  {trust.TierTemplate, recording.ResourceRollouts, templateField},
+	moves.WritesSteps:     {trust.TierTemplate, recording.ResourceRollouts, stepsField},
+	moves.WritesReplicas:  {trust.TierTemplate, recording.ResourceRollouts, replicasField},
 	moves.WritesEvictions: {tier: trust.TierEvict},
 }
 
@@ -76,9 +77,9 @@ func skippedWhenIdle(m rolloutscript.ScriptMove) bool {
 func instruction(m rolloutscript.ScriptMove) string {
 	var change string
 	switch {
-	case m.Keyword == rolloutscript.MoveUpdate:
+	case m.Keyword == moves.Update:
 		change = "change the pod template, for example by adding an annotation"
-	case m.Keyword == rolloutscript.MoveRollBack && m.RollbackRevision == 0:
+	case m.Keyword == moves.RollBack && m.RollbackRevision == 0:
 		change = "revert the last change of the pod template"
 	case m.Keyword == rolloutscript.MoveDropLastWeight:
 		change = "remove the last setWeight from the steps"

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // checkPreconditions returns an error if the drill must not run on the Rollout in its current
@@ -113,7 +114,7 @@ func managers(o *unstructured.Unstructured) []string {
 // rollbackCaveats returns warnings for the plan if the script rolls back but the Rollout's settings,
 // such as a single replica, make that rollback unrepresentative of production.
 func rollbackCaveats(p *rolloutscript.Params) []string {
-	if !slices.ContainsFunc(p.Script, func(m rolloutscript.ScriptMove) bool { return m.Keyword == rolloutscript.MoveRollBack }) {
+	if !slices.ContainsFunc(p.Script, func(m rolloutscript.ScriptMove) bool { return m.Keyword == moves.RollBack }) {
 		return nil
 	}
 	var out []string

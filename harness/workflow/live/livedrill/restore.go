@@ -198,11 +198,11 @@ func moveOf(p *rolloutscript.Params, j *Journal, f JournalField) rolloutscript.S
 	}
 	for _, rs := range p.LiveRollout.InitialState.ReplicaSets {
 		if p.LiveRollout.TemplateHashByVersion[rs.Version] == j.OriginalTemplateHash {
-			return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveRollBack, RollbackRevision: rs.Revision}
+			return rolloutscript.ScriptMove{Keyword: moves.RollBack, RollbackRevision: rs.Revision}
 		}
 	}
 	// The original ReplicaSet was deleted, so restoring its template is a new update.
-	return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate}
+	return rolloutscript.ScriptMove{Keyword: moves.Update}
 }
 
 // restoreOrders returns every order of the steps. If promote is true, it adds variants with a full
@@ -289,7 +289,7 @@ func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error))
 	if err != nil {
 		return err
 	}
-	d.Script = rolloutscript.Script{{Keyword: rolloutscript.MoveUpdate}} // an update allows every write that a restore needs
+	d.Script = rolloutscript.Script{{Keyword: moves.Update}} // an update allows every write that a restore needs
 	return d.withTarget(ctx, writesOf(d.Namespace, d.Name, d.Script), func(t *target) error {
 		t.journal = j
 		d.Logf("undoing an unfinished drill on %s/%s", j.Namespace, j.RolloutName)

@@ -16,7 +16,6 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -38,14 +37,14 @@ func rolloutState(t *testing.T, stable string, index, weight int) *infer.Rollout
 		return fmt.Sprintf(`{"metadata":{"name":%q,"namespace":"shop"},"spec":{"selector":{"rollouts-pod-template-hash":%q}}}`, name, hash)
 	}
 	pods := map[bool]int{true: 0, false: 10}
-	put(1, runner.ResourceReplicaSets, "a", set("a", 1, pods[stable == "b"]))
-	put(2, runner.ResourceReplicaSets, "b", set("b", 2, 10))
-	put(3, runner.ResourceServices, "canary", service("canary", "b"))
-	put(4, runner.ResourceServices, "stable", service("stable", stable))
-	put(5, runner.ResourceVirtualServices, "checkout",
+	put(1, recording.ResourceReplicaSets, "a", set("a", 1, pods[stable == "b"]))
+	put(2, recording.ResourceReplicaSets, "b", set("b", 2, 10))
+	put(3, recording.ResourceServices, "canary", service("canary", "b"))
+	put(4, recording.ResourceServices, "stable", service("stable", stable))
+	put(5, recording.ResourceVirtualServices, "checkout",
 		fmt.Sprintf(`{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[
 		{"destination":{"host":"stable"},"weight":%d},{"destination":{"host":"canary"},"weight":%d}]}]}}`, 100-weight, weight))
-	put(6, runner.ResourceRollouts, "checkout",
+	put(6, recording.ResourceRollouts, "checkout",
 		fmt.Sprintf(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"checkout","namespace":"shop","generation":3},
 		"spec":{"replicas":10,"rollbackWindow":{"revisions":3},"selector":{"matchLabels":{"app":"x"}},"template":{"metadata":{"labels":{"app":"x"}},"spec":{"containers":[{"name":"app","image":"i"}]}},
 		"strategy":{"canary":{"canaryService":"canary","stableService":"stable","trafficRouting":{"istio":{"virtualService":{"name":"checkout","routes":["primary"]}}},"steps":[{"setWeight":5},{"pause":{}}]}}},
@@ -124,8 +123,8 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 
 func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
 	t.Parallel()
-	update, byGit := rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate},
-		rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate, MoveArguments: rolloutscript.MoveArguments{Arguments: moves.Arguments{PerformedBy: "git"}}}
+	update, byGit := rolloutscript.ScriptMove{Keyword: moves.Update},
+		rolloutscript.ScriptMove{Keyword: moves.Update, MoveArguments: rolloutscript.MoveArguments{Arguments: moves.Arguments{PerformedBy: "git"}}}
 	idle := &infer.RolloutState{Idle: true, Params: &rolloutscript.Params{Replicas: 2}}
 	for label, want := range map[string]string{
 		"argocd.argoproj.io/tracking-id": "if selfHeal is on", "kustomize.toolkit.fluxcd.io/name": "unless the Kustomization is suspended",

@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // EndedEarlyError explains why a drill ended before its last move.
@@ -279,8 +279,8 @@ func (w *supervisor) matches(a infer.ObservedMove) bool {
 		return a.Move.Steps != nil
 	case want.ScaleTo != nil:
 		return a.Move.ScaleTo != nil && *a.Move.ScaleTo == *want.ScaleTo
-	case want.Keyword == rolloutscript.MoveUpdate: // A Git sync may apply an older template, which is detected as a rollback.
-		return a.Move.Keyword == rolloutscript.MoveUpdate || a.Move.Keyword == rolloutscript.MoveRollBack
+	case want.Keyword == moves.Update: // A Git sync may apply an older template, which is detected as a rollback.
+		return a.Move.Keyword == moves.Update || a.Move.Keyword == moves.RollBack
 	default:
 		return a.Move.Keyword == want.Keyword && (want.RollbackRevision == 0 || a.Move.RollbackRevision == want.RollbackRevision)
 	}
@@ -289,7 +289,7 @@ func (w *supervisor) matches(a infer.ObservedMove) bool {
 // watchStopAnnotation cancels the drill as soon as the Rollout gets the annotation reckon.dev/stop.
 func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCauseFunc, rec *livewatch.NamespaceRecorder) {
 	var why string
-	_, err := rec.WaitForObject(ctx, runner.ResourceRollouts, d.Namespace, func(s recorder.ObjectState) bool {
+	_, err := rec.WaitForObject(ctx, recording.ResourceRollouts, d.Namespace, func(s recorder.ObjectState) bool {
 		var v struct {
 			Metadata struct{ Annotations map[string]string }
 		}

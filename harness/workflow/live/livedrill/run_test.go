@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // A write that only removes a field leaves no entry in managedFields. The newest entry for the
@@ -27,7 +27,7 @@ func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 			{"manager":%q,"time":"2026-01-01T00:00:00Z","fieldsV1":{"f:spec":{"f:template":{}}}}]},
 			"spec":{"template":{"metadata":{"annotations":%s}}},"status":{"stableRS":"b","currentPodHash":%q,"phase":"Healthy"}}`,
 			s.generation, trust.FieldManager, s.annotations, s.hash)
-		state := recording.Object{Resource: runner.ResourceRollouts, Namespace: "shop", Name: "checkout", ResourceVersion: uint64(i + 1),
+		state := recording.Object{Resource: recording.ResourceRollouts, Namespace: "shop", Name: "checkout", ResourceVersion: uint64(i + 1),
 			Body: json.RawMessage(body)}
 		if err := r.Observe(0, state); err != nil {
 			t.Fatal(err)
@@ -38,7 +38,7 @@ func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 		wrote   []uint64
 		want    error
 	}{
-		"awaited":           {awaited: &rolloutscript.ScriptMove{Keyword: rolloutscript.MoveUpdate}},
+		"awaited":           {awaited: &rolloutscript.ScriptMove{Keyword: moves.Update}},
 		"by another client": {want: errInterference},
 		"by this drill":     {wrote: []uint64{2}},
 	} {

@@ -29,6 +29,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // target is the user's Rollout that a drill modifies.
@@ -147,10 +148,10 @@ func (t *target) make(ctx context.Context, m rolloutscript.ScriptMove) error {
 func (t *target) value(ctx context.Context, m rolloutscript.ScriptMove, o *unstructured.Unstructured) (any, error) {
 	template, _, _ := unstructured.NestedMap(o.Object, templateField...)
 	switch {
-	case m.Keyword == rolloutscript.MoveUpdate:
+	case m.Keyword == moves.Update:
 		t.n++
 		return updated(template, t.id+"-"+strconv.Itoa(t.n)), nil
-	case m.Keyword == rolloutscript.MoveRollBack:
+	case m.Keyword == moves.RollBack:
 		return t.revision(ctx, o, m.RollbackRevision)
 	case m.ScaleTo != nil:
 		return int64(*m.ScaleTo), nil

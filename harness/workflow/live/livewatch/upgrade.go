@@ -15,7 +15,6 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 )
 
@@ -52,7 +51,7 @@ func (r Run) watchUpgrade(ctx context.Context, dir engine.RunDir, t *NamespaceRe
 // listRollouts returns the recorded Rollouts of a namespace. It fails if there are none.
 func listRollouts(t *NamespaceRecorder, namespace string) ([]*unstructured.Unstructured, error) {
 	var all []*unstructured.Unstructured
-	for _, s := range t.Objects(runner.ResourceRollouts, namespace) {
+	for _, s := range t.Objects(recording.ResourceRollouts, namespace) {
 		o := &unstructured.Unstructured{}
 		if err := json.Unmarshal(s.Body, &o.Object); err != nil {
 			return nil, err

@@ -20,7 +20,6 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
 // Run holds the settings for recording and judging a Rollout on the user's own cluster.
@@ -189,14 +188,14 @@ func (r Run) await(ctx context.Context, t *NamespaceRecorder, live *infer.LiveTr
 
 // CheckRolloutExists returns an error with suggestions if the named Rollout does not exist.
 func (s Site) CheckRolloutExists(t *NamespaceRecorder, name string) error {
-	if _, there := t.LatestObject(runner.ResourceRollouts, s.Namespace, name); there {
+	if _, there := t.LatestObject(recording.ResourceRollouts, s.Namespace, name); there {
 		return nil
 	}
 	if _, there := t.LatestObject(deployments.GroupResource().String(), s.Namespace, name); there {
 		return fmt.Errorf("%s/%s is a Deployment; on an existing cluster, Reckon supports only Rollouts", s.Namespace, name)
 	}
 	var names []string
-	for _, s := range t.Objects(runner.ResourceRollouts, s.Namespace) {
+	for _, s := range t.Objects(recording.ResourceRollouts, s.Namespace) {
 		names = append(names, s.Name)
 	}
 	there := "the namespace has no Rollouts"
