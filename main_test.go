@@ -200,7 +200,8 @@ func TestLinks(t *testing.T) {
 			}
 			links++
 			file, heading, _ := strings.Cut(m[1], "#")
-			if file = filepath.Join(filepath.Dir(page), file); strings.HasPrefix(m[1], "#") {
+			file = filepath.Join(filepath.Dir(page), file)
+			if strings.HasPrefix(m[1], "#") {
 				file = page
 			}
 			if _, err := os.Stat(file); err != nil {

@@ -356,7 +356,8 @@ func CheckVersion(v string) error {
 	}
 	directory := strings.HasPrefix(v, ".") || strings.Contains(v, "/")
 	_, base, hasBase := strings.Cut(v, "@")
-	if hasBase = hasBase && directory; hasBase {
+	hasBase = hasBase && directory
+	if hasBase {
 		v, directory = base, false // the base must be a release
 	}
 	switch {

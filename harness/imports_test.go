@@ -134,7 +134,8 @@ func TestTheEngineNeedsNoTestFramework(t *testing.T) {
 			visit(dep)
 		}
 	}
-	if visit(module + "harness/workflow/engine"); len(seen) < 100 {
+	visit(module + "harness/workflow/engine")
+	if len(seen) < 100 {
 		t.Fatalf("only %d packages were visited", len(seen))
 	}
 }

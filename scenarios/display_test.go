@@ -64,7 +64,8 @@ func TestDisplayTexts(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, problem := range missingDisplayTexts(p) {
-			if problem = h.Scenario + ": " + problem; !reported[problem] {
+			problem = h.Scenario + ": " + problem
+			if !reported[problem] {
 				reported[problem] = true
 				t.Errorf("%s (%s)", problem, h.Cell)
 			}

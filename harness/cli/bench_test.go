@@ -98,7 +98,8 @@ func scriptTime(b *testing.B, file string) time.Duration {
 			b.Fatal(err)
 		}
 		if fact.Step != nil {
-			if last = fact.ReceivedAt(); first == 0 {
+			last = fact.ReceivedAt()
+			if first == 0 {
 				first = last
 			}
 		}

@@ -63,7 +63,8 @@ func TestChaosFindsNothingWithoutAFault(t *testing.T) {
 	for _, run := range runs[references:] {
 		run.Verdict.Faults = []judge.FaultResult{{Name: "none", EffectCount: 1}} // a run without a fault is not compared
 		c := chaos.Case{Point: runs[0].Writes[0]}
-		if c.AddRun(runs[:references], run); c.Result != chaos.Passed {
+		c.AddRun(runs[:references], run)
+		if c.Result != chaos.Passed {
 			t.Errorf("%s: %+v", c.Result, c.Runs)
 		}
 	}

@@ -49,7 +49,8 @@ func TestCheckCommandsAndFixesWork(t *testing.T) {
 				diffs += verifyFindings(t, files)
 			})
 		}
-		if t.Logf("%s: %d diffs", layout, diffs); diffs < checked/2 {
+		t.Logf("%s: %d diffs", layout, diffs)
+		if diffs < checked/2 {
 			t.Errorf("%s: only %d diffs were offered", layout, diffs)
 		}
 	}
@@ -136,7 +137,8 @@ func predictedHarms(t *testing.T, f findings.Finding) (violations []findings.Vio
 	}
 	harms := map[string]bool{}
 	for _, g := range cells[0].Guards {
-		if harms[g.ID] = judge.Exceeds(g.Expected, g.Limit); harms[g.ID] {
+		harms[g.ID] = judge.Exceeds(g.Expected, g.Limit)
+		if harms[g.ID] {
 			exceeded = append(exceeded, fmt.Sprint(g.ID, "=", g.Expected))
 		}
 	}

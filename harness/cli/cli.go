@@ -50,7 +50,8 @@ func Main(ctx context.Context, args []string, streams Environment) int {
 	if !ok { // cobra rejected a flag or the number of arguments
 		code = &exit.Error{Code: exit.CodeUsage, Err: fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())}
 	}
-	if code = code.OrInterrupted(ctx); code.Err != nil {
+	code = code.OrInterrupted(ctx)
+	if code.Err != nil {
 		progress.PrintError(streams.Err, a.withCacheHint(code.Err).Error())
 	}
 	return code.Code

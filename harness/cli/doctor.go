@@ -69,7 +69,8 @@ func (a *app) doctor(ctx context.Context, output string) error {
 		if ctx.Err() != nil { // the results of an interrupted check are unreliable
 			return &exit.Error{Code: exit.CodeAborted, Err: errors.New("interrupted before all checks finished")}
 		}
-		if all = append(all, found...); output == "text" { // print each result as soon as it is known
+		all = append(all, found...)
+		if output == "text" { // print each result as soon as it is known
 			a.printDiagnoses(found)
 		}
 	}

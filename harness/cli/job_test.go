@@ -92,7 +92,8 @@ func (y *jobFixture) expectEnd(c *command, code int, printed ...string) {
 		}
 	}
 	var jobs batchv1.JobList
-	if y.must(y.client.List(y.t.Context(), &jobs)); len(jobs.Items)+len(y.pods()) > 0 {
+	y.must(y.client.List(y.t.Context(), &jobs))
+	if len(jobs.Items)+len(y.pods()) > 0 {
 		y.t.Fatalf("%d Jobs and %d pods are left", len(jobs.Items), len(y.pods()))
 	}
 }
@@ -104,7 +105,8 @@ func (y *jobFixture) expectAllCells(c *command, cells int) {
 	y.must(json.Unmarshal([]byte(c.stdout.String()), &out))
 	seen := map[string]bool{}
 	for _, v := range out.Runs {
-		if seen[v.Cell] = true; !strings.HasPrefix(v.Cluster.Properties[recording.RunLocationKey], "pod reckon-") {
+		seen[v.Cell] = true
+		if !strings.HasPrefix(v.Cluster.Properties[recording.RunLocationKey], "pod reckon-") {
 			y.t.Errorf("%s ran in %q", v.Cell, v.Cluster.Properties[recording.RunLocationKey])
 		}
 	}
@@ -168,7 +170,8 @@ func (y *jobFixture) testLostPods() {
 		}
 	}
 	y.expectEnd(c, exit.CodePass, first[0].Name+" of shard 1 was deleted", first[1].Name+" of shard 2 was deleted")
-	if y.expectAllCells(c, 24); len(y.runDirs()) != before+24 {
+	y.expectAllCells(c, 24)
+	if len(y.runDirs()) != before+24 {
 		y.t.Errorf("%d runs were filed", len(y.runDirs())-before)
 	}
 	y.t.Log(c.stderrText())

@@ -382,7 +382,8 @@ func (s *shop) writes() []string {
 		if errors.Is(err, io.EOF) { // the last line may still be incomplete
 			return slices.Clone(s.written)
 		}
-		if s.audited += int64(len(line)); err == nil && !bytes.Contains(line, []byte(s.namespace+":reckon")) {
+		s.audited += int64(len(line))
+		if err == nil && !bytes.Contains(line, []byte(s.namespace+":reckon")) {
 			continue
 		}
 		var e struct {

@@ -113,7 +113,8 @@ func testRefusals(t *testing.T, th *liveCluster) {
 	refused := func(want string, args ...string) {
 		t.Helper()
 		c := s.start(args...)
-		if c.expectExit(6); !strings.Contains(c.stderrText(), want) || strings.Count(c.stderrText(), "\n") != 1 {
+		c.expectExit(6)
+		if !strings.Contains(c.stderrText(), want) || strings.Count(c.stderrText(), "\n") != 1 {
 			t.Errorf("%v: expected one line with %q:\n%s", args, want, c.stderrText())
 		}
 	}
@@ -183,7 +184,8 @@ func testKilled(t *testing.T, th *liveCluster, after int) {
 		}
 	}
 	again := s.start(append([]string{"run", "--plan", hash}, s.drillArgs("staged-rollback")...)...)
-	if again.expectExit(6); !strings.Contains(again.stderrText(), "`reckon clean --context stage`") {
+	again.expectExit(6)
+	if !strings.Contains(again.stderrText(), "`reckon clean --context stage`") {
 		t.Error(again.stderrText())
 	}
 	clean := s.start("clean")

@@ -42,7 +42,8 @@ func testEvictions(t *testing.T, th *liveCluster) {
 	s := th.newShop(t, "evict", manualPauseSteps)
 	expect := func(c *command, code int, want string) {
 		t.Helper()
-		if c.expectExit(code); !strings.Contains(c.stdout.String()+c.stderrText(), want) {
+		c.expectExit(code)
+		if !strings.Contains(c.stdout.String()+c.stderrText(), want) {
 			t.Errorf("expected %q:\n%s\n%s", want, c.stdout.String(), c.stderrText())
 		}
 	}

@@ -401,7 +401,8 @@ func TestRepetitions(t *testing.T) {
 	for _, dir := range p.runDirs() {
 		repetitions = append(repetitions, wantVerdict(t, dir, judge.Pass).Repetition)
 	}
-	if slices.Sort(repetitions); !slices.Equal(repetitions, []int{1, 2}) {
+	slices.Sort(repetitions)
+	if !slices.Equal(repetitions, []int{1, 2}) {
 		t.Errorf("repetitions %v", repetitions)
 	}
 	if raw, err := os.ReadFile(junit); err != nil || !strings.Contains(string(raw), `failures="0"`) {

@@ -189,7 +189,8 @@ func sharedEntries(all []scenario.Scenario, entriesOf func(scenario.Scenario) []
 	for _, s := range all {
 		for _, e := range entriesOf(s) {
 			e.value = ""
-			if uses[e]++; uses[e] > max(1, uses[best[e.name]]) {
+			uses[e]++
+			if uses[e] > max(1, uses[best[e.name]]) {
 				best[e.name] = e
 			}
 		}
@@ -207,7 +208,8 @@ func writeEntries(w io.Writer, kind string, entries, shared []referenceEntry) {
 	}
 	for _, e := range entries {
 		label := "`" + strings.TrimSuffix(e.name+"="+e.value, "=") + "`"
-		if e.value = ""; slices.Contains(shared, e) {
+		e.value = ""
+		if slices.Contains(shared, e) {
 			names = append(names, label)
 			continue
 		}

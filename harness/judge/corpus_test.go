@@ -580,7 +580,8 @@ func (p *parser) claim(c *corpusCase, line string) {
 		check := judge.StateTransitionCheck{SeriesNames: strings.Split(p.next("series"), ",")}
 		p.expect("rule")
 		check.ModelDescription = p.next("a rule")
-		if check.NewValidator = rules[check.ModelDescription]; check.NewValidator == nil {
+		check.NewValidator = rules[check.ModelDescription]
+		if check.NewValidator == nil {
 			p.fail("unknown rule %q", check.ModelDescription)
 		}
 		if p.accept("least") {

@@ -84,7 +84,8 @@ func matchChanges(from, to *series.Series, in series.Interval, within time.Durat
 		}
 		if !f.arrived && i > 0 && !out[i-1].arrived {
 			at, known := to.At(p.Time)
-			if f.already = known && at.Value == p.Value; f.already {
+			f.already = known && at.Value == p.Value
+			if f.already {
 				f.at = at
 			}
 		}

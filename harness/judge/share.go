@@ -223,7 +223,8 @@ func (c TrafficShareCheck) finding(all []segment) Finding {
 		if st.holds() {
 			continue
 		}
-		if off++; off == 1 {
+		off++
+		if off == 1 {
 			f.Status, f.Reason = StatusBroken, c.why(st, e)
 			f = f.at(series.Point{Time: st.from, SourceRef: st.point.SourceRef})
 			if st.stray != nil {

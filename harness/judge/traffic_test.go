@@ -154,7 +154,8 @@ func TestWeightAgreementMeasuresResponseLag(t *testing.T) {
 		perBin := int64(100)
 		set := rollout(t, rng, weights, perBin, func(w int) float64 {
 			at := i / int(perBin)
-			if i++; at < 20+lag {
+			i++
+			if at < 20+lag {
 				return float64(from) / 100
 			}
 			return float64(w) / 100

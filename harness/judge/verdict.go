@@ -297,7 +297,8 @@ func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 	bins := set.BinsWithin(g.TrafficClient, in)
 	late, most := 0, time.Duration(0)
 	for i := range bins {
-		if most = max(most, bins[i].MaxSendDelay()); !series.IsOnTime(bins, i) {
+		most = max(most, bins[i].MaxSendDelay())
+		if !series.IsOnTime(bins, i) {
 			late++
 		}
 	}

@@ -158,7 +158,8 @@ func (w *agreementEvaluator) finding() Finding {
 		if d.Explained {
 			continue
 		}
-		if unexplained++; unexplained == 1 {
+		unexplained++
+		if unexplained == 1 {
 			f.Status, f.DecidedAt = StatusBroken, &w.out[i].at.From
 			f.Reason = fmt.Sprintf("%s disagreed for %s, and the recording shows no cause", d.DisagreeingSources, seconds(d.at.To-d.at.From))
 		}

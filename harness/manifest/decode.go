@@ -25,7 +25,8 @@ func decode(text []byte) (value any, uniqueKeys bool, err error) {
 	if bounded.Size(len(text)) > maxDocumentSize {
 		return nil, false, errDocumentTooLarge
 	}
-	if uniqueKeys = yaml.UnmarshalStrict(text, &value) == nil; !uniqueKeys {
+	uniqueKeys = yaml.UnmarshalStrict(text, &value) == nil
+	if !uniqueKeys {
 		value = nil
 		if err := yaml.Unmarshal(text, &value); err != nil {
 			return nil, false, err

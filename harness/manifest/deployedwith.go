@@ -92,7 +92,8 @@ func mayMatch(service Object, podLabels []map[string]any) bool {
 			continue
 		}
 		text, isText := value.(string)
-		if matched = isText && slices.ContainsFunc(podLabels, func(of map[string]any) bool { return of[name] == text }); !matched {
+		matched = isText && slices.ContainsFunc(podLabels, func(of map[string]any) bool { return of[name] == text })
+		if !matched {
 			break
 		}
 	}

@@ -133,7 +133,8 @@ func misspelledKey(fields map[string]any) error {
 	for _, want := range objectKeys {
 		key := want
 		if _, isRight := fields[want]; !isRight {
-			if key = keyResembling(fields, want); key == "" {
+			key = keyResembling(fields, want)
+			if key == "" {
 				continue
 			}
 			wrong = &documentError{ProblemInvalid, fmt.Sprintf("unknown field %q, did you mean %q?", key, want)}

@@ -136,7 +136,8 @@ func (d document) headerOnly(namesOnly bool) document {
 	kind, within, hasVersion := "", false, false
 	for at := 0; at < len(d.text); {
 		line := firstLine(d.text[at:])
-		if at += len(line); line[0] != '#' {
+		at += len(line)
+		if line[0] != '#' {
 			field := topLevelKey(line)
 			if strings.HasPrefix(field, "item") { // a List, whatever its kind says
 				return d
@@ -171,7 +172,8 @@ func (f *file) parse() {
 		return
 	}
 	for _, d := range splitDocuments(text) {
-		if d = d.trimmed(); len(d.text) == 0 {
+		d = d.trimmed()
+		if len(d.text) == 0 {
 			continue
 		}
 		if d.text[0] == '{' || d.text[0] == '[' {

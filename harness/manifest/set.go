@@ -257,7 +257,8 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 	objects := lists.Filter(found.Objects, func(o Object) bool { return !isStatusAssertion(o) })
 	f.classify(objects, namespace)
 	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)
-	if f.indexWorkloads(objects, namespace); len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
+	f.indexWorkloads(objects, namespace)
+	if len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
 		return nil, NoWorkloadError{f.containsNo("Rollout, Deployment or StatefulSet")}
 	}
 	return f, nil

@@ -48,7 +48,8 @@ func ReadWorkloads(path, namespace string) (*Workloads, error) {
 	}
 	out := workloadsOf(found.Objects, namespace)
 	out.found = found
-	if out.Problems = append(found.Problems, out.Problems...); !slices.ContainsFunc(out.Objects, makesPods) {
+	out.Problems = append(found.Problems, out.Problems...)
+	if !slices.ContainsFunc(out.Objects, makesPods) {
 		return nil, fmt.Errorf("the manifests contain no Deployment, StatefulSet, DaemonSet, Job or CronJob%s",
 			(&Set{Problems: out.Problems}).firstProblem())
 	}

@@ -33,7 +33,8 @@ func TestExportedAPI(t *testing.T) {
 		var exported bytes.Buffer
 		for _, decl := range file.Decls {
 			if f, ok := decl.(*ast.FuncDecl); ok {
-				if f.Body = nil; f.Recv != nil && !ast.IsExported(receiverName(f)) {
+				f.Body = nil
+				if f.Recv != nil && !ast.IsExported(receiverName(f)) {
 					continue
 				}
 			}

@@ -219,7 +219,8 @@ func deleteAndWait(ctx context.Context, client metadata.Getter, matches func(met
 			if !matches(o) {
 				continue
 			}
-			if left = append(left, o.Name); o.DeletionTimestamp != nil {
+			left = append(left, o.Name)
+			if o.DeletionTimestamp != nil {
 				continue
 			}
 			if err := client.Namespace(o.Namespace).Delete(ctx, o.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {

@@ -157,7 +157,8 @@ func (r *Reader) Next() (Record, error) {
 		return Record{}, r.verifyTrailer(*l.Trailer)
 	}
 	r.hashLine(text)
-	if r.records++; r.records > maxRecords || r.bytes > maxBytes {
+	r.records++
+	if r.records > maxRecords || r.bytes > maxBytes {
 		return Record{}, ErrTooLarge
 	}
 	return l.Record, nil

@@ -249,7 +249,8 @@ type failing struct{ room int }
 var errFull = errors.New("no space left on device")
 
 func (f *failing) Write(p []byte) (int, error) {
-	if f.room -= len(p); f.room < 0 {
+	f.room -= len(p)
+	if f.room < 0 {
 		return 0, errFull
 	}
 	return len(p), nil

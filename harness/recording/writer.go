@@ -57,7 +57,8 @@ func (w *Writer) Append(f Record) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err == nil {
-		if w.err = w.append(&f); w.err == nil {
+		w.err = w.append(&f)
+		if w.err == nil {
 			w.records++
 		}
 	}

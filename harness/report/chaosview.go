@@ -101,7 +101,8 @@ func newCaseView(c chaos.Case) caseView {
 	v.Detail = run.Inconclusive + strings.Join(lists.Map(run.Differences, func(d chaos.Difference) string { return d.Summary }), "; ")
 	switch c.Result {
 	case chaos.Passed:
-		if v.Class = "good"; run.Seconds != nil {
+		v.Class = "good"
+		if run.Seconds != nil {
 			v.Text = FormatDuration(*run.Seconds)
 		}
 	case chaos.Failed:
@@ -109,7 +110,8 @@ func newCaseView(c chaos.Case) caseView {
 	case chaos.NotRun:
 		v.Text, v.Class = "not run", "skipped"
 	case chaos.Unconfirmed:
-		if v.Class = "invalid"; len(c.Runs) == 1 {
+		v.Class = "invalid"
+		if len(c.Runs) == 1 {
 			v.Detail += "; it was not rerun"
 		} else {
 			v.Detail += "; no rerun repeated this"

@@ -44,7 +44,8 @@ func WriteCheckText(w io.Writer, r *findings.Report, exitCode int, o TextOptions
 	}
 	var p *checkPage
 	for _, detail := range details {
-		if p = newCheckPage(v, exitCode, o, detail); p.fits() {
+		p = newCheckPage(v, exitCode, o, detail)
+		if p.fits() {
 			break
 		}
 	}

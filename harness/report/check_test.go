@@ -181,7 +181,8 @@ func TestCheckEndsWithScopeAndTotals(t *testing.T) {
 		r.Coverage.Kinds = c.kinds
 		for i, risk := range c.sources {
 			s := findings.UnrenderedSource{Location: findings.Location{File: fmt.Sprint(i)}, Cause: "it fails", Risk: risk}
-			if r.Coverage.Unrendered = append(r.Coverage.Unrendered, s); risk == broken {
+			r.Coverage.Unrendered = append(r.Coverage.Unrendered, s)
+			if risk == broken {
 				r.Add(s.Finding())
 			}
 		}

@@ -240,7 +240,8 @@ func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
 			}
 			r.text = fmt.Sprintf("%s (%s, such as %s).%s", first.Cause, count(len(same), "source"), example, remedy)
 		}
-		if out = append(out, r); each && len(same) > 1 {
+		out = append(out, r)
+		if each && len(same) > 1 {
 			out = append(out, lists.Map(same, func(s findings.UnrenderedSource) checkRemark { return checkRemark{text: sourceText(s)} })...)
 		}
 	}

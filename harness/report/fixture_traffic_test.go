@@ -108,7 +108,8 @@ func (tp *recordingBuilder) requests(rng *rand.Rand, from, to float64) {
 		slow := int64(0)
 		for range 30 {
 			us := int64(1000 * math.Exp(rng.NormFloat64()*0.8) * (1 + servedShare(sec)))
-			if slow++; slow == 30 {
+			slow++
+			if slow == 30 {
 				us *= 6
 			}
 			tr.Latency = append(tr.Latency, recording.Bucket{LowMicroseconds: recording.BucketLowerBound(us), Count: 1})

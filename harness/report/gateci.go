@@ -21,7 +21,8 @@ func WriteGateJUnit(w io.Writer, g GateResult) error {
 	add := func(name, message string, details []string, fails, isUndecided bool) {
 		c := junitCase{Name: Sanitize(name), Class: s.Name}
 		problem := &junitMessage{Message: Sanitize(message), Type: "gate", Text: strings.Join(lists.Map(details, Sanitize), "\n")}
-		switch s.Tests++; {
+		s.Tests++
+		switch {
 		case fails:
 			c.Failure, s.Failures = problem, s.Failures+1
 		case isUndecided:

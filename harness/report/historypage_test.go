@@ -65,7 +65,8 @@ func TestHistoryPageLeadsWithWhatNeedsAttention(t *testing.T) {
 		text := strings.Join(strings.Fields(plainText(t, page)), " ")
 		for _, want := range c.want {
 			var found bool
-			if _, text, found = strings.Cut(text, want); !found {
+			_, text, found = strings.Cut(text, want)
+			if !found {
 				t.Errorf("%s: %q is missing or out of order", name, want)
 				break
 			}

@@ -55,7 +55,8 @@ func (t *textWriter) printMeshFindings(m *meshView, limit, withFacts int) {
 				break
 			}
 			t.paragraph(indent+Sanitize(f.ID)+columnGap, f.Sentence())
-			if printed++; printed <= withFacts {
+			printed++
+			if printed <= withFacts {
 				t.printFacts(f)
 			}
 		}

@@ -76,7 +76,8 @@ func overviewOf(vs []judge.Verdict, missing int) overview {
 	if h.Word == WordSafe {
 		shown = "The first line describes "
 	}
-	if shown += worst.Cell; HasScriptedReadiness(worst) {
+	shown += worst.Cell
+	if HasScriptedReadiness(worst) {
 		shown += ", with " + scriptedReadinessLabel
 	}
 	out.details = append(out.details, shown+".")

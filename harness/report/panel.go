@@ -147,7 +147,8 @@ func (b *chartBuilder) panel(p judge.Panel) error {
 		if err != nil {
 			return err
 		}
-		if t.categories = p.Categories; len(t.categories) == 0 && t.series.Unit == judge.UnitYesNo {
+		t.categories = p.Categories
+		if len(t.categories) == 0 && t.series.Unit == judge.UnitYesNo {
 			t.categories = []string{"no", "yes"}
 		}
 		if out.Unit == "" && len(t.categories) == 0 {
@@ -376,7 +377,8 @@ func (b *chartBuilder) sparseArea(points []series.Point, y valueScale) string {
 		case p.Value.Num <= 0 && up:
 			d.WriteString("V" + zero)
 		}
-		if up = p.Value.Num > 0; up {
+		up = p.Value.Num > 0
+		if up {
 			d.WriteString("V" + px(y.y(p.Value.Num)) + "H" + permille(b.x.percent(b.end(points, i))))
 		}
 	}
@@ -451,7 +453,8 @@ func (b *chartBuilder) markDeviations(out *panel, t track, a alignment, y valueS
 		if a.match[i] >= 0 {
 			continue
 		}
-		if extra++; notes < maxNotes {
+		extra++
+		if notes < maxNotes {
 			notes++
 			b.note(out, p.Time, y.y(p.Value.Num), t.format(p.Value)+", not predicted", "departed")
 		}
@@ -495,7 +498,8 @@ func (b *chartBuilder) note(out *panel, t time.Duration, y float64, text, class 
 		if !slices.ContainsFunc(out.Notes, func(n note) bool { return math.Abs(n.x-x) < 30 && math.Abs(n.y-textY) < labelGap }) {
 			break
 		}
-		if textY += labelGap; textY > panelBottom {
+		textY += labelGap
+		if textY > panelBottom {
 			textY = panelTop
 		}
 	}

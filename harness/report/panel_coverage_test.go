@@ -27,7 +27,8 @@ func TestChartComparesOnlyPredictedMoves(t *testing.T) {
 		pods := track{line: judge.Line{Predicted: []float64{3}}, series: &series.Series{},
 			points: []series.Point{{Value: series.Value{Num: 3}}, {Time: 6 * time.Second, Value: series.Value{Num: 6}}}}
 		var got plotLine
-		if b.drawPrediction(&panel{}, &got, pods, b.scale([]track{pods})); got.Result != c.want {
+		b.drawPrediction(&panel{}, &got, pods, b.scale([]track{pods}))
+		if got.Result != c.want {
 			t.Errorf("%s: got %q, want %q", c.step, got.Result, c.want)
 		}
 	}

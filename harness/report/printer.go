@@ -32,7 +32,8 @@ func (p *Printer) PrintHeadline(label, sentence string, details ...string) {
 
 // PrintParagraph writes lead and then a paragraph with a hanging indent.
 func (p *Printer) PrintParagraph(lead, text string) {
-	if text = Sanitize(text); utf8.RuneCountInString(lead+text) <= p.t.o.Width {
+	text = Sanitize(text)
+	if utf8.RuneCountInString(lead+text) <= p.t.o.Width {
 		p.t.print("%s%s\n", lead, text)
 		return
 	}

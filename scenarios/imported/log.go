@@ -193,7 +193,8 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	for _, p := range points {
 		observed = append(observed, int(p.Value.Num))
 		i := slices.Index(rest, int(p.Value.Num))
-		if rest = rest[i+1:]; i < 0 && f.Status == judge.StatusHeld {
+		rest = rest[i+1:]
+		if i < 0 && f.Status == judge.StatusHeld {
 			f.Status, f.DecidedAt, f.Reason = judge.StatusBroken, &p.Time,
 				fmt.Sprintf("the manifest cannot produce the weights %s; check that it is the one that was deployed at the time",
 					workload.FormatSequence(observed))

@@ -203,7 +203,8 @@ func (p *Proxy) touch(r *request) bool {
 			return false
 		}
 		_, _ = io.Copy(io.Discard, response.Body)
-		if response.Body.Close(); response.StatusCode != http.StatusOK {
+		response.Body.Close()
+		if response.StatusCode != http.StatusOK {
 			return false
 		}
 	}
@@ -235,7 +236,8 @@ func (p *Proxy) recordWrite(r *request, response *http.Response, err error) (*ht
 // hold blocks until a Hold is released.
 func (p *Proxy) hold(r *request, f *injection) {
 	p.mu.Lock()
-	if f.holding = slices.Contains(p.faults, f); f.holding {
+	f.holding = slices.Contains(p.faults, f)
+	if f.holding {
 		f.RecordEffect("held the controller after %s", r)
 	}
 	p.mu.Unlock()

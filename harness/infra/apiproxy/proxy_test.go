@@ -218,7 +218,8 @@ func TestALaggingWatchKeepsTheOrder(t *testing.T) {
 				f.inject(Fault{Type: LaggingWatch, Resource: "services", Duration: time.Hour})
 				log := f.inject(Fault{Type: LaggingWatch, Resource: "pods", Duration: time.Hour, At: at})
 				first := 2
-				if f.must(f.update()); at == secondUpdate {
+				f.must(f.update())
+				if at == secondUpdate {
 					expectEvent(2)
 					first++
 				}

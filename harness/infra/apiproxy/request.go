@@ -34,7 +34,8 @@ func parseRequest(in *http.Request) *request {
 	if prefix == 0 || len(parts) <= prefix {
 		return r
 	}
-	if parts = parts[prefix:]; len(parts) > 2 && parts[0] == "namespaces" {
+	parts = parts[prefix:]
+	if len(parts) > 2 && parts[0] == "namespaces" {
 		r.namespace, parts = parts[1], parts[2:]
 	}
 	parts = append(parts, "", "")

@@ -75,7 +75,8 @@ func (p *Proxy) watch(r *request) (*http.Response, error) {
 func (w *watchStream) receive(in *bufio.Reader) {
 	for {
 		var e event
-		if e.frame, e.err = w.encoding.readFrame(in); e.err == nil {
+		e.frame, e.err = w.encoding.readFrame(in)
+		if e.err == nil {
 			w.schedule(&e)
 		}
 		select {

@@ -138,7 +138,8 @@ func withTargetLabels(own labels, namespace, pod string, podLabels labels) label
 	out := labels{}
 	for name, value := range podLabels {
 		// Prometheus 2 rejects a name that starts with a digit. max makes a collision deterministic.
-		if name = invalidLabelCharacter.ReplaceAllString(name, "_"); labelName.MatchString(name) {
+		name = invalidLabelCharacter.ReplaceAllString(name, "_")
+		if labelName.MatchString(name) {
 			out[name] = max(out[name], value)
 		}
 	}

@@ -163,7 +163,8 @@ func parseResponse(body []byte) (values []string, message string) {
 	var scalar sample
 	if json.Unmarshal(response.Data.Result, &list) == nil {
 		for _, s := range list {
-			if samples = append(samples, s.Values...); s.Value != nil {
+			samples = append(samples, s.Values...)
+			if s.Value != nil {
 				samples = append(samples, *s.Value)
 			}
 		}

@@ -126,7 +126,8 @@ func (m Metric) family(namespace string) *family {
 	out.labels = func(f recording.RequestFlow) labels {
 		l, replacer := labels{}, placeholders(namespace, f)
 		for name, value := range m.Labels {
-			if value = replacer.Replace(value); value != "" {
+			value = replacer.Replace(value)
+			if value != "" {
 				l[name] = value
 			}
 		}

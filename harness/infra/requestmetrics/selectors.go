@@ -111,7 +111,8 @@ func explainMismatch(s promql.Selector, candidates []candidate) string {
 		matching := func(all []candidate) []candidate {
 			return lists.Filter(all, func(c candidate) bool { return slices.ContainsFunc(c.values(m.Label), m.Matches) })
 		}
-		switch candidates = matching(candidates); {
+		candidates = matching(candidates)
+		switch {
 		case len(candidates) > 0 && m.Label == promql.NameLabel:
 			ofMetric = candidates
 		case len(candidates) > 0:

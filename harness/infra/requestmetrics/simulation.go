@@ -101,7 +101,8 @@ func (s *simulation) advanceTo(t time.Duration) {
 				s.due[key].count += n
 			}
 		}
-		if s.now = next; next == scrapeAt {
+		s.now = next
+		if next == scrapeAt {
 			s.countRequests()
 			s.scrape()
 		}
@@ -191,7 +192,8 @@ func (s *simulation) scrape() {
 		}
 		if t.series == nil || !maps.Equal(podLabels, t.podLabels) {
 			exported := t.labels
-			if t.podLabels = podLabels; key.family.isInPod {
+			t.podLabels = podLabels
+			if key.family.isInPod {
 				exported = withTargetLabels(t.labels, s.namespace, key.pod, podLabels)
 			}
 			if string(encodeLabels(exported)) != string(encodeLabels(t.exported)) {

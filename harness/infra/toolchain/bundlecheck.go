@@ -96,7 +96,8 @@ func checkBundle(ctx context.Context, r io.Reader) error {
 			e.sizes[name] = h.Size
 			return nil
 		}
-		if manifestBytes += h.Size; manifestBytes > maxManifestSize {
+		manifestBytes += h.Size
+		if manifestBytes > maxManifestSize {
 			return fmt.Errorf("%w: its manifests exceed the limit of %d MiB", ErrInvalidBundle, maxManifestSize>>20)
 		}
 		raw, err := io.ReadAll(content)

@@ -126,7 +126,8 @@ func TestRetryWaits(t *testing.T) {
 			var waits []string
 			m := newProgressReporter(progressFunc(func(e BuildEvent) {
 				_, wait, _ := strings.Cut(e.CurrentItem, "retrying in ")
-				if waits = append(waits, wait); len(waits) == len(c.want) {
+				waits = append(waits, wait)
+				if len(waits) == len(c.want) {
 					cancel()
 				}
 			}), "widget", "v1.0.0")

@@ -82,7 +82,8 @@ func (g *goCommand) version(ctx context.Context) (string, error) {
 	}
 	if b, err := os.ReadFile(filepath.Join(root, "VERSION")); err == nil {
 		line, _, _ := strings.Cut(string(b), "\n")
-		if line = strings.TrimSpace(line); strings.HasPrefix(line, "go1.") {
+		line = strings.TrimSpace(line)
+		if strings.HasPrefix(line, "go1.") {
 			return line, nil
 		}
 	}
@@ -165,7 +166,8 @@ func (w *lineWriter) add(line string) {
 	if w.take != nil && w.take(line) {
 		return
 	}
-	if w.kept = append(w.kept, line); len(w.kept) > tailLines {
+	w.kept = append(w.kept, line)
+	if len(w.kept) > tailLines {
 		w.kept = w.kept[1:]
 	}
 }

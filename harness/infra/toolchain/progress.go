@@ -108,7 +108,8 @@ func (m *progressReporter) compile(line string) bool {
 	m.begun++
 	m.send(PhaseCompile, m.begun, m.total, line)
 	if m.mains[line] {
-		if delete(m.mains, line); len(m.mains) == 0 {
+		delete(m.mains, line)
+		if len(m.mains) == 0 {
 			m.phase(PhaseLink)
 		}
 	} else if m.begun == m.total {

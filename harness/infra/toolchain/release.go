@@ -131,7 +131,8 @@ func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work 
 	}
 	archive := filepath.Join(work, path.Base(url))
 	unpack := func(archive string) error { return fromArchive(archive, in, to) }
-	if digest = seen[url]; digest != "" {
+	digest = seen[url]
+	if digest != "" {
 		return url, digest, unpack(archive)
 	}
 	digest, err = f.file(ctx, url, s.sums(url, name), archive, unpack)

@@ -91,7 +91,8 @@ func (c *Client) intern(typ recording.XDSType, name string, body []byte) (*resou
 	canonical := digest{typ, sha256.Sum256(body)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if r = c.known[canonical]; r == nil {
+	r = c.known[canonical]
+	if r == nil {
 		c.resources++
 		r = &resource{id: c.resources, refs: refs}
 		c.known[canonical] = r

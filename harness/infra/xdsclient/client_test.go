@@ -148,7 +148,8 @@ func TestCanonicalFormIgnoresMapOrder(t *testing.T) {
 		if err != nil || proto.Unmarshal(body, got) != nil || !cmp.Equal(want, got, protocmp.Transform()) {
 			t.Fatalf("the listener changed to %v: %v", got, err)
 		}
-		if slices.Sort(refs); !slices.Equal(refs, []string{"extension wasm", "route 80"}) {
+		slices.Sort(refs)
+		if !slices.Equal(refs, []string{"extension wasm", "route 80"}) {
 			t.Errorf("got the references %q", refs)
 		}
 		if first != nil && !bytes.Equal(first, body) {

@@ -66,7 +66,8 @@ func (c *Client) Connect(spec recording.XDSProxy, node *core.Node) (*Proxy, erro
 	}
 	c.streams.Go(func() {
 		err := fmt.Errorf("the xDS stream of proxy %s ended: %w", p.name, c.stream(p.out, p.handle))
-		if end(err); c.ctx.Err() == nil {
+		end(err)
+		if c.ctx.Err() == nil {
 			c.cfg.OnFailure(err)
 		}
 	})
@@ -111,7 +112,8 @@ func (p *Proxy) apply(typ recording.XDSType, r response) (*recording.XDSResponse
 	for _, name := range r.removed {
 		if config[name] != nil {
 			update.Removed = append(update.Removed, name)
-			if config[name] = nil; isWildcard {
+			config[name] = nil
+			if isWildcard {
 				delete(config, name)
 			}
 		}

@@ -97,7 +97,8 @@ func TestSearchFindsFirstDifference(t *testing.T) {
 		untold := make([]bool, n)
 		skips := 0
 		for i := 1; i < n-1; i++ {
-			if untold[i] = rapid.IntRange(0, 3).Draw(t, "skip") == 0; untold[i] {
+			untold[i] = rapid.IntRange(0, 3).Draw(t, "skip") == 0
+			if untold[i] {
 				skips++
 			}
 		}

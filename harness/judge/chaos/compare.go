@@ -68,7 +68,8 @@ func compare(undisturbed []Run, run Run, point Write) Comparison {
 		out.Inconclusive = err.Error()
 		return out
 	}
-	if out.Inconclusive = cmp.Or(run.unusableReason(), strings.Join(run.Verdict.IneffectiveFaults(), "; ")); out.Inconclusive != "" {
+	out.Inconclusive = cmp.Or(run.unusableReason(), strings.Join(run.Verdict.IneffectiveFaults(), "; "))
+	if out.Inconclusive != "" {
 		return out
 	}
 	if len(run.Verdict.Faults) == 0 {
@@ -94,7 +95,8 @@ func compare(undisturbed []Run, run Run, point Write) Comparison {
 	if differs {
 		worse = slices.Insert(slices.DeleteFunc(worse, func(g Difference) bool { return g.Guard == stuckGuard }), 0, d)
 	}
-	switch out.Differences = worse; {
+	out.Differences = worse
+	switch {
 	case len(worse) > 0:
 	case len(pairs) < len(script):
 		out.Inconclusive = fmt.Sprintf("the run ended before move %d", script[len(pairs)].number)

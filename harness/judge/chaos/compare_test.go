@@ -217,7 +217,8 @@ func TestTheProxyMoveIsNotCounted(t *testing.T) {
 	}
 	r.insertMove("2: update", "1: "+chaos.ProxyMove)
 	var s chaos.Sweep
-	if s.Finish([]chaos.Run{readRun(t, r.Recording, judge.Verdict{})}); s.Moves[0] != (chaos.MoveTime{Number: 1, Move: "update"}) {
+	s.Finish([]chaos.Run{readRun(t, r.Recording, judge.Verdict{})})
+	if s.Moves[0] != (chaos.MoveTime{Number: 1, Move: "update"}) {
 		t.Errorf("got %+v", s.Moves)
 	}
 }

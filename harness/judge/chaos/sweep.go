@@ -172,7 +172,8 @@ func (s *Sweep) Finish(undisturbed []Run) {
 	for i := range s.Cases {
 		c := &s.Cases[i]
 		c.Result = cmp.Or(c.Result, NotRun)
-		if s.Counts[c.Result]++; c.Result == Failed {
+		s.Counts[c.Result]++
+		if c.Result == Failed {
 			failed = append(failed, i)
 		}
 	}

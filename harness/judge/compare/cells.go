@@ -41,7 +41,8 @@ func group(side string, runs []JudgedRun, named func(recording.Header) string) (
 	for _, r := range runs {
 		name := nameOf(r)
 		key := strings.Join([]string{name.Scenario, name.Provider, string(recording.ParamsWithoutNotes(name.Params))}, "\x00")
-		if name.Cell = named(r.Header); name.Cell != unversionedName(r.Header) {
+		name.Cell = named(r.Header)
+		if name.Cell != unversionedName(r.Header) {
 			key += "\x00" + name.Cell
 		}
 		g := find(out, key)

@@ -323,7 +323,8 @@ func (c *Comparison) testSignificance() {
 		c.Cells[i].partitionDifferences()
 		unsettled += len(c.Cells[i].UnconfirmedDifferences)
 	}
-	if c.StatisticalTestCount = len(tested); unsettled > 0 {
+	c.StatisticalTestCount = len(tested)
+	if unsettled > 0 {
 		c.RunsNeeded = stats.MinSampleSize(c.SignificanceLevel * float64(parted) / float64(c.StatisticalTestCount))
 	}
 }

@@ -176,7 +176,8 @@ func (h *trajectoryComparer) attributeOrderToModel(d *Difference) {
 			continue
 		}
 		of := Difference{series: []string{d.series[0], other}}
-		if h.attributeToModel(&of); of.Evidence != "" {
+		h.attributeToModel(&of)
+		if of.Evidence != "" {
 			d.Evidence, d.PredictedByModels = of.Evidence, of.PredictedByModels
 			return
 		}

@@ -81,7 +81,8 @@ func Acceptances(text string) iter.Seq2[string, string] {
 		for one := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ';' || r == '\n' }) {
 			ids, reason, _ := strings.Cut(one, ":")
 			for id := range strings.SplitSeq(ids, ",") {
-				if id = strings.TrimSpace(id); id != "" && !yield(id, strings.TrimSpace(reason)) {
+				id = strings.TrimSpace(id)
+				if id != "" && !yield(id, strings.TrimSpace(reason)) {
 					return
 				}
 			}

@@ -33,7 +33,8 @@ func TestCompareWithOneKnownFinding(t *testing.T) {
 		for _, f := range c.now {
 			now.Add(f)
 		}
-		if now.Compare(was, "old", "new"); len(now.Diff.Added) != c.added || len(now.Diff.Resolved) != c.resolved {
+		now.Compare(was, "old", "new")
+		if len(now.Diff.Added) != c.added || len(now.Diff.Resolved) != c.resolved {
 			t.Errorf("%s: %d added and %d resolved, want %d and %d", name, len(now.Diff.Added), len(now.Diff.Resolved), c.added, c.resolved)
 		}
 	}

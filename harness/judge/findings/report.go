@@ -109,7 +109,8 @@ func (r *Report) Accept(reason func(Finding) string) { r.Findings = r.acceptFrom
 // acceptFrom returns the findings of a list that are not accepted.
 func (r *Report) acceptFrom(list []Finding, reason func(Finding) string) []Finding {
 	return slices.DeleteFunc(list, func(f Finding) bool {
-		if f.AcceptReason = reason(f); f.AcceptReason == "" {
+		f.AcceptReason = reason(f)
+		if f.AcceptReason == "" {
 			return false
 		}
 		r.AcceptedFindings = append(r.AcceptedFindings, f)

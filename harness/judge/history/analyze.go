@@ -97,7 +97,8 @@ func groupNights(records []*Record) []Night {
 	for i := range nights {
 		date := nights[i].Began.Format(time.DateOnly)
 		nights[i].Label = date
-		if perDate[date]++; perDate[date] > 1 {
+		perDate[date]++
+		if perDate[date] > 1 {
 			nights[i].Label = fmt.Sprintf("%s #%d", date, perDate[date])
 		}
 	}

@@ -126,7 +126,8 @@ func (t *trend) advance(i int, tests fisherCache) {
 		t.streak = i
 	}
 	t.countFlips()
-	if t.isNewlyConfirmed = t.streak > t.settled && (t.hasDeparted() || t.isFlaky) && t.isStreakConfirmed(tests); t.isNewlyConfirmed {
+	t.isNewlyConfirmed = t.streak > t.settled && (t.hasDeparted() || t.isFlaky) && t.isStreakConfirmed(tests)
+	if t.isNewlyConfirmed {
 		t.settled = t.streak
 		t.countFlips()
 	}

@@ -137,7 +137,8 @@ func fieldLabel(path string) string {
 		if m[2] == "" {
 			return "the configuration of " + name
 		}
-		if path = m[2]; !strings.HasSuffix(name, "http_connection_manager") && name != "HttpProtocolOptions" {
+		path = m[2]
+		if !strings.HasSuffix(name, "http_connection_manager") && name != "HttpProtocolOptions" {
 			suffix = " of " + name
 		}
 	}

@@ -126,7 +126,8 @@ func difference(a, b []any) []any {
 	var out []any
 	for _, item := range a {
 		key := text(item)
-		if counts[key]--; counts[key] < 0 {
+		counts[key]--
+		if counts[key] < 0 {
 			out = append(out, item)
 		}
 	}

@@ -81,7 +81,8 @@ func (w *walker) compareFields(p position, before, after any) {
 	skip := map[string]bool{wasmVersion: true}
 	var desc protoreflect.MessageDescriptor
 	if m, ok := before.(*message); ok {
-		if desc = m.desc; desc == nil && p.unknownType == "" {
+		desc = m.desc
+		if desc == nil && p.unknownType == "" {
 			p.unknownType = typeName(m.typeURL)
 		}
 	}

@@ -120,7 +120,8 @@ func (c *comparison) run(opts Options) error {
 		if f.Change != nil && f.Class == Breaking {
 			f.ID = narrowID(f)
 		}
-		if f.Cause = edits.causeOf(f); f.Cause == "" {
+		f.Cause = edits.causeOf(f)
+		if f.Cause == "" {
 			f.Known = mesh.explain(f, opts)
 		}
 		r.Findings = append(r.Findings, f)
@@ -154,7 +155,8 @@ func (c *comparison) checkProxies(sameIstiod bool) {
 	}
 	report(unpaired, without(before, after), "that only the old side has, which were not compared")
 	report(unpaired, without(after, before), "that only the new side has, which were not compared")
-	if r.Proxies = lists.Count(before, c.isCompared); r.Proxies == 0 {
+	r.Proxies = lists.Count(before, c.isCompared)
+	if r.Proxies == 0 {
 		r.Missing = append(r.Missing, "no proxy has a configuration on both sides")
 	}
 }

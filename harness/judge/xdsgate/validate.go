@@ -137,7 +137,8 @@ func (s *inspection) check(m proto.Message) {
 		seen := map[string]bool{}
 		for _, host := range m.GetVirtualHosts() {
 			for _, domain := range host.GetDomains() {
-				if domain = strings.ToLower(domain); seen[domain] {
+				domain = strings.ToLower(domain)
+				if seen[domain] {
 					s.addDefect(ruleDuplicateDomain, "lists the domain %s more than once", domain)
 				}
 				seen[domain] = true

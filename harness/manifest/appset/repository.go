@@ -76,7 +76,8 @@ func (q gitQuery) run(r *Repository, budget *bounded.Size) gitResult {
 	for _, name := range out.Paths {
 		name = path.Join(r.root, name)
 		text, err := r.fs.ReadFile(name, maxGitFileSize)
-		if *budget -= bounded.Size(len(text)); *budget < 0 {
+		*budget -= bounded.Size(len(text))
+		if *budget < 0 {
 			err = fmt.Errorf("the files of its Git generators are larger than the limit of %s", maxGitFilesSize)
 		}
 		if err != nil {

@@ -72,7 +72,8 @@ func closingBrace(text string) int {
 		if text[i] == '{' && text[i-1] == '$' {
 			open++
 		} else if text[i] == '}' {
-			if open--; open == 0 {
+			open--
+			if open == 0 {
 				return i
 			}
 		}
@@ -104,7 +105,8 @@ func (e *expander) evaluate(text string, depth int) (string, error) {
 	if !isSet {
 		value = e.unset(name)
 	}
-	if e.work += (1 + len(value)) * (1 + len(argument)); e.work > maxWork {
+	e.work += (1 + len(value)) * (1 + len(argument))
+	if e.work > maxWork {
 		return "", errTooLarge
 	}
 	if m[1] != "" {

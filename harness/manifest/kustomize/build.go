@@ -123,7 +123,8 @@ func build(job Job, a *annotator) (out []Resource, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: %w", r.GetKind(), r.GetName(), err)
 		}
-		if size += len(one.JSON); size > maxOutput {
+		size += len(one.JSON)
+		if size > maxOutput {
 			return nil, fmt.Errorf("its output is larger than the limit of %d MiB", maxOutput>>20)
 		}
 		out = append(out, one)

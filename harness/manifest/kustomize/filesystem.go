@@ -33,7 +33,8 @@ func (f fileSystem) Exists(name string) bool {
 }
 
 func (f fileSystem) CleanedAbs(name string) (filesys.ConfirmedDir, string, error) {
-	switch name = path.Clean(name); {
+	name = path.Clean(name)
+	switch {
 	case f.IsDir(name):
 		return filesys.ConfirmedDir(name), "", nil
 	case f.Exists(name):

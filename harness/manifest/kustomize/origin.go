@@ -40,7 +40,8 @@ func (a *annotator) annotated(name string, text []byte, isChartOutput bool) []by
 		documents[i] = annotate(document, name, isChartOutput)
 	}
 	out := []byte(strings.Join(documents, "---\n"))
-	if a.size += len(text) + len(out); a.cache == nil || a.size > maxCachedBytes {
+	a.size += len(text) + len(out)
+	if a.cache == nil || a.size > maxCachedBytes {
 		a.cache, a.size = map[string]annotatedFile{}, len(text)+len(out)
 	}
 	a.cache[name] = annotatedFile{text, out}
@@ -59,7 +60,8 @@ func annotate(document, file string, isChartOutput bool) string {
 			return document
 		}
 		annotations := node.GetAnnotations()
-		if annotations[fileAnnotation] = file; isChartOutput {
+		annotations[fileAnnotation] = file
+		if isChartOutput {
 			annotations[konfig.HelmGeneratedAnnotation] = "true"
 		}
 		if node.SetAnnotations(annotations) != nil {

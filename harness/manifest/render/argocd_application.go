@@ -106,13 +106,15 @@ func (a *argoState) isNew(o manifest.Object) bool {
 // label returns a unique value for Object.DeployedAs. Environments often reuse an Application's name.
 func (a *argoState) label(o manifest.Object) string {
 	label := o.String()
-	if a.labels[label]++; a.labels[label] > 1 {
+	a.labels[label]++
+	if a.labels[label] > 1 {
 		parent := o.DeployedAs
 		if parent == "" || o.IsPlainManifest {
 			parent = o.File
 		}
 		label += " in " + parent
-		if a.labels[label]++; a.labels[label] > 1 {
+		a.labels[label]++
+		if a.labels[label] > 1 {
 			label += fmt.Sprintf(" (%d)", a.labels[label])
 		}
 	}
@@ -294,8 +296,10 @@ func (p *planner) locateSource(d *appSource) error {
 			return &sourceError{causeRemoteChart, fmt.Sprintf("chart %s from %s is not in this repository",
 				cmp.Or(d.Chart, path.Base(address)), address), []string{"chart"}}
 		}
-		if d.repository = (repository{root: dir, mapped: true}); d.Chart != "" {
-			if d.dir = dir; !p.charts.isChart(dir) {
+		d.repository = (repository{root: dir, mapped: true})
+		if d.Chart != "" {
+			d.dir = dir
+			if !p.charts.isChart(dir) {
 				return atField(fmt.Errorf("--repo maps chart %s to %s, which has no %s", d.Chart, dir, chartFile), "chart")
 			}
 			return nil

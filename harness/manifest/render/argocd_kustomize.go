@@ -100,7 +100,8 @@ func parseImageOverride(text string) types.Image {
 	if colon := strings.LastIndex(image, ":"); colon > strings.LastIndex(image, "/") {
 		image, out.NewTag = image[:colon], image[colon+1:]
 	}
-	if out.Name = image; renamed {
+	out.Name = image
+	if renamed {
 		out.Name, out.NewName = old, image
 	}
 	return out

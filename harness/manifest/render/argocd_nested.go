@@ -179,7 +179,8 @@ func (s *Result) originInParent(r *rendering, at Origin) Origin {
 	out := at
 	for _, v := range slices.Backward(sources) {
 		before := search.bestScore
-		if search.visit(v.content, nil, false); search.bestScore > before {
+		search.visit(v.content, nil, false)
+		if search.bestScore > before {
 			field := slices.Concat(search.best, search.field)
 			out = v.from.origin(v.find(field...).Line, field)
 		}

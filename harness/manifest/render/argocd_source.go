@@ -175,7 +175,8 @@ func (d *appSource) applyOverrides(repo *repofs.FS, replaced replacedFiles) erro
 			err = yaml.Unmarshal(text, &layer.content)
 			respellForceString(layer.content)
 		}
-		if d.layers = append(d.layers, layer); err == nil {
+		d.layers = append(d.layers, layer)
+		if err == nil {
 			err = d.decode()
 		}
 		if err != nil {

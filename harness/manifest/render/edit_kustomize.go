@@ -58,7 +58,8 @@ func (s *Result) breaksSibling(o manifest.Object, changes []fileChange, files re
 		if _, err := s.renderAgain(s.index().byUnit[name][0], files); err != nil {
 			return true
 		}
-		if builds++; builds == maxSiblingBuilds {
+		builds++
+		if builds == maxSiblingBuilds {
 			break
 		}
 	}

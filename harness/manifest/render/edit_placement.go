@@ -37,7 +37,8 @@ func (s *Result) placements(e Edit) []placement {
 		}
 	}
 	at := s.FieldOrigin(e.Object, e.Field)
-	if add(e, s.changesAt(at, e)); s.isPlain(e.Object) {
+	add(e, s.changesAt(at, e))
+	if s.isPlain(e.Object) {
 		return out
 	}
 	if e.Op == yamledit.Delete && !endsWithIndex(e.change().Path) {
@@ -78,7 +79,8 @@ func (s *Result) changesAt(at Origin, e Edit) []fileChange {
 		switch item, name, ok := valueHolder(f); {
 		case !ok:
 		case e.Op == yamledit.Delete && name != want.Path[len(want.Path)-1]:
-			if add(sameValue, nil, item); leafCount(f.Value) == 1 {
+			add(sameValue, nil, item)
+			if leafCount(f.Value) == 1 {
 				continue // the item is not valid without its value
 			}
 		case e.Op == yamledit.Delete:

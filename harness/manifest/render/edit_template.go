@@ -95,7 +95,8 @@ func maskTemplate(template []byte, line int) []byte {
 	for text := range bytes.Lines(out) {
 		content := bytes.TrimSpace(text)
 		depth, hasDash := len(text)-len(bytes.TrimLeft(text, " ")), bytes.HasPrefix(content, []byte("- "))
-		if number++; number == line {
+		number++
+		if number == line {
 			indent, inside, isItem = depth, true, hasDash
 		} else if len(content) > 0 && content[0] != '#' {
 			inside = inside && (depth > indent || depth == indent && hasDash && !isItem)

@@ -109,7 +109,8 @@ func (t *patchSearch) try(changes []fileChange, effects []Edit) (Patch, error) {
 		return Patch{}, err
 	}
 	want, err := ApplyEdits(effects)
-	if t.renders++; err != nil || t.renders > maxRendersPerPatch {
+	t.renders++
+	if err != nil || t.renders > maxRendersPerPatch {
 		return Patch{}, errNoPatch
 	}
 	out := Patch{Objects: EditedObjects{}}

@@ -193,7 +193,8 @@ func (p *planner) clusterOf(o manifest.Object) string {
 
 // fluxLabel names a Flux object together with its cluster.
 func (p *planner) fluxLabel(o manifest.Object) (label, cluster string) {
-	if cluster = p.clusterOf(o); path.Base(cluster) == "flux-system" {
+	cluster = p.clusterOf(o)
+	if path.Base(cluster) == "flux-system" {
 		cluster = path.Dir(cluster)
 	}
 	if cluster == "." {
@@ -205,7 +206,8 @@ func (p *planner) fluxLabel(o manifest.Object) (label, cluster string) {
 // fluxIdentity records that a Flux object is rendered, and returns the identity of its unit.
 func (p *planner) fluxIdentity(o manifest.Object, namespace string) identity {
 	label, cluster := p.fluxLabel(o)
-	if p.flux.labels[label]++; p.flux.labels[label] > 1 {
+	p.flux.labels[label]++
+	if p.flux.labels[label] > 1 {
 		label += fmt.Sprintf(" (%d)", p.flux.labels[label])
 	}
 	p.flux.units[label] = &fluxUnit{o, cluster}

@@ -59,7 +59,8 @@ func (e fluxEdits) appendTo(k *types.Kustomization) {
 
 // kustomizationDir returns the spec of a Flux Kustomization and the directory that it builds.
 func (p *planner) kustomizationDir(o manifest.Object) (spec fluxKustomization, dir string, failed *sourceError) {
-	if failed = decodeSpec(o, &spec); failed != nil {
+	failed = decodeSpec(o, &spec)
+	if failed != nil {
 		return spec, "", failed
 	}
 	if spec.SourceRef.Kind == "" {
@@ -78,14 +79,16 @@ func (p *planner) planFluxKustomization(o manifest.Object) *sourceError {
 	req := kustomizeRequest{dir: dir, declaredBy: &o, editsAt: []string{"spec"},
 		edits: types.Kustomization{Namespace: spec.TargetNamespace, NamePrefix: spec.NamePrefix, NameSuffix: spec.NameSuffix}}
 	spec.appendTo(&req.edits)
-	if req.edits.Components = spec.Components; spec.IgnoreMissingComponents {
+	req.edits.Components = spec.Components
+	if spec.IgnoreMissingComponents {
 		req.edits.Components = p.existingComponents(dir, spec.Components)
 	}
 	if labels := spec.CommonMetadata.Labels; len(labels) > 0 {
 		req.edits.Labels = []types.Label{{Pairs: labels}}
 	}
 	if !p.isKustomization(dir) {
-		if req.edits.Resources = p.generatedResources(dir, "."); len(req.edits.Resources)+len(req.edits.Components) == 0 {
+		req.edits.Resources = p.generatedResources(dir, ".")
+		if len(req.edits.Resources)+len(req.edits.Components) == 0 {
 			return nil
 		}
 	}

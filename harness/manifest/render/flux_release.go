@@ -103,7 +103,8 @@ func (h helmRelease) releaseName(name string) string {
 	if h.TargetNamespace != "" {
 		name = h.TargetNamespace + "-" + name
 	}
-	if name = cmp.Or(h.ReleaseName, name); len(name) > 53 {
+	name = cmp.Or(h.ReleaseName, name)
+	if len(name) > 53 {
 		return fmt.Sprintf("%s-%.6x", name[:40], sha256.Sum256([]byte(name)))
 	}
 	return name
@@ -115,7 +116,8 @@ func (p *planner) addFluxChart(o manifest.Object, spec helmRelease, r *rendering
 	if ref := spec.ChartRef; ref != nil {
 		want, field = fluxChart{SourceRef: *ref}, "spec.chartRef"
 		if declared := p.fluxLookup(o, *ref); declared != nil && ref.Kind == "HelmChart" {
-			if from = *declared; decodeSpec(from, &want) != nil {
+			from = *declared
+			if decodeSpec(from, &want) != nil {
 				return causeInvalidSource.errorAt(field, "%s is not valid", from)
 			}
 		}
@@ -125,7 +127,8 @@ func (p *planner) addFluxChart(o manifest.Object, spec helmRelease, r *rendering
 		return failed
 	}
 	p.claimChart(dir)
-	if r.chart = p.charts.load(dir); r.chart.err != nil {
+	r.chart = p.charts.load(dir)
+	if r.chart.err != nil {
 		return causeInvalidChart.errorAt(field, "%s: %s", dir, oneLine(r.chart.err))
 	}
 	files := want.ValuesFiles

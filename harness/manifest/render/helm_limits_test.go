@@ -143,7 +143,8 @@ func TestUsageOfAllReleasesIsLimited(t *testing.T) {
 		if err := u.err(); err != nil {
 			t.Errorf("at the limit: %v", err)
 		}
-		if add(&u); u.err() == nil || !strings.Contains(u.err().Error(), want) {
+		add(&u)
+		if u.err() == nil || !strings.Contains(u.err().Error(), want) {
 			t.Errorf("above the limit: got %v, want %s", u.err(), want)
 		}
 	}

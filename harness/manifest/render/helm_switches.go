@@ -84,7 +84,8 @@ func findRolloutSwitch(templates []*common.File) (rolloutSwitch, bool) {
 			conditions, used := index.conditionsAt(f, at[0], 0)
 			if len(at) > 2 {
 				action := string(f.Data[at[2]:at[3]])
-				if conditions = []string{"kind: " + action}; !strings.Contains(index.expand(f, action), "Rollout") {
+				conditions = []string{"kind: " + action}
+				if !strings.Contains(index.expand(f, action), "Rollout") {
 					continue
 				}
 			}

@@ -76,7 +76,8 @@ func (r *rendering) failure(err error) manifest.UnrenderedSource {
 		why = known.cause
 	}
 	if failed, ok := errors.AsType[*templateError](err); ok {
-		switch location, detail = failed.place, failed.text; {
+		location, detail = failed.place, failed.text
+		switch {
 		case !r.mayDeployWorkload() && !errors.As(err, new(invalidObjectError)):
 			why = causeUnrelatedChart
 		case r.failureCause != nil:
@@ -84,7 +85,8 @@ func (r *rendering) failure(err error) manifest.UnrenderedSource {
 		case len(r.encryptedParts()) > 0 && errors.As(err, new(missingValueError)):
 			why = causeNeedsEncrypted
 		case r.hasOnlyDefaults && errors.As(err, new(missingValueError)):
-			if why = causeNeedsValues; hasRolloutTemplate(r.chart.chart) {
+			why = causeNeedsValues
+			if hasRolloutTemplate(r.chart.chart) {
 				why = causeRolloutNeedsValues
 			}
 		case hasRolloutTemplate(r.chart.chart):

@@ -60,7 +60,8 @@ func (w *walk) visit(name string) error {
 	if name == subcharts || w.rules.Ignore(name, info) {
 		return nil
 	}
-	if w.entries, w.size = w.entries+1, w.size+info.Size(); w.entries > maxChartFiles || w.size > maxChartSize {
+	w.entries, w.size = w.entries+1, w.size+info.Size()
+	if w.entries > maxChartFiles || w.size > maxChartSize {
 		return fmt.Errorf("it exceeds the limit of %d files or %d MiB; list what is not part of the chart in .helmignore",
 			maxChartFiles, maxChartSize>>20)
 	}

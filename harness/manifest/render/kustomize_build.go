@@ -49,7 +49,8 @@ func (b *buildRunner) run(job kustomize.Job) ([]kustomize.Resource, error) {
 	}
 	out, err := b.Build(job, cmp.Or(b.timeout, kustomizeTimeout))
 	if limit, ok := errors.AsType[*sandbox.LimitError](err); ok {
-		if b.exceeded.Add(1); limit.CPUTimeExceeded {
+		b.exceeded.Add(1)
+		if limit.CPUTimeExceeded {
 			err = withTimeoutHint(err)
 		}
 	}

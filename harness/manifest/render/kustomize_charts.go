@@ -31,13 +31,15 @@ func (l *kustomizeLoader) resolveChart(k *kustomization, args types.HelmChart, g
 	if args.Repo != "" && args.Version != "" {
 		dir = path.Join(dir, args.Name+"-"+args.Version)
 	}
-	if dir = l.name(path.Join(dir, args.Name)); !l.charts.isChart(dir) {
+	dir = l.name(path.Join(dir, args.Name))
+	if !l.charts.isChart(dir) {
 		if args.Repo == "" {
 			k.fail(at, fmt.Errorf("there is no chart in %s", dir))
 			return
 		}
 		var mapped bool
-		if dir, mapped = l.charts.mappedDir(args.Repo, args.Name); !mapped {
+		dir, mapped = l.charts.mappedDir(args.Repo, args.Name)
+		if !mapped {
 			k.missing = append(k.missing, chartPart(at, args, l.remoteChartInputs(k, args)))
 			return
 		}

@@ -113,7 +113,8 @@ func (l *kustomizeLoader) read(abs string) (*input, error) {
 	}
 	in := &input{name: l.name(abs), path: abs, real: l.charts.repo.RealPath(abs)}
 	var replaced bool
-	if in.text, replaced = l.replaced[in.name]; !replaced {
+	in.text, replaced = l.replaced[in.name]
+	if !replaced {
 		var err error
 		if in.text, err = l.charts.repo.ReadFile(abs, maxKustomizeInput); err != nil {
 			return nil, fileError(in.name, err)
@@ -203,14 +204,16 @@ func (l *kustomizeLoader) resolve(k *kustomization) {
 	s.FixKustomization()
 	s.Configurations, s.Crds = l.resolveFiles(k, "configurations", s.Configurations), l.resolveFiles(k, "crds", s.Crds)
 	if file, ok := s.OpenAPI["path"]; ok {
-		if s.OpenAPI["path"], _ = l.resolveFile(k, file, "openapi", "path"); s.OpenAPI["path"] == "" {
+		s.OpenAPI["path"], _ = l.resolveFile(k, file, "openapi", "path")
+		if s.OpenAPI["path"] == "" {
 			s.OpenAPI = nil
 		}
 	}
 	var replacements []types.ReplacementField
 	for i, r := range s.Replacements {
 		if r.Path != "" {
-			if r.Path, _ = l.resolveFile(k, r.Path, "replacements", strconv.Itoa(i)); r.Path == "" {
+			r.Path, _ = l.resolveFile(k, r.Path, "replacements", strconv.Itoa(i))
+			if r.Path == "" {
 				continue
 			}
 		}
@@ -321,7 +324,8 @@ const generatedPrefix = ".reckon-"
 
 func (l *kustomizeLoader) resolveFiles(k *kustomization, list string, refs []string) (out []string) {
 	for i, ref := range refs {
-		if ref, _ = l.resolveFile(k, ref, list, strconv.Itoa(i)); ref != "" {
+		ref, _ = l.resolveFile(k, ref, list, strconv.Itoa(i))
+		if ref != "" {
 			out = append(out, ref)
 		}
 	}

@@ -78,7 +78,8 @@ func unrenderedOverlays(all []*overlay) []manifest.UnrenderedSource {
 		ofCharts, chartFailed := o.chartProblems()
 		// The error of a chart is also that of the build. It is enough if it does not claim to be harmless.
 		explained := chartFailed && slices.ContainsFunc(ofCharts, func(u manifest.UnrenderedSource) bool { return u.Risk != manifest.RiskNone })
-		if out = append(out, ofCharts...); o.failure != nil && !explained {
+		out = append(out, ofCharts...)
+		if o.failure != nil && !explained {
 			out = append(out, o.failedSource())
 		}
 		if o.root.isEmpty && o.failure == nil {

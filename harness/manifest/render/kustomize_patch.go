@@ -47,7 +47,8 @@ func (l *kustomizeLoader) resolvePatches(k *kustomization) {
 	add := func(list string, i int, entry types.Patch, textField ...string) {
 		p := &patch{Patch: entry, list: list}
 		if entry.Path != "" {
-			if p.Path, p.from = l.resolveFile(k, entry.Path, list, strconv.Itoa(i)); p.from == nil {
+			p.Path, p.from = l.resolveFile(k, entry.Path, list, strconv.Itoa(i))
+			if p.from == nil {
 				return
 			}
 		}

@@ -59,7 +59,8 @@ func mapTemplates(of *chart.Chart, replace func(*chart.Chart, *common.File) *com
 	out := *of
 	out.Templates = nil
 	for _, f := range of.Templates {
-		if f = replace(of, f); f != nil {
+		f = replace(of, f)
+		if f != nil {
 			out.Templates = append(out.Templates, f)
 		}
 	}

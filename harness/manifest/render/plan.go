@@ -79,7 +79,8 @@ const maxRounds = 20
 
 // next returns the next batch of units to render, or nil when all are done.
 func (p *planner) next() ([]unit, error) {
-	if p.rounds++; p.rounds > maxRounds && len(p.planned) > 0 {
+	p.rounds++
+	if p.rounds > maxRounds && len(p.planned) > 0 {
 		p.report(causeEndlessNesting.at(p.planned[0].identity().location(), "",
 			fmt.Sprintf("Applications are nested more than %d levels deep", maxRounds)))
 		p.planned = nil

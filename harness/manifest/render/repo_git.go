@@ -40,7 +40,8 @@ func (c *chartCache) repositoryOf(file string) repository {
 func gitDirs(top string) (own, common string) {
 	own = filepath.Join(top, ".git")
 	if text, err := os.ReadFile(own); err == nil { // in a linked worktree or a submodule, .git is a file
-		if own = strings.TrimSpace(strings.TrimPrefix(string(text), "gitdir:")); !filepath.IsAbs(own) {
+		own = strings.TrimSpace(strings.TrimPrefix(string(text), "gitdir:"))
+		if !filepath.IsAbs(own) {
 			own = filepath.Join(top, own)
 		}
 		if text, err := os.ReadFile(filepath.Join(own, "commondir")); err == nil {

@@ -39,7 +39,8 @@ func canonicalURL(address string) string {
 	}
 	parts := []string{strings.ToLower(host)}
 	for part := range strings.SplitSeq(rest, "/") {
-		if part = strings.TrimSuffix(part, ".git"); part != "" {
+		part = strings.TrimSuffix(part, ".git")
+		if part != "" {
 			parts = append(parts, part)
 		}
 	}

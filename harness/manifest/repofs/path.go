@@ -66,7 +66,8 @@ func resolve(path string) (string, error) {
 		if err != nil || links == maxLinks {
 			return path
 		}
-		if links++; !filepath.IsAbs(target) {
+		links++
+		if !filepath.IsAbs(target) {
 			target = filepath.Join(dir, target)
 		}
 		return follow(filepath.Clean(target))

@@ -92,7 +92,8 @@ func ValidateAnalyses(f *manifest.Set, o manifest.Object) (out []Problem) {
 // validateAnalysis checks the arguments and metrics of an analysis, if all its templates are known.
 func (r *rollout) validateAnalysis(a analysis) []Problem {
 	all := validation.AnalysisTemplatesWithType{TemplateType: a.role, Args: a.Args}
-	if _, all.AnalysisTemplates = r.templatesOf(a.RolloutAnalysis); all.AnalysisTemplates == nil && len(a.Templates) > 0 {
+	_, all.AnalysisTemplates = r.templatesOf(a.RolloutAnalysis)
+	if all.AnalysisTemplates == nil && len(a.Templates) > 0 {
 		return nil
 	}
 	problems := r.problemsAt(a.field, func() field.ErrorList { return validation.ValidateAnalysisTemplatesWithType(&r.typed, all) })

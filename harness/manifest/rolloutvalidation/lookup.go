@@ -51,7 +51,8 @@ func (r *rollout) missing(ref reference, all []reference) []Problem {
 	}
 	p := r.problem(ref.field, "%s %s is not deployed with it", ref.Kind, ref.Name)
 	isShared := strings.HasSuffix(ref.Kind, "AnalysisTemplate")
-	if p.Replacement = r.nearMiss(ref, siblings); p.Replacement != "" {
+	p.Replacement = r.nearMiss(ref, siblings)
+	if p.Replacement != "" {
 		p.Message += ", but " + p.Replacement + " is"
 		p.Uncertain = isShared && len(providers) > 0 || r.object.PartialReason != ""
 		return []Problem{p}

@@ -95,7 +95,8 @@ func (r *rollout) hasTemplate() bool { return r.typed.Spec.WorkloadRef == nil ||
 func (r *rollout) problem(field, format string, args ...any) Problem {
 	p := Problem{Object: r.object, Field: field, Message: fmt.Sprintf(format, args...)}
 	if r.workload != nil && strings.HasPrefix(field, "spec.template") {
-		if p.Object = *r.workload; r.workload.GetKind() == "PodTemplate" {
+		p.Object = *r.workload
+		if r.workload.GetKind() == "PodTemplate" {
 			p.Field = strings.TrimPrefix(field, "spec.")
 		}
 	}

@@ -233,7 +233,8 @@ func (c *Checker) findStoredWrite(v *View, prefix, nth int, w ScaleWrite) (at in
 			renewed = true
 			continue
 		}
-		if nth--; nth < 0 {
+		nth--
+		if nth < 0 {
 			return at, e.Replicas == w.ToReplicas
 		}
 	}

@@ -301,7 +301,8 @@ func (x *explorer) end() {
 func (x *explorer) envelope() RolloutBounds {
 	e := x.result
 	e.StateCount = x.visited.count
-	if e.HasUniqueScalingOrder = !x.many; e.HasUniqueScalingOrder {
+	e.HasUniqueScalingOrder = !x.many
+	if e.HasUniqueScalingOrder {
 		e.SizeSequenceByVersion = x.orders()
 	}
 	return e

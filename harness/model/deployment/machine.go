@@ -57,7 +57,8 @@ func (m *Machine) ResetTrace() {
 // LimitAvailable caps a version's available pods at n from now on. NoAvailabilityLimit removes the
 // cap.
 func (m *Machine) LimitAvailable(version string, n int) {
-	if m.limits[version] = n; n == NoAvailabilityLimit {
+	m.limits[version] = n
+	if n == NoAvailabilityLimit {
 		delete(m.limits, version)
 		return
 	}

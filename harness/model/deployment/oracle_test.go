@@ -62,7 +62,8 @@ func agreesWith(t *testing.T, oracle string) {
 		}
 		if got := oracleOutput(v, scales); got != lines[i] {
 			t.Errorf("view %+v:\nmodel      %s\ncontroller %s", v, got, lines[i])
-			if wrong++; wrong == 5 {
+			wrong++
+			if wrong == 5 {
 				t.FailNow()
 			}
 		}

@@ -41,7 +41,8 @@ func (p *reconciler) scale() {
 // new ReplicaSet, or else the youngest. util/deployment_util.go:356 (v1.37.2), :357 (v1.34.2)
 func (p *reconciler) scaleOnly(only int) {
 	if only == NoReplicaSetIndex {
-		if only = p.NewReplicaSetIndex; only == NoReplicaSetIndex {
+		only = p.NewReplicaSetIndex
+		if only == NoReplicaSetIndex {
 			only = len(p.ReplicaSets) - 1
 		}
 	}
@@ -143,7 +144,8 @@ func (v *View) fraction(r *ReplicaSet) int {
 	}
 	before := r.MaxReplicasAnnotation
 	if before <= 0 {
-		if before = v.StatusReplicas; before == 0 {
+		before = v.StatusReplicas
+		if before == 0 {
 			return 0
 		}
 	}

@@ -105,7 +105,8 @@ func Simulate(rules ReleaseRules, d EvictionScript) Trace {
 		return p.trace
 	}
 	for (d.EvictionRequests == 0 || len(p.trace.Rows) < d.EvictionRequests) && len(p.targets) > 0 {
-		if p.evict(); d.EvictionRequests == 0 && p.trace.BlockedForever {
+		p.evict()
+		if d.EvictionRequests == 0 && p.trace.BlockedForever {
 			break
 		}
 	}

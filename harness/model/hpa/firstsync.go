@@ -131,7 +131,8 @@ func (r ReleaseRules) FirstSync(spec Spec, target ScaleTarget) Decision {
 	d, highest := Decision{Replicas: current}, -1
 	for i, m := range spec.Metrics {
 		p := r.propose(m, target)
-		if d.Proposals = append(d.Proposals, p); !p.Failed && p.Replicas > highest {
+		d.Proposals = append(d.Proposals, p)
+		if !p.Failed && p.Replicas > highest {
 			d.Deciding, highest = i, p.Replicas
 		}
 	}

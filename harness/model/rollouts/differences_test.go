@@ -19,7 +19,8 @@ func TestEveryBehaviourHasASource(t *testing.T) {
 		for _, to := range Groups() {
 			a, b := RulesForGroup(from), RulesForGroup(to)
 			got := a.WithBehavioursFrom(b, BehaviourDifferences(a, b)...)
-			if got.Group = to; got != b {
+			got.Group = to
+			if got != b {
 				t.Errorf("%s with the differences of %s applied is %+v", from, to, got)
 			}
 		}

@@ -81,7 +81,8 @@ func TestNothingIsWrittenWhileNoControllerRuns(t *testing.T) {
 				t.Errorf("from %+v to %+v\n%s", before, after, trace)
 			}
 			m.ReplaceController(RulesForGroup(Group19))
-			if m.ReconcileUntilStable(settleMax); m.Status().CurrentStepIndex != c.index {
+			m.ReconcileUntilStable(settleMax)
+			if m.Status().CurrentStepIndex != c.index {
 				t.Errorf("it goes on at step %d, want %d", m.Status().CurrentStepIndex, c.index)
 			}
 		})

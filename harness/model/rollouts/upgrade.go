@@ -119,7 +119,8 @@ func NewUpgradeHistory(m UpgradeTraits, at ReleaseGroup) UpgradeHistory {
 func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeOutcome) {
 	from, next := l.at.serialization(), to.serialization()
 	was, c := l.IsSpecRejected(), UpgradeOutcome{Effect: EffectUntouched}
-	switch l.at = to; {
+	l.at = to
+	switch {
 	case l.IsSpecRejected() && was:
 		return l, c
 	case l.IsSpecRejected():

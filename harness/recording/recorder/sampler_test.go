@@ -65,7 +65,8 @@ func TestALateTickIsRecordedAndMissedOnesAreLeftOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := 0
 		got := sampled(t, Sampler{Name: "slow", Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
-			if n++; n == 2 {
+			n++
+			if n == 2 {
 				time.Sleep(3500 * time.Millisecond)
 			}
 			return []recording.Sample{{Series: "n", Value: float64(n)}}, nil
@@ -85,7 +86,8 @@ func TestAFailedSampleIsALineOfTheSamplersLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := 0
 		got := sampled(t, Sampler{Name: "s", Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
-			if n++; n == 2 {
+			n++
+			if n == 2 {
 				return nil, errors.New("connection refused")
 			}
 			return nil, nil
@@ -207,7 +209,8 @@ func TestRunSamplerStopsWithItsContext(t *testing.T) {
 		ctx, gone := context.WithCancel(t.Context())
 		n := 0
 		go r.RunSampler(ctx, Sampler{Name: "late comer", Interval: time.Second, Sample: func(context.Context) ([]recording.Sample, error) {
-			if n++; n < 3 {
+			n++
+			if n < 3 {
 				return nil, errors.New("not there yet")
 			}
 			return []recording.Sample{{Series: "n", Value: float64(n)}}, nil

@@ -202,12 +202,14 @@ func (s *stream) next() ([]byte, error) {
 	}
 	s.long = s.long[:0]
 	for errors.Is(err, bufio.ErrBufferFull) {
-		if s.long = append(s.long, text...); len(s.long) > maxEvent {
+		s.long = append(s.long, text...)
+		if len(s.long) > maxEvent {
 			return nil, fmt.Errorf("a watch event is longer than %d bytes", maxEvent)
 		}
 		text, err = s.lines.ReadSlice('\n')
 	}
-	if s.long = append(s.long, text...); err == io.EOF && len(s.long) > 0 {
+	s.long = append(s.long, text...)
+	if err == io.EOF && len(s.long) > 0 {
 		err = io.ErrUnexpectedEOF
 	}
 	return s.long, err

@@ -86,7 +86,8 @@ func (r *trimRule) appendNext(dst []byte, s *jsonscan.Scanner) []byte {
 		sub := r
 		if open == '{' {
 			var listed bool
-			if sub, listed = r.listed[string(jsonscan.Key(key))]; sub == nil && listed != r.keep {
+			sub, listed = r.listed[string(jsonscan.Key(key))]
+			if sub == nil && listed != r.keep {
 				continue
 			}
 		}

@@ -51,7 +51,8 @@ func (h *Histogram) Quantile(q float64) (Quantile, bool) {
 	rank := min(h.n, max(1, int64(math.Ceil(q*float64(h.n)))))
 	var sum int64
 	for i, n := range h.counts {
-		if sum += n; sum >= rank {
+		sum += n
+		if sum >= rank {
 			low, width := recording.BucketBounds(i)
 			return Quantile{low, width}, true
 		}

@@ -123,7 +123,8 @@ type change struct {
 func (s *MeshState) apply(c *change) {
 	s.Proxies += c.proxies
 	s.ConnectedProxies += c.open
-	if s.connections[c.replica] += c.open; s.connections[c.replica] == 0 {
+	s.connections[c.replica] += c.open
+	if s.connections[c.replica] == 0 {
 		delete(s.connections, c.replica)
 	}
 	s.EventsInWindow.add(c.kind, 1)

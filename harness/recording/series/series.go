@@ -235,7 +235,8 @@ func (s *Set) ResolveWindow(w Window) (Interval, bool) {
 	out, ok := Interval{To: s.End}, true
 	if w.FirstStep != "" {
 		step := s.Step(w.FirstStep)
-		if ok = step != nil; ok {
+		ok = step != nil
+		if ok {
 			out.From = step.Begin
 		}
 	}
@@ -454,7 +455,8 @@ func merge(tracks []*Series, stored bool, until time.Duration) []trackPoint {
 			if p.Time > until {
 				continue
 			}
-			if clock = max(clock, p.Time); !stored {
+			clock = max(clock, p.Time)
+			if !stored {
 				p.Time = clock
 			}
 			moves = append(moves, trackPoint{i, p})

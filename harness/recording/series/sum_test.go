@@ -281,7 +281,8 @@ func relist(writes []recording.Record, from, to int) []recording.Record {
 	exist := func(n int) map[string]recording.Record {
 		out := map[string]recording.Record{}
 		for _, f := range writes[:n] {
-			if out[key(f)] = f; f.Object.Change == recording.Deleted {
+			out[key(f)] = f
+			if f.Object.Change == recording.Deleted {
 				delete(out, key(f))
 			}
 		}

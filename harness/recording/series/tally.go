@@ -72,7 +72,8 @@ func (t *RequestTally) count(b *TrafficBin, times int64) {
 
 // put adds n to a count and deletes it at zero, so that a sliding tally equals a freshly built one.
 func put[K comparable](counts map[K]int64, key K, n int64) {
-	if counts[key] += n; counts[key] == 0 {
+	counts[key] += n
+	if counts[key] == 0 {
 		delete(counts, key)
 	}
 }

@@ -133,7 +133,8 @@ func (m Matcher) String() string { return fmt.Sprintf("%s%s%q", m.Label, m.Opera
 func (s Selector) String() string {
 	name := ""
 	if len(s) > 0 && s[0].Label == NameLabel && s[0].Operator == "=" {
-		if name, s = s[0].Value, s[1:]; len(s) == 0 {
+		name, s = s[0].Value, s[1:]
+		if len(s) == 0 {
 			return name
 		}
 	}

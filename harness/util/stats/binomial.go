@@ -89,7 +89,8 @@ func betaFraction(a, b, x float64) float64 {
 		d = 1 / awayFromZero(1+odd*d, tiny)
 		c = awayFromZero(1+odd/c, tiny)
 		step := c * d
-		if f *= step; math.Abs(step-1) < exact {
+		f *= step
+		if math.Abs(step-1) < exact {
 			break
 		}
 	}

@@ -46,7 +46,8 @@ func (a *anchors) expand(node ast.Node) (ast.Node, error) {
 }
 
 func (a *anchors) add(node ast.Node, size int) error {
-	if a.count += size; a.count > maxExpandedValues {
+	a.count += size
+	if a.count > maxExpandedValues {
 		return Node{doc: a.doc, node: node}.Errorf("the document is too large after expanding its aliases, expected at most %d values",
 			maxExpandedValues)
 	}

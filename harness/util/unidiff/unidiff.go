@@ -62,7 +62,8 @@ func writeHunk(out *strings.Builder, a, b []string, changes []difflib.OpCode) {
 
 func writeLines(out *strings.Builder, prefix string, lines []string) {
 	for _, line := range lines {
-		if out.WriteString(prefix + line); !strings.HasSuffix(line, "\n") {
+		out.WriteString(prefix + line)
+		if !strings.HasSuffix(line, "\n") {
 			out.WriteString("\n\\ No newline at end of file\n")
 		}
 	}

@@ -50,7 +50,8 @@ func translate(pattern string, mode Mode) string {
 		case c == '\\' && len(pattern) > 1:
 			text, size = regexp.QuoteMeta(pattern[1:2]), 2
 		case inClass:
-			if inClass = c != ']'; !inClass {
+			inClass = c != ']'
+			if !inClass {
 				text = `]`
 			}
 		case strings.HasPrefix(pattern, "[!") || strings.HasPrefix(pattern, "[^"):

@@ -19,7 +19,8 @@ func formatBlock(value any, indent int) string {
 // formatInline returns a value on one line, for a place in parent.
 func formatInline(value any, parent *yaml.Node) string {
 	var list yaml.Node
-	if _ = list.Encode([]any{value}); isJSON(parent) {
+	_ = list.Encode([]any{value})
+	if isJSON(parent) {
 		text, _ := json.Marshal(value)
 		return string(text)
 	}

@@ -28,7 +28,8 @@ func (c Change) ApplyToValue(root any) (any, error) {
 			return v, nil
 		}
 		out := make(map[string]any, len(v)+1)
-		if maps.Copy(out, v); last && c.Op == Delete {
+		maps.Copy(out, v)
+		if last && c.Op == Delete {
 			delete(out, name)
 		} else {
 			out[name], err = below.ApplyToValue(v[name])

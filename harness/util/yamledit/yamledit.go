@@ -154,7 +154,8 @@ func (d *document) valueAt(path []string) (value any, depth int, err error) {
 		if i < 0 {
 			break
 		}
-		if node = target(entries[i].value); entries[i].embedded() != nil {
+		node = target(entries[i].value)
+		if entries[i].embedded() != nil {
 			d = entries[i].embedded()
 			node = d.root
 		}
@@ -220,7 +221,8 @@ func (d *document) change(owner entry, node *yaml.Node, c Change) (splice, error
 		return entries[len(entries)-1].addAfter(name, nest(rest, c.Value)), nil
 	}
 	e := entries[i]
-	switch c.Path = rest; {
+	c.Path = rest
+	switch {
 	case len(rest) > 0:
 		if inner := e.embedded(); inner != nil {
 			return inner.change(entry{}, inner.root, c)

@@ -173,7 +173,8 @@ func mappings(node *yaml.Node) []*yaml.Node {
 	}
 	var out []*yaml.Node
 	for _, one := range node.Content {
-		if one = target(one); one.Kind == yaml.MappingNode {
+		one = target(one)
+		if one.Kind == yaml.MappingNode {
 			out = append(out, one)
 		}
 	}

@@ -157,7 +157,8 @@ func digestParams(c plan.Cell) (params string, settings map[string]string) {
 		for name := range read {
 			if value, ok := fields[name]; ok {
 				text, _ := json.Marshal(value) // the value came from JSON
-				if settings[name] = strings.ReplaceAll(string(text), `"`, ""); len(settings[name]) > maxSettingLength {
+				settings[name] = strings.ReplaceAll(string(text), `"`, "")
+				if len(settings[name]) > maxSettingLength {
 					settings[name] = digest(value)
 				}
 				delete(fields, name)

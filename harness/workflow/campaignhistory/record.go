@@ -108,7 +108,8 @@ func (b *recordBuilder) recordCell(cell plan.Cell) (history.CellRecord, []judge.
 		} else {
 			reasons = append(reasons, v.Reasons...)
 		}
-		if b.Progress++; campaign.IsFinalOutcome(v.Outcome) {
+		b.Progress++
+		if campaign.IsFinalOutcome(v.Outcome) {
 			b.Progress++
 			b.addValues(&out, v)
 		}

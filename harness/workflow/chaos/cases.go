@@ -71,7 +71,8 @@ const maxRepeatedWrites = 2
 func injectionPoints(undisturbed []chaos.Run) []chaos.Write {
 	repeats := map[string]int{}
 	return lists.Filter(undisturbed[0].Writes, func(w chaos.Write) bool {
-		if repeats[w.String()]++; repeats[w.String()] > maxRepeatedWrites {
+		repeats[w.String()]++
+		if repeats[w.String()] > maxRepeatedWrites {
 			return false
 		}
 		_, err := apiproxy.ParseWrite(w.ID())

@@ -66,7 +66,8 @@ func (f *fakeRunner) RunBatch(ctx context.Context, b campaignrun.Batch) (results
 }
 
 func (f *fakeRunner) run(campaignID string, p campaign.PendingRun) (*engine.RunResult, error) {
-	if f.ran = append(f.ran, p.Cell); f.afterRun != nil {
+	f.ran = append(f.ran, p.Cell)
+	if f.afterRun != nil {
 		f.afterRun()
 	}
 	rc := enginetest.Load(f.t, recorded)
@@ -151,7 +152,8 @@ func TestResumeRunsWhatAnInterruptAndABudgetLeft(t *testing.T) {
 		t.Errorf("reason %q, hint %q", r.Reason, r.ResumeHint)
 	}
 	r = must(Resume(t.Context(), f, campaign.LatestAlias, ResumeOptions{Budget: new(time.Duration(0))}))
-	if expect(t, r, exit.CodePass, 4, 0, 0); len(f.ran) != 2+4 || r.ResumeHint != "" {
+	expect(t, r, exit.CodePass, 4, 0, 0)
+	if len(f.ran) != 2+4 || r.ResumeHint != "" {
 		t.Errorf("ran %v; hint %q", plan.CellNames(f.ran), r.ResumeHint)
 	}
 }

@@ -128,7 +128,8 @@ func experimentFixes(of *normalizedSpec) []candidateFix {
 		}
 		for j, t := range step.Experiment.Templates {
 			if field := fmt.Sprintf("%s.experiment.templates[%d].weight", stepField(i), j); t.Weight != nil {
-				if out.edits = append(out.edits, render.Edit{Op: yamledit.Delete, Field: field}); len(out.edits) == 1 {
+				out.edits = append(out.edits, render.Edit{Op: yamledit.Delete, Field: field})
+				if len(out.edits) == 1 {
 					out.Edit = editOf(field, *t.Weight, "delete it, and the weights of the other templates")
 				}
 			}

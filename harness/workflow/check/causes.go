@@ -40,16 +40,19 @@ func (a *evaluator) diagnose(of *normalizedSpec, results []ruleResult, bounds re
 		if len(d.sizes) == 0 {
 			continue
 		}
-		if all = append(all, d); d.rule.Precondition != "" {
+		all = append(all, d)
+		if d.rule.Precondition != "" {
 			continue
 		}
-		if d.fixedIn = a.firstFixedRelease(d, of); d.rule.HasNoEdit {
+		d.fixedIn = a.firstFixedRelease(d, of)
+		if d.rule.HasNoEdit {
 			continue
 		}
 		if candidates == nil {
 			candidates = candidateFixes(of, max(bounds.minReplicas, 1))
 		}
-		if d.smallestFix = a.findFix(d, of, candidates); d.smallestFix == nil && len(d.sizes) > 1 {
+		d.smallestFix = a.findFix(d, of, candidates)
+		if d.smallestFix == nil && len(d.sizes) > 1 {
 			d.sizes = d.sizes[1:] // the harm at the minimum replica count may have another cause
 			d.smallestFix = a.findFix(d, of, candidates)
 		}

@@ -37,7 +37,8 @@ func (m metricCheck) fixes() []proposedFix {
 				return value
 			})
 		}
-		if fixed[i].text, fixed[i].written = retype(c.text), retype(c.written); m.permanentError(fixed[i].text) != nil {
+		fixed[i].text, fixed[i].written = retype(c.text), retype(c.written)
+		if m.permanentError(fixed[i].text) != nil {
 			return nil
 		}
 		changes = append(changes, "compare "+value)

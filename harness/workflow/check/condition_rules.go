@@ -66,7 +66,8 @@ func newMetricCheck(m rolloutvalidation.Metric) metricCheck {
 		// A range query turns a scalar into a list, but releases before v1.8 ignore rangeQuery.
 		if noSeries, ok := promql.EvaluateWithoutRequests(p.Query, promql.NoSeries); ok && (p.RangeQuery == nil || !noSeries.IsScalar) {
 			c.noSeries, c.samples = noSeries, vectors
-			if c.idle, _ = promql.EvaluateWithoutRequests(p.Query, promql.IdleSeries); noSeries.IsScalar {
+			c.idle, _ = promql.EvaluateWithoutRequests(p.Query, promql.IdleSeries)
+			if noSeries.IsScalar {
 				c.samples = scalars
 			}
 		}

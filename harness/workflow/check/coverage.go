@@ -50,7 +50,8 @@ func (g *coverageGaps) coverage(f *manifest.Set, found []ruleFinding) findings.C
 		if i < 0 {
 			i, out.Kinds = len(out.Kinds), append(out.Kinds, findings.KindCoverage{Kind: o.GetKind()})
 		}
-		if out.Kinds[i].Total++; skipped[o.Unstructured] {
+		out.Kinds[i].Total++
+		if skipped[o.Unstructured] {
 			continue
 		}
 		out.Kinds[i].Checked++

@@ -161,7 +161,8 @@ func surgeFix(of *normalizedSpec, c v1alpha1.CanaryStrategy) candidateFix {
 		}
 	}
 	out.normalizedSpec = of.withCanary(func(c *v1alpha1.CanaryStrategy) {
-		if c.MaxUnavailable = new(intstr.FromInt32(0)); forbidsSurge(*c) {
+		c.MaxUnavailable = new(intstr.FromInt32(0))
+		if forbidsSurge(*c) {
 			c.MaxSurge = new(intstr.FromInt32(1))
 		}
 	})
@@ -180,7 +181,8 @@ func canaryScaleFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candida
 	pin, firstPin := -1, -1 // the indexes of the setCanaryScale in force, and of the first one that is released
 	for i, step := range steps {
 		if s := step.SetCanaryScale; s != nil {
-			if pin = i; s.MatchTrafficWeight {
+			pin = i
+			if s.MatchTrafficWeight {
 				pin = -1
 			}
 		}

@@ -169,7 +169,8 @@ func (q query) paramsFor(replicas int) (params any, sets []string, err error) {
 	}
 	for _, set := range q.sets {
 		whole := expandSizes(set, replicas)
-		if sets = append(sets, whole); err == nil && whole != set {
+		sets = append(sets, whole)
+		if err == nil && whole != set {
 			err = setParam(params, whole)
 		}
 	}

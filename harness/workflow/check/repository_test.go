@@ -75,7 +75,8 @@ func releasedFile(t *testing.T, name string) string {
 
 func checkRepository(t *testing.T, dir string, q check.Request) *findings.Report {
 	t.Helper()
-	if q.Render.BaseDir = dir; q.Paths == nil {
+	q.Render.BaseDir = dir
+	if q.Paths == nil {
 		q.Paths = []string{"."}
 	}
 	r, err := check.Repository(t.Context(), q)

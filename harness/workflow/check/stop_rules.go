@@ -71,7 +71,8 @@ func checkGracePeriod(o podOwner) (out []ruleFinding) {
 			cost:        fmt.Sprintf("a pod that ignores SIGTERM takes %d s longer to stop", enough-grace),
 			edits:       []render.Edit{{Object: o.templateSource, Field: "spec.template.spec.terminationGracePeriodSeconds", Value: enough}},
 		}}
-		if out = append(out, f); f.Severity == findings.SeverityError {
+		out = append(out, f)
+		if f.Severity == findings.SeverityError {
 			break
 		}
 	}

@@ -42,7 +42,8 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 	var byKey map[string]*fixTrial
 	if w.FixSource != nil {
 		var skipped int
-		if trials, byKey, skipped = w.planTrials(found); skipped > 0 {
+		trials, byKey, skipped = w.planTrials(found)
+		if skipped > 0 {
 			w.report.Notes = append(w.report.Notes, fmt.Sprintf(
 				"fixes that were not verified and have no diff: %d; check fewer paths at a time to get them", skipped))
 		}
@@ -87,7 +88,8 @@ func (w *reportBuilder) planTrials(found []ruleFinding) (trials []*fixTrial, byK
 		if _, planned := byKey[key]; planned {
 			continue
 		}
-		if byKey[key] = nil; spent < maxFixTrials {
+		byKey[key] = nil
+		if spent < maxFixTrials {
 			spent += 1 + w.FixSource.RenderedWith(f.workload)/objectsPerTrial
 			byKey[key] = &fixTrial{workload: f.workload, related: f.related, edits: f.proposed[at.rank].edits}
 			trials = append(trials, byKey[key])
@@ -170,8 +172,10 @@ type fixVerifier struct {
 }
 
 func (v *fixVerifier) run(t *fixTrial) {
-	if t.patch, t.err = v.FixSource.TryEdits(t.edits); t.err != nil {
-		if t.patch.Objects, t.err = render.ApplyEdits(t.edits); t.err != nil {
+	t.patch, t.err = v.FixSource.TryEdits(t.edits)
+	if t.err != nil {
+		t.patch.Objects, t.err = render.ApplyEdits(t.edits)
+		if t.err != nil {
 			return
 		}
 	}

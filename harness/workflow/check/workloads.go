@@ -136,7 +136,8 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, 
 		if then := w.evaluateWorkload(h, s, m, slices.Concat(h.ParamOverrides, r.set)); then.unsupported != nil || len(then.violations) > 0 {
 			continue
 		}
-		if out.proposed = append(out.proposed, r.propose(m)...); out.SuggestedEdit == nil {
+		out.proposed = append(out.proposed, r.propose(m)...)
+		if out.SuggestedEdit == nil {
 			out.Severity = findings.SeverityError
 			out.SuggestedEdit = &findings.Edit{Field: m.FieldPathByParam[r.param], OffendingPath: m.fieldOf(r.param),
 				CurrentValue: m.FormatValue(r.param), Instruction: r.do}

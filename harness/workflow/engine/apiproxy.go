@@ -48,7 +48,8 @@ func (s *processRuntime) startProxiedRollouts(ctx context.Context, rec *recorder
 	start := func(startCtx context.Context, kubeconfig string) (apiproxy.Process, error) {
 		started, err := s.startRolloutsRelease(startCtx, rec, r.cell.Versions[scenario.ArgoRollouts], 0, func(c *argorollouts.Config) {
 			c.Kubeconfig = kubeconfig
-			if c.LeaderElect = r.needs(cluster.CapabilityLeaderElection); c.LeaderElect {
+			c.LeaderElect = r.needs(cluster.CapabilityLeaderElection)
+			if c.LeaderElect {
 				c.ExtraArgs = append(c.ExtraArgs, "--leader-election-lease-duration="+leaseDuration,
 					"--leader-election-renew-deadline="+leaseRenewDeadline, "--leader-election-retry-period="+leaseRetryPeriod)
 			}

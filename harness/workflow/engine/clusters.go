@@ -122,7 +122,8 @@ func (c *clusterPool) release(s *sharedCluster, retire bool) {
 func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, logf func(format string, args ...any)) {
 	c.mu.Lock()
 	if i := slices.IndexFunc(c.pending, func(e plan.Cell) bool { return e.Name == cell.Name }); i >= 0 {
-		if c.pending[i].Repetitions--; c.pending[i].Repetitions <= 0 {
+		c.pending[i].Repetitions--
+		if c.pending[i].Repetitions <= 0 {
 			c.pending = slices.Delete(c.pending, i, i+1)
 		}
 	}

@@ -248,7 +248,8 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 		}
 		return c, nil
 	}
-	if r.namespace = ownNamespace; !r.shares() {
+	r.namespace = ownNamespace
+	if !r.shares() {
 		return up(ctx)
 	}
 	r.namespace = r.sharedNamespace()

@@ -141,7 +141,8 @@ func (r *run) record(ctx context.Context) error {
 // recording. Any error or abort that stopped the script is recorded as a fault.
 func (r *run) close(ctx context.Context, scriptErr error, rec *recorder.Recorder, w *recording.Writer, f *os.File) error {
 	if scriptErr != nil {
-		if r.aborted = context.Cause(ctx); r.aborted != nil {
+		r.aborted = context.Cause(ctx)
+		if r.aborted != nil {
 			scriptErr = &componentFault{"run", &AbortError{r.aborted}}
 		}
 		r.fault = scriptErr

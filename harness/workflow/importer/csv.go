@@ -30,7 +30,8 @@ func findHeader(text []byte, isHeader func(row, next []string) bool) (best csvHe
 	var lines [][]byte
 	number, end := 0, 0
 	for line := range bytes.Lines(text) {
-		if number, end = number+1, end+len(line); number > maxPreamble+2 {
+		number, end = number+1, end+len(line)
+		if number > maxPreamble+2 {
 			break
 		}
 		if len(bytes.Trim(line, ",;|\t\r\n \"")) > 0 {

@@ -108,7 +108,8 @@ func (g *gauges) read(at time.Duration, row map[string]int) {
 	cov, hottest, _ := connmodel.MeasureImbalance(slices.Sorted(maps.Values(row)))
 	g.SampleTimes, g.LastConnectionTotal = append(g.SampleTimes, at), total(row)
 	g.PeakBusiestToMeanRatio = max(g.PeakBusiestToMeanRatio, hottest)
-	if g.PeakConnectionTotal = max(g.PeakConnectionTotal, g.LastConnectionTotal); reading == 0 {
+	g.PeakConnectionTotal = max(g.PeakConnectionTotal, g.LastConnectionTotal)
+	if reading == 0 {
 		g.FirstConnectionTotal, g.FirstCoV = g.LastConnectionTotal, cov
 	}
 	for i, r := range g.Replicas {

@@ -124,7 +124,8 @@ func exported(r report.RunData, phase time.Duration) (csv, matrix string) {
 		millis := r.Header.StartTime.Add(at).UnixMilli()
 		csv += fmt.Sprintf("\r\n%d", millis)
 		for _, replica := range r.SeriesSet.ConnectionHistory.Replicas {
-			if csv += ","; slices.ContainsFunc(replica.ReadyIntervals, func(in series.Interval) bool { return in.Contains(at) }) {
+			csv += ","
+			if slices.ContainsFunc(replica.ReadyIntervals, func(in series.Interval) bool { return in.Contains(at) }) {
 				p, _ := must(r.SeriesSet.Get(series.ReplicaConnectionsSeriesName(replica.Name))).At(at)
 				csv, values[replica.Name] = csv+p.Value.String(),
 					append(values[replica.Name], [2]any{float64(millis) / 1000, p.Value.String()})
@@ -299,7 +300,8 @@ func watched(rec *enginetest.Recording, events bool, kinds ...string) []string {
 			}
 			var o map[string]any
 			must(0, json.Unmarshal(f.Object.Body, &o))
-			if o["kind"] = kind; events {
+			o["kind"] = kind
+			if events {
 				o = map[string]any{"type": strings.ToUpper(strings.Replace(string(f.Object.Change),
 					string(recording.ChangeListed), "added", 1)),
 					"object": o}

@@ -106,7 +106,8 @@ func selectUpdate(files []File, all []line, opts Options) (lines []line, revisio
 			updates[revision] = append(updates[revision], l)
 		}
 	}
-	if revision = cmp.Or(opts.Revision, revision); updates[revision] == nil {
+	revision = cmp.Or(opts.Revision, revision)
+	if updates[revision] == nil {
 		return nil, 0, fmt.Errorf("%s: found no update of %s to revision %d; set --revision to one of %v", names(files),
 			name, revision, slices.Sorted(maps.Keys(updates)))
 	}

@@ -51,7 +51,8 @@ func (b *tableBuilder) ignore(name string) {
 // put parses a connection count and adds it to the pod's total at the given time. An empty value is
 // a missing sample, not 0.
 func (b *tableBuilder) put(at int64, id seriesID, text string) error {
-	if text = strings.TrimSpace(text); text == "" || text == "NaN" || text == "null" || text == "undefined" {
+	text = strings.TrimSpace(text)
+	if text == "" || text == "NaN" || text == "null" || text == "undefined" {
 		return nil
 	}
 	if !strings.Contains(text, ".") {

@@ -59,7 +59,8 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 	}
 	var rollouts []string
 	for _, o := range states {
-		if delete(unseen, o.Resource); o.Resource == recording.ResourceRollouts {
+		delete(unseen, o.Resource)
+		if o.Resource == recording.ResourceRollouts {
 			rollouts = append(rollouts, o.Namespace+"/"+o.Name)
 		}
 	}
@@ -94,7 +95,8 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 		return parsedInput{}, fmt.Errorf("%s: %w", about, err)
 	}
 	found := story.Params.LiveRollout
-	if found.UnrecordedResources = unseen; cut != "" {
+	found.UnrecordedResources = unseen
+	if cut != "" {
 		found.StopReason, found.Truncated = strings.TrimPrefix(found.StopReason+"; "+cut, "; "), true
 	}
 	return parsedInput{
@@ -145,7 +147,8 @@ func readWatchedObjects(files []File) (out []recording.Object, earliest *truncat
 		if err != nil {
 			return nil, nil, err
 		}
-		if out = append(out, states...); cut != nil && (earliest == nil || cut.completeTo < earliest.completeTo) {
+		out = append(out, states...)
+		if cut != nil && (earliest == nil || cut.completeTo < earliest.completeTo) {
 			earliest = cut
 		}
 	}
@@ -246,7 +249,8 @@ func assignTimes(states []recording.Object, rollout string) (all recordList, bas
 		}
 		times[i] = latest
 		if o.Resource == recording.ResourceRollouts && o.Namespace+"/"+o.Name == rollout {
-			if met++; met == 1 {
+			met++
+			if met == 1 {
 				states[i].Change = recording.ChangeListed
 			}
 		}

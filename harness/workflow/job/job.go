@@ -106,7 +106,8 @@ func (j *Job) Remove(ctx context.Context) error {
 	err := wait.PollUntilContextTimeout(context.WithoutCancel(ctx), jobPollInterval, removeLimit, true,
 		func(ctx context.Context) (bool, error) {
 			var now *batchv1.Job
-			if now, last = j.get(ctx); last == nil && now.DeletionTimestamp == nil {
+			now, last = j.get(ctx)
+			if last == nil && now.DeletionTimestamp == nil {
 				last = j.api().Delete(ctx, j.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)})
 			}
 			return apierrors.IsNotFound(last), nil

@@ -33,7 +33,8 @@ func cellsOf(d *drills.Drill, i int, w parsedOverrides) ([]Cell, error) {
 	axes := axesOf(d, sc, node, s, w)
 	count := 1
 	for _, a := range axes {
-		if count *= len(a.values); count > maxCells {
+		count *= len(a.values)
+		if count > maxCells {
 			return nil, node.Find("matrix").Errorf("the matrix has more than %d cells", maxCells)
 		}
 	}

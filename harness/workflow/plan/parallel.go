@@ -56,7 +56,8 @@ func runsThatFit(cells []Cell, m machine.Resources) int {
 	var runs, clusters int
 	var shared []Cell
 	for _, c := range cells {
-		switch runs += c.Repetitions; {
+		runs += c.Repetitions
+		switch {
 		case !c.SharesCluster:
 			clusters += c.Repetitions
 		case !slices.ContainsFunc(shared, func(first Cell) bool { return first.CanShareClusterWith(c) }):

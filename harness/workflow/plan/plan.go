@@ -76,7 +76,8 @@ func InterleavePlans(plans ...*Plan) (joined *Plan, of []int) {
 	for i, more := 0, true; more; i++ {
 		more = false
 		for j, p := range plans {
-			if joined.Drill, joined.Parallel = plans[0].Drill, max(joined.Parallel, p.Parallel); i >= len(p.Cells) {
+			joined.Drill, joined.Parallel = plans[0].Drill, max(joined.Parallel, p.Parallel)
+			if i >= len(p.Cells) {
 				continue
 			}
 			more = true
@@ -155,7 +156,8 @@ func (p *Plan) numberDuplicates() {
 	seen := map[string]int{}
 	for i := range p.Cells {
 		name := p.Cells[i].Name
-		if seen[name]++; seen[name] > 1 {
+		seen[name]++
+		if seen[name] > 1 {
 			p.Cells[i].Name = fmt.Sprintf("%s#%d", name, seen[name])
 		}
 	}

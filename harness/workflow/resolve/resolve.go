@@ -66,7 +66,8 @@ func ResolveOnce(r plan.Resolver, announce func(plan.Resolution)) plan.Resolver 
 		key := [2]string{component, query}
 		got, ok := results[key]
 		if !ok {
-			if got.release, got.err = r(component, query); got.err == nil {
+			got.release, got.err = r(component, query)
+			if got.err == nil {
 				announce(plan.Resolution{Component: component, Query: query, Version: got.release})
 			}
 			results[key] = got

@@ -127,7 +127,8 @@ func (r *Scheduler) finish(t *task, result Result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t.results = append(t.results, result)
-	if t.left--; t.left == 0 {
+	t.left--
+	if t.left == 0 {
 		slices.SortFunc(t.results, func(a, b Result) int { return cmp.Compare(a.Repetition, b.Repetition) })
 		t.stop(nil)
 		close(t.done)

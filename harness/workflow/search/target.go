@@ -147,7 +147,8 @@ func affectedReleases(search workloadscript.FaultSearch, what string, script []s
 		if confirmed(searched) && !confirmed(group.Release()) {
 			continue // omit releases that no real run has confirmed, unless the user searched one
 		}
-		if search.Releases[len(search.Releases)-1] = group.Release(); search.HasFault(what, script) {
+		search.Releases[len(search.Releases)-1] = group.Release()
+		if search.HasFault(what, script) {
 			on = append(on, name)
 		} else {
 			without = append(without, name)

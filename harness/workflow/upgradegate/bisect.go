@@ -141,7 +141,8 @@ func (s *bisection) search(ctx context.Context) (*BisectResult, error) {
 // conclude prints the conclusion and the path of the page.
 func (s *bisection) conclude(conclusion string) {
 	fmt.Fprintf(s.Out, "\n%s\n", conclusion)
-	if s.writePage(conclusion); s.result.PagePath != "" {
+	s.writePage(conclusion)
+	if s.result.PagePath != "" {
 		fmt.Fprintln(s.Out, "report: "+s.result.PagePath)
 	}
 }
@@ -345,7 +346,8 @@ func (s *bisection) runsOn(ctx context.Context, version string) ([]compare.Judge
 		return nil, exit.WrapBuildError(ctx, err)
 	}
 	s.ran = append(s.ran, results...)
-	if s.codes = append(s.codes, codes...); slices.Contains(s.codes, exit.CodeAborted) {
+	s.codes = append(s.codes, codes...)
+	if slices.Contains(s.codes, exit.CodeAborted) {
 		return nil, &exit.Error{Code: exit.MostSevereCode(s.codes), Err: fmt.Errorf("interrupted while testing %s %s", s.Component, version)}
 	}
 	ran, _ := campaignrun.JudgedRuns(results)

@@ -50,7 +50,8 @@ func istioReleases(good, bad string) []string {
 	}
 	out := []string{good}
 	for at := from; at.minor < to.minor || at.minor == to.minor && at.patch < to.patch; {
-		if at.patch++; at.minor < to.minor {
+		at.patch++
+		if at.minor < to.minor {
 			at.minor, at.patch = at.minor+1, 0
 		}
 		out = append(out, fmt.Sprintf("v1.%d.%d", at.minor, at.patch))

@@ -116,7 +116,8 @@ func TestIstioGateExitCodes(t *testing.T) {
 	var acceptBreaking, acceptAll Gate
 	file := "\ufeff# a comment: not an acceptance\r\n" // as Windows editors save it
 	for _, f := range mesh.Findings {
-		if file += f.ID + ": reviewed\n"; f.Class != xdsgate.Behavior {
+		file += f.ID + ": reviewed\n"
+		if f.Class != xdsgate.Behavior {
 			acceptBreaking.Istio.Accept = append(acceptBreaking.Istio.Accept, f.ID+": reviewed")
 		}
 	}

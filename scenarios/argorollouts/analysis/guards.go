@@ -117,7 +117,8 @@ func (p *Params) guardSeries(set *series.Set, g caseGuard) *series.Series {
 		return out
 	}
 	point := r.updates[len(r.updates)-1].decision
-	if point.Value.Text = r.sentence; g.occurs == nil {
+	point.Value.Text = r.sentence
+	if g.occurs == nil {
 		point.Value.Num = p.searchErrorRates(set).highestMissed
 	} else if g.occurs(r.updates[0]) {
 		point.Value.Num = 1

@@ -122,7 +122,8 @@ func (p *Params) searchErrorRates(set *series.Set) (out errorRateSearch) {
 		if u == nil {
 			continue
 		}
-		if out.updates = append(out.updates, u); u.isCaught() && !p.isStoppedLate(u.highestStep) {
+		out.updates = append(out.updates, u)
+		if u.isCaught() && !p.isStoppedLate(u.highestStep) {
 			caught = append(caught, percent)
 		} else {
 			out.highestMissed, lastMissed = percent, u

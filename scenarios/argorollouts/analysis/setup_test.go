@@ -155,7 +155,8 @@ func TestAStopAfterTheLastPauseIsLateOnlyInShortenedTime(t *testing.T) {
 	if p.isStoppedLate(3) || !p.isStoppedLate(4) {
 		t.Error("the last pause is step 3, so only a stop at step 4 is late")
 	}
-	if p.ChosenSpeedup = 0; p.isStoppedLate(4) {
+	p.ChosenSpeedup = 0
+	if p.isStoppedLate(4) {
 		t.Error("no stop is late in real time")
 	}
 }

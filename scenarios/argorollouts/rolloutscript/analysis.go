@@ -73,7 +73,8 @@ func (c *Simulation) expectAnalysis(move ScriptMove) {
 
 // HoldAnalyses keeps every analysis running until a move ends it, or stops doing so.
 func (c *Simulation) HoldAnalyses(hold bool) {
-	if c.laterMoves = nil; hold {
+	c.laterMoves = nil
+	if hold {
 		c.laterMoves = anyAnalysisMove
 	}
 }

@@ -38,7 +38,8 @@ func (p *Params) loadManifests(dir func(param string) string) (err error) {
 		return nil
 	}
 	workload, qualified := recording.Workload{Kind: recording.KindRollout}, ""
-	if workload.Name = p.initialRollout().GetName(); p.UserRollout != nil {
+	workload.Name = p.initialRollout().GetName()
+	if p.UserRollout != nil {
 		qualified = p.UserRollout.Name
 	}
 	p.Manifests, err = p.Script.shared().LoadManifests(workload, func(reference string) (*userobjects.Set, error) {
@@ -99,7 +100,8 @@ func (c *Simulation) patch(move ScriptMove) {
 	c.editFields(&edit, fields{"spec": move.Patch["spec"]}, before)
 	if manifest.MapAt(move.Patch, "spec", "template") != nil {
 		c.endPredictionIf(c.templateEdited, "the model does not track the pod template through several edits")
-		if c.templateEdited = true; moves.ChangesTemplate(before.Object, moves.Patched(before.Object, move.Patch)) {
+		c.templateEdited = true
+		if moves.ChangesTemplate(before.Object, moves.Patched(before.Object, move.Patch)) {
 			edit.version, c.templatePatched = c.syncedLabels().Next(), true
 		}
 	}
@@ -245,7 +247,8 @@ func (c *Simulation) editField(edit *specEdit, path string, value any, rollout *
 		spec.RollbackWindowRevisions = 0
 		return decode(value, &spec.RollbackWindowRevisions) && spec.RollbackWindowRevisions >= 0
 	case strategy + "abortScaleDownDelaySeconds":
-		if spec.AbortScaleDownDelaySeconds = nil; value != nil {
+		spec.AbortScaleDownDelaySeconds = nil
+		if value != nil {
 			spec.AbortScaleDownDelaySeconds = &number
 		}
 		return decode(value, &number) && number >= 0

@@ -152,7 +152,8 @@ var rolloutMoves = []*moveDefinition{
 			Help:  "starts the next move at that canary weight; `until last weight` uses the last `setWeight` below 100",
 			IsSet: func(d *ScriptMove) bool { return d.UntilWeight != nil },
 			Parse: func(d *ScriptMove, args []string) error {
-				if d.UntilLastWeight = strings.Join(args, " ") == lastWeightWords; d.UntilLastWeight {
+				d.UntilLastWeight = strings.Join(args, " ") == lastWeightWords
+				if d.UntilLastWeight {
 					d.UntilWeight = new(0)
 					return nil
 				}

@@ -91,13 +91,15 @@ func (p *performer) setFields(ctx context.Context, m ScriptMove) error {
 func (f SpecEdits) applyToRollout(spec *v1alpha1.RolloutSpec) {
 	set := func(field **int32, value *int, unset int) {
 		if value != nil {
-			if *field = new(int32(*value)); *value == unset {
+			*field = new(int32(*value))
+			if *value == unset {
 				*field = nil
 			}
 		}
 	}
 	if n := f.RollbackWindow; n != nil {
-		if spec.RollbackWindow = nil; *n > 0 {
+		spec.RollbackWindow = nil
+		if *n > 0 {
 			spec.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: int32(*n)}
 		}
 	}

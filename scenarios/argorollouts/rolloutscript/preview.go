@@ -22,7 +22,8 @@ func (p *Params) WithScript(script Script) *Params {
 // is fully promoted and idle.
 func (p *Params) WithReplicas(replicas int) *Params {
 	out := *p
-	if out.Replicas = replicas; p.LiveRollout == nil {
+	out.Replicas = replicas
+	if p.LiveRollout == nil {
 		return &out
 	}
 	found := *p.LiveRollout
@@ -76,7 +77,8 @@ func (p *Params) PhaseTimings(version string) []PhaseTiming {
 	for _, phase := range p.Script.Phases(p.Steps) {
 		start, status := c.Machine().World().NowSeconds, c.Machine().Status()
 		replicas, pods := c.Machine().Spec().Replicas, podsByRole(c.Machine())
-		if c.ApplyMove(phase.Move); !phase.SkipWait {
+		c.ApplyMove(phase.Move)
+		if !phase.SkipWait {
 			c.AdvanceUntilInputNeeded(phase.UntilWeight)
 		}
 		out = append(out, PhaseTiming{WaitSeconds: c.Machine().World().NowSeconds - start,

@@ -120,7 +120,8 @@ func (p *Params) newSimulation(on runner.Environment, pace podTiming) (c *Simula
 		c = resumeSimulation(rollouts.NewSimulator(rollouts.NewMachineFromState(on.Rules, p.ModelSpec(), p.LiveRollout.InitialState)),
 			p.LiveRollout.versions()...)
 	}
-	if c.params = p; p.UserRollout.IsPaused() { // a Rollout that is paused from the start never gets pods
+	c.params = p
+	if p.UserRollout.IsPaused() { // a Rollout that is paused from the start never gets pods
 		if err := c.Machine().ValidatePauseIsModelled(); err != nil {
 			c.gap = &runner.Gap{Param: rolloutspec.ManifestParam, Reason: err.Error()}
 		}
@@ -268,7 +269,8 @@ func (s Script) Phases(steps rolloutspec.Steps) []ScriptPhase {
 	for i := 0; i < len(s); i++ {
 		l := ScriptPhase{Move: s[i], Title: fmt.Sprintf("%d: %s", i+1, s[i]), firstIndex: i}
 		if i+1 < len(s) && s[i+1].UntilWeight != nil {
-			if l.UntilWeight = s[i+1].UntilWeight; s[i+1].UntilLastWeight {
+			l.UntilWeight = s[i+1].UntilWeight
+			if s[i+1].UntilLastWeight {
 				l.UntilWeight = new(lastPartialWeight(steps))
 			}
 			l.Title += " " + s[i+1].String()
@@ -296,7 +298,8 @@ func lastPartialWeight(steps rolloutspec.Steps) int {
 func (c *Simulation) ApplyMove(move ScriptMove) {
 	c.FreezeReadiness()
 	before := c.modelMoves
-	if c.dispatch(move); c.modelMoves == before {
+	c.dispatch(move)
+	if c.modelMoves == before {
 		c.do(rollouts.AdvanceClock(1)) // a no-op move becomes one second in which nothing should change
 	}
 }
@@ -347,7 +350,8 @@ func (c *Simulation) do(mv rollouts.RolloutMove) {
 		}
 	}
 	rested := true
-	if c.modelMoves++; c.isClone {
+	c.modelMoves++
+	if c.isClone {
 		rested = c.simulator.ApplyUnrecorded(mv)
 	} else {
 		rested = c.simulator.Apply(mv)

@@ -128,7 +128,8 @@ func (s *state) describeRecovery() string {
 			lost = append(lost, fmt.Sprintf("%d of %s", n, rs.Version))
 		}
 	}
-	if later.sim.AdvanceAllTimers(); len(lost) == 0 || !later.reachedGoal() {
+	later.sim.AdvanceAllTimers()
+	if len(lost) == 0 || !later.reachedGoal() {
 		return " indefinitely"
 	}
 	slices.Sort(lost)

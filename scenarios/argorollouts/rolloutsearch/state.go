@@ -108,7 +108,8 @@ func (s *state) settle() {
 func (s *state) prune() {
 	for version, n := range s.excused {
 		rs, _ := s.machine().ReplicaSet(version)
-		if n = min(n, rs.SpecReplicas-rs.Available); n > 0 {
+		n = min(n, rs.SpecReplicas-rs.Available)
+		if n > 0 {
 			s.excused[version] = n
 		} else {
 			delete(s.excused, version)

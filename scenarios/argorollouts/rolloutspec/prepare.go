@@ -125,7 +125,8 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 // noteStableService records whether a canary without traffic routing gets its traffic through the
 // stable Service, which selects only the stable pods.
 func (r *manifestReader) noteStableService(name string) {
-	if r.TrafficEntersStableService = r.manifests.TrafficEntersStableService(r.from); r.TrafficEntersStableService {
+	r.TrafficEntersStableService = r.manifests.TrafficEntersStableService(r.from)
+	if r.TrafficEntersStableService {
 		r.noteReplaced("all traffic enters through Service %s; without trafficRouting, the controller pins it to the stable pods "+
 			"while it scales them down", name)
 	} else if name != "" {

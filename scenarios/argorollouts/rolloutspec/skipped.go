@@ -44,7 +44,8 @@ func (s Steps) HasManagedRoute() bool {
 func (s Steps) withPlaceholders() Steps {
 	out, weight := make(Steps, len(s)), 0
 	for i, step := range s {
-		if step.SkippedStep = (SkippedStep{}); step == (Step{}) {
+		step.SkippedStep = (SkippedStep{})
+		if step == (Step{}) {
 			step = SetWeight(weight)
 		}
 		if step.SetWeight != nil {

@@ -72,7 +72,8 @@ func (of objectSelector) writeAgain(step string, value any, path ...string) alte
 	return func(tp *enginetest.Recording) {
 		i := tp.InsertModifiedCopy(tp.IndexOfStepStart(step), tp.IndexOfObject(of.resource, 0, of.match), func(*recording.Object) {})
 		tp.Records[i].ReceivedNS++ // strictly after the start of the step
-		if tp.SetObjectField(i, fmt.Sprint(tp.Records[i].Object.ResourceVersion), "metadata", "resourceVersion"); path != nil {
+		tp.SetObjectField(i, fmt.Sprint(tp.Records[i].Object.ResourceVersion), "metadata", "resourceVersion")
+		if path != nil {
 			tp.SetObjectField(i, value, path...)
 		}
 		if slices.Contains(path, "name") {

@@ -206,7 +206,8 @@ func compare(written, applied map[string]*userobjects.Object, listed []judge.Sub
 	for _, title := range slices.Compact(titles) {
 		before, after := written[title], applied[title]
 		if before == nil || after == nil {
-			if expect(title, ""); before != nil && before.GetNamespace() != "" {
+			expect(title, "")
+			if before != nil && before.GetNamespace() != "" {
 				expect("Namespace "+before.GetNamespace(), "")
 			}
 			continue

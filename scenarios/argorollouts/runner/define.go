@@ -120,7 +120,8 @@ func PredictQuickly[P DrillParams](p P, in scenario.PredictionInput) (judge.Pred
 	if err := cmp.Or(p.Source().UserRollout.CheckSimulated(), plan.Gap.Err()); err != nil {
 		return judge.Prediction{}, err
 	}
-	if plan.onlyClaims = in.OnlyClaims; in.OnlyClaims != nil {
+	plan.onlyClaims = in.OnlyClaims
+	if in.OnlyClaims != nil {
 		defer plan.Recycle()
 	}
 	return plan.addClaimsAndGuards(judge.Prediction{}, in.Guards), nil

@@ -166,7 +166,8 @@ func (s *Executor) RunSetUp(ctx context.Context) error {
 					continue // no claim depends on the state in between
 				}
 				err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit)
-				if s.hasDiverged = s.usesNearestModel && errors.Is(err, driver.ErrNotReached); s.hasDiverged {
+				s.hasDiverged = s.usesNearestModel && errors.Is(err, driver.ErrNotReached)
+				if s.hasDiverged {
 					return s.replay(ctx, stops[i+1:])
 				}
 				if err != nil {
@@ -196,7 +197,8 @@ func (s *Executor) RunPhase(ctx context.Context, phase rollouts.ScriptPhase) err
 	}
 	for i := range phase.MoveResults {
 		err := s.runMove(ctx, &phase.MoveResults[i], s.MoveResults, moveLimit)
-		if s.hasDiverged = errors.Is(err, driver.ErrNotReached); s.hasDiverged {
+		s.hasDiverged = errors.Is(err, driver.ErrNotReached)
+		if s.hasDiverged {
 			if s.usesNearestModel {
 				err = nil
 			}

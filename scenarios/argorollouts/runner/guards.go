@@ -14,13 +14,9 @@ import (
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
-// IDs and default limits of the guards of Rollout scenarios. Each guard is evaluated on the time series
-// of the same name.
-const (
-	// GuardMissingPodsAlias is a guard ID that means GuardMissingPods in some scenarios and
-	// GuardMissingPodsPercent in others.
-	GuardMissingPodsAlias = "missing"
-)
+// GuardMissingPodsAlias is a guard ID that means routing.GuardMissingPods in some scenarios and
+// routing.GuardMissingPodsPercent in others.
+const GuardMissingPodsAlias = "missing"
 
 // predictedMetrics computes each metric for a simulated state.
 var predictedMetrics = map[string]func(*trafficLoad) float64{
@@ -35,8 +31,11 @@ var predictedMetrics = map[string]func(*trafficLoad) float64{
 // limit on load per pod. A drill file enables any other guard by setting a limit for it.
 type GuardSet []routing.GuardAlias
 
-var defaultGuards = GuardSet{{Name: routing.GuardOverload, Metric: routing.GuardOverload}, {Name: GuardMissingPodsAlias, Metric: routing.GuardMissingPods},
-	{Name: routing.GuardNoReadyPodTraffic, Metric: routing.GuardNoReadyPodTraffic}}
+var defaultGuards = GuardSet{
+	{Name: routing.GuardOverload, Metric: routing.GuardOverload},
+	{Name: GuardMissingPodsAlias, Metric: routing.GuardMissingPods},
+	{Name: routing.GuardNoReadyPodTraffic, Metric: routing.GuardNoReadyPodTraffic},
+}
 
 // Descriptions returns the description of every guard that a drill can set a limit for, by name.
 func (all GuardSet) Descriptions() map[string]string {
@@ -169,7 +168,8 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 			mid.CanaryWeight = r.CanaryWeight
 			show(&mid)
 		}
-		if mid.Subsets = r.Subsets; i == 0 || !hasSameTargets(&p.Rows[i-1], r) {
+		mid.Subsets = r.Subsets
+		if i == 0 || !hasSameTargets(&p.Rows[i-1], r) {
 			show(&mid)
 		}
 		sure = i+1 == len(p.Rows) || p.Rows[i+1].Trigger != rollouts.TriggerOwnWrite ||

@@ -41,7 +41,8 @@ func (p *RolloutPlan) resolveNames() objectNames {
 		strategy, out.route = p.UserRollout.Spec().Strategy, p.SoleRouteName
 	}
 	if b := strategy.BlueGreen; b != nil {
-		if out.active = b.ActiveService; p.hasPreviewService() {
+		out.active = b.ActiveService
+		if p.hasPreviewService() {
 			out.preview = b.PreviewService
 		}
 		return out
@@ -104,7 +105,8 @@ func (p *RolloutPlan) weightedRoute(virtualService string) (name string) {
 func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, yield func(*series.ObjectView)),
 	version func(hash string) string) {
 	names, noted := p.names(), w.Status.Weights
-	if w.CanaryWeight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
+	w.CanaryWeight = noted.Canary
+	if p.Spec.Routing == rollouts.RoutingSubsets {
 		w.Subsets = rollouts.Subsets{Canary: noted.CanaryVersion, Stable: noted.StableVersion}
 	}
 	each(recording.ResourceServices, func(v *series.ObjectView) {

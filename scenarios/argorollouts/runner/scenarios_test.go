@@ -103,7 +103,8 @@ func TestPredictionsMatchGoldenFiles(t *testing.T) {
 			keys, of := []string{}, map[string][]string{}
 			for _, version := range versions {
 				key := text(predict(t, s, input(t, s, version, cell)))
-				if of[key] = append(of[key], version); len(of[key]) == 1 {
+				of[key] = append(of[key], version)
+				if len(of[key]) == 1 {
 					keys = append(keys, key)
 				}
 			}
@@ -115,7 +116,8 @@ func TestPredictionsMatchGoldenFiles(t *testing.T) {
 		for _, cell := range rejectedCells[s.Name] {
 			in := input(t, s, "v1.8.2", cell)
 			err := s.Check(in.Params, in.Versions)
-			if fmt.Fprintf(&b, "{%s}\n  refused: %v\n", cell, err); err == nil {
+			fmt.Fprintf(&b, "{%s}\n  refused: %v\n", cell, err)
+			if err == nil {
 				t.Errorf("%s is accepted", cell)
 			}
 		}
@@ -195,7 +197,8 @@ func TestAGuardHasOneUnit(t *testing.T) {
 				got = append(got, fmt.Sprintf("%s %.3g", g.ID, *g.PredictedWorst))
 			}
 		}
-		if scenariotest.CheckSeriesDefined(t, c.scenario, key); strings.Join(got, ", ") != c.want {
+		scenariotest.CheckSeriesDefined(t, c.scenario, key)
+		if strings.Join(got, ", ") != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}

@@ -168,7 +168,8 @@ func (p *RolloutPlan) safeDeadline() time.Duration {
 			stop.Move.Kind == rollouts.MoveAdvanceClock { // the model does not know the manifest's deadline
 			stall += p.moveDuration(stop.Move)
 		}
-		if longest = max(longest, stall); stop.FinalRow.TotalAvailablePods() > previous.TotalAvailablePods() {
+		longest = max(longest, stall)
+		if stop.FinalRow.TotalAvailablePods() > previous.TotalAvailablePods() {
 			stall = 0
 		}
 		previous = stop.FinalRow
@@ -225,7 +226,8 @@ func (p timerPolicy) rule(t timescale.Timer) timescale.Rule {
 		out.Passive = t.Duration > p.longestWait
 		out.Ignore = t.Param == "scaleDownDelaySeconds" && !p.hasDefaultDelays && !p.changesStrategy
 	case timescale.Experiment:
-		if out.Min = p.interruption; p.endsAnalyses {
+		out.Min = p.interruption
+		if p.endsAnalyses {
 			out.Min = max(out.Min, timescale.Background)
 		}
 	}

@@ -208,8 +208,9 @@ func TestSimulatedRecordingSatisfiesPrediction(t *testing.T) {
 						t.Errorf("%s on %s: guard %s: %s, expected %g", cell, version, g.ID, g.Why, *g.PredictedWorst)
 					}
 				}
-				if wrong.Claims = slices.DeleteFunc(wrong.Claims,
-					func(c judge.Claim) bool { return !contradicts(c, key) }); len(wrong.Claims) > 0 {
+				wrong.Claims = slices.DeleteFunc(wrong.Claims,
+					func(c judge.Claim) bool { return !contradicts(c, key) })
+				if len(wrong.Claims) > 0 {
 					for _, c := range tp.verdict(t, wrong).Claims {
 						if c.Status == judge.StatusHeld {
 							t.Errorf("%s on %s: claim %s of the release before holds: %s", cell, version, c.ID, c.Predicted)

@@ -47,7 +47,8 @@ func (k *predictor) unloadedRows() [][]string {
 	first, n := map[string]int{}, map[string]int{}
 	for _, r := range k.Inventory.UnknownDocuments {
 		kind, _, _ := strings.Cut(r.Text, " ")
-		if n[kind]++; n[kind] == 1 {
+		n[kind]++
+		if n[kind] == 1 {
 			first[kind] = len(out)
 			out = append(out, []string{r.Location, r.Text})
 		}

@@ -376,7 +376,8 @@ func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
 			continue
 		}
 		chances = append(chances, u.noConnectionBetween(set.ConnectionHistory, r.ReadyIntervals[0].From, r.ReadyIntervals[n-1].To))
-		if total += landed[r.Name]; landed[r.Name] == 0 {
+		total += landed[r.Name]
+		if landed[r.Name] == 0 {
 			empty++
 		}
 	}

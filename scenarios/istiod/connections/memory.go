@@ -136,7 +136,8 @@ func highestMemory(set *series.Set) *series.Series {
 	out := &series.Series{Name: seriesHighestMemory, Unit: "MB", Description: "resident memory of the largest istiod replica"}
 	now := make([]float64, len(memory))
 	for _, s := range samples {
-		if now[s.replica] = s.Value.Num; len(out.Points) == 0 || out.Points[len(out.Points)-1].Value.Num != slices.Max(now) {
+		now[s.replica] = s.Value.Num
+		if len(out.Points) == 0 || out.Points[len(out.Points)-1].Value.Num != slices.Max(now) {
 			out.Points = append(out.Points, series.Point{Time: s.Time, Value: series.Number(slices.Max(now)), SourceRef: s.SourceRef})
 		}
 	}
@@ -188,7 +189,8 @@ func (c memoryCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if highest > c.limit && predicted <= c.limit {
 		overLimit := f
 		overLimit.Status, overLimit.Reason = judge.StatusBroken, fmt.Sprintf("a replica needed %.0f MB instead of %.0f MB", highest, predicted)
-		if overLimit = judge.InconclusiveIfHostSlow(overLimit, set, in); overLimit.Status == judge.Inconclusive {
+		overLimit = judge.InconclusiveIfHostSlow(overLimit, set, in)
+		if overLimit.Status == judge.Inconclusive {
 			overLimit.Detail = f.Detail
 			return overLimit, nil
 		}

@@ -78,7 +78,8 @@ func dropProxyEvents(tp *enginetest.Recording, chosen func(c *recording.Connecti
 			c.Replica = replica[c.Proxy]
 			return true
 		}
-		if gone[c.Proxy] = gone[c.Proxy] || chosen(c); gone[c.Proxy] {
+		gone[c.Proxy] = gone[c.Proxy] || chosen(c)
+		if gone[c.Proxy] {
 			return false
 		}
 		replica[c.Proxy] = c.Replica

@@ -37,7 +37,8 @@ func ReadSide(h recording.Header, set *series.Set) (*xdsgate.Side, error) {
 		return nil, ErrIncomplete
 	}
 	side := &xdsgate.Side{Config: configOf(set, ""), Rejections: rejections(set), Pushes: pushes(set)}
-	if side.MeshConfig = p.Inventory.Settings.MeshConfig; side.MeshConfig == nil {
+	side.MeshConfig = p.Inventory.Settings.MeshConfig
+	if side.MeshConfig == nil {
 		side.MeshConfig, _ = p.Inventory.Settings.Values["meshConfig"].(map[string]any)
 	}
 	if len(p.ProxyVersions) > 0 {

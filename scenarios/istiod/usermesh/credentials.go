@@ -57,7 +57,8 @@ func redact(content fields) (found bool) {
 				}
 			}
 			if text, ok := value.(string); ok {
-				if m[key] = redactText(text); m[key] != text {
+				m[key] = redactText(text)
+				if m[key] != text {
 					found = true
 				}
 			}

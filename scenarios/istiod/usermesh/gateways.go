@@ -164,7 +164,8 @@ func managedGateway(o manifest.Object) *workload {
 		service:     &corev1.Service{Spec: corev1.ServiceSpec{Selector: selector}}}
 	for _, address := range manifest.MapsIn(spec, "addresses") {
 		if parts := strings.Split(manifest.StringAt(address, "value"), "."); address["type"] == "Hostname" {
-			if w.name = parts[0]; len(parts) > 1 {
+			w.name = parts[0]
+			if len(parts) > 1 {
 				w.namespace = parts[1]
 			}
 		}

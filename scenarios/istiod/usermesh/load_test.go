@@ -294,7 +294,8 @@ func TestSettings(t *testing.T) {
 		inv, err := loadFiles(t, map[string]string{"app.yaml": app("shop", "cart"), "istiod.yaml": c.text}, o)
 		got := fmt.Sprint(err)
 		if err == nil {
-			if got = asJSON(inv.Settings.Values) + asJSON(inv.Settings.MeshConfig); len(inv.NotLoaded) > 0 {
+			got = asJSON(inv.Settings.Values) + asJSON(inv.Settings.MeshConfig)
+			if len(inv.NotLoaded) > 0 {
 				t.Errorf("%s: not loaded: %v", name, inv.NotLoaded)
 			}
 		}
@@ -337,7 +338,8 @@ func TestOutboundConfigurationIsFetchedOncePerScope(t *testing.T) {
 		}
 		total := len(fullProxies(inv))
 		for _, p := range inv.Proxies {
-			if total += p.Represents; p.InboundOnly {
+			total += p.Represents
+			if p.InboundOnly {
 				find(t, inv, "Sidecar "+p.Namespace+"/"+find(t, inv, "Pod "+p.Name).Content.GetLabels()[inboundOnlyLabel])
 			}
 		}
@@ -414,7 +416,8 @@ func TestApply(t *testing.T) {
 	err := inv.Apply(t.Context(), func(_ context.Context, o *unstructured.Unstructured) error {
 		mu.Lock()
 		defer mu.Unlock()
-		if created = append(created, o.GetKind()); o.GetKind() == "Service" {
+		created = append(created, o.GetKind())
+		if o.GetKind() == "Service" {
 			services = append(services, o.GetName())
 		}
 		if o.GetKind() != "Secret" {

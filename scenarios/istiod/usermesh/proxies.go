@@ -120,7 +120,8 @@ func FullProxies(before, after *Inventory) []string {
 	covered := map[[2]string]bool{}
 	for _, p := range after.Proxies {
 		if was, ok := old[p.Name]; ok && (!was.InboundOnly || !p.InboundOnly) {
-			if covered[[2]string{was.Scope, p.Scope}] = true; was.InboundOnly != p.InboundOnly {
+			covered[[2]string{was.Scope, p.Scope}] = true
+			if was.InboundOnly != p.InboundOnly {
 				out = append(out, p.Name)
 			}
 		}

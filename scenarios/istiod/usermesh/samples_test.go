@@ -38,14 +38,16 @@ func TestIstioSamplesLoad(t *testing.T) {
 			accounted[o.Location] = true
 		}
 		for _, o := range inv.NotLoaded {
-			if accounted[o.Location] = true; !strings.Contains(o.Reason, "no Service of that namespace") &&
+			accounted[o.Location] = true
+			if !strings.Contains(o.Reason, "no Service of that namespace") &&
 				!strings.Contains(o.Reason, "gRPC") {
 				t.Errorf("not loaded: %s", o)
 			}
 		}
 		for _, o := range found.Objects {
 			if k := kindOf(o.Unstructured); configKinds[k.Group] != nil || k == kindService {
-				if resources++; !accounted[o.Location()] {
+				resources++
+				if !accounted[o.Location()] {
 					t.Errorf("%s: %s is neither loaded nor listed", o.Location(), o)
 				}
 			}
@@ -53,7 +55,8 @@ func TestIstioSamplesLoad(t *testing.T) {
 		files++
 		return nil
 	})
-	if t.Logf("%d resources in %d files", resources, files); err != nil || files < 100 {
+	t.Logf("%d resources in %d files", resources, files)
+	if err != nil || files < 100 {
 		t.Errorf("error: %v", err)
 	}
 }

@@ -94,7 +94,8 @@ func (l *loader) addEndpointSlices(service *corev1.Service, pods []pod) bool {
 				"conditions": fields{"ready": isReady || service.Spec.PublishNotReadyAddresses, "serving": isReady, "terminating": false}}
 		}
 		for j, p := range group {
-			if endpoints = append(endpoints, endpoint(p, p.ips[p.variant], true)); j == 0 || group[j-1].workload != p.workload {
+			endpoints = append(endpoints, endpoint(p, p.ips[p.variant], true))
+			if j == 0 || group[j-1].workload != p.workload {
 				endpoints = append(endpoints, endpoint(p, p.ips[len(p.variants)], false))
 			}
 		}

@@ -62,7 +62,8 @@ func (l *loader) findWorkloads() {
 			template, path := o, []string{"spec", "template"}
 			if ref := manifest.MapAt(o.Object, "spec", "workloadRef"); ref != nil {
 				id := objectID{kind{Group: "apps", Kind: manifest.StringAt(ref, "kind")}, o.GetNamespace(), manifest.StringAt(ref, "name")}
-				if template, referenced[id] = l.byID[id], true; template.Unstructured == nil && pods[idOf(o)] == nil {
+				template, referenced[id] = l.byID[id], true
+				if template.Unstructured == nil && pods[idOf(o)] == nil {
 					l.omit(o, "its workloadRef %s %s is not in the manifests", id.Kind, id.name)
 					continue
 				}

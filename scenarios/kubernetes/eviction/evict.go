@@ -75,7 +75,8 @@ func (r *scriptRun) drain(ctx context.Context) error {
 		if left, err = r.evictRound(ctx, left); err != nil {
 			return err
 		}
-		if idle++; len(left) < before {
+		idle++
+		if len(left) < before {
 			idle = 0
 		}
 		if len(left) == 0 || idle == r.MaxFailedDrainRounds {

@@ -46,7 +46,8 @@ func nthEviction(t *testing.T, rec *enginetest.Recording, nth int) *recording.AP
 	t.Helper()
 	for i := range rec.Records {
 		if c := rec.Records[i].APICall; c != nil && c.Resource == "pods/eviction" {
-			if nth--; nth < 0 {
+			nth--
+			if nth < 0 {
 				return c
 			}
 		}

@@ -75,7 +75,8 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 				fmt.Sprintf("%s (%s) was predicted to be %s, but the run showed: %s", m.Key(), m.Location, formatOutcome(want), got))
 			f.EvidenceRefs = append(f.EvidenceRefs, got.refs...)
 		}
-		if n[found]++; found != string(k8supgrade.Untouched) {
+		n[found]++
+		if found != string(k8supgrade.Untouched) {
 			detail.Rows = append(detail.Rows, []string{m.String(), formatOutcome(want), got.String(), want.Reason, want.Advice})
 		}
 	}

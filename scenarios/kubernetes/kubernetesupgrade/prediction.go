@@ -110,7 +110,8 @@ func (c componentUpgrade) basis(members []InventoryObject, program string) []str
 	for _, m := range members {
 		out = append(out, c.predictEffect(m).SourceRefs...)
 	}
-	if slices.Sort(out); len(out) == 0 {
+	slices.Sort(out)
+	if len(out) == 0 {
 		return []string{program + ": does not modify existing objects after an upgrade"}
 	}
 	return slices.Compact(out)

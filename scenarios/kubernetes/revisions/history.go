@@ -69,7 +69,8 @@ func (h history) removed(n int) []string {
 		if r.event != "complete" {
 			continue
 		}
-		if n--; n < 0 {
+		n--
+		if n < 0 {
 			for _, gone := range r.removed {
 				out = append(out, gone.Template)
 			}

@@ -71,7 +71,8 @@ func TestManifestFillsUnsetParameters(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if c.want(&want); got.Origin == nil || got.Origin.FieldPathByParam["replicas"] == "" {
+		c.want(&want)
+		if got.Origin == nil || got.Origin.FieldPathByParam["replicas"] == "" {
 			t.Errorf("%s: origin %+v", name, got.Origin)
 		}
 		got.DeploymentSource = workload.DeploymentSource{}

@@ -11,10 +11,8 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Names of the recorded resources that the series are read from.
-const (
-	ResourcePDBs = "poddisruptionbudgets.policy"
-)
+// ResourcePDBs is the name of PodDisruptionBudgets in a recording.
+const ResourcePDBs = "poddisruptionbudgets.policy"
 
 // Annotations that the Deployment controller maintains
 // (pkg/controller/deployment/util/deployment_util.go:37-50, v1.37.2).

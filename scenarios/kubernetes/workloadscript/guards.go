@@ -51,7 +51,8 @@ func (b guardBuilder) addTo(out *judge.Prediction) error {
 	all := series.Window{FirstStep: moveStep(script, 0), LastStep: workload.StepQuietPeriod}
 	serving := all
 	if script[0].Keyword == moves.Create { // a workload has no ready pod while it is created
-		if serving.FirstStep = workload.StepQuietPeriod; len(script) > 1 {
+		serving.FirstStep = workload.StepQuietPeriod
+		if len(script) > 1 {
 			serving.FirstStep = moveStep(script, 1)
 		}
 	}
@@ -67,7 +68,8 @@ func (b guardBuilder) addTo(out *judge.Prediction) error {
 		o.Moves = append(o.Moves, moveStep(script, i))
 	}
 	if b.predicted != nil {
-		if o.Predicted = (&outcome.Predicted{}); b.predicted.phaseFromEnd(0).isStuck() {
+		o.Predicted = (&outcome.Predicted{})
+		if b.predicted.phaseFromEnd(0).isStuck() {
 			o.Predicted.Stuck = "with ready/total pods at " + b.predicted.phaseFromEnd(0).settled.String()
 		}
 	}
@@ -81,7 +83,8 @@ func (b guardBuilder) sizes() (out []int, changesStrategy bool) {
 	n, _ := b.size()
 	out = []int{n}
 	for i, m := range b.scriptParams().Script {
-		if n = replicasAfter(m, n); m.LoadPercent != nil && i < len(b.phases) {
+		n = replicasAfter(m, n)
+		if m.LoadPercent != nil && i < len(b.phases) {
 			n = b.phases[i].sync.Replicas
 		} else if m.LoadPercent != nil {
 			n = minReplicasAfterLoad(b.scenarioParams, n, *m.LoadPercent)

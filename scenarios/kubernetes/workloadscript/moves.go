@@ -75,7 +75,8 @@ func scaledSizes(s scenarioParams, phases ...phase) []int {
 	n, _ := s.size()
 	out := []int{n}
 	for i, m := range s.scriptParams().Script {
-		if n = replicasAfter(m, n); i < len(phases) && phases[i].sync != nil {
+		n = replicasAfter(m, n)
+		if i < len(phases) && phases[i].sync != nil {
 			n = phases[i].sync.Replicas
 		}
 		out = append(out, n)

@@ -111,7 +111,8 @@ func TestEverySharedMoveIsAccepted(t *testing.T) {
 			if d.IsKeyword() {
 				phrase = d.Name
 			}
-			if params.scriptParams().Script = mustParse(phrase); !params.scriptParams().Script.CreatesWorkload() {
+			params.scriptParams().Script = mustParse(phrase)
+			if !params.scriptParams().Script.CreatesWorkload() {
 				// Some moves undo an earlier one, and some act on the moves that follow.
 				earlier := map[string]string{moves.UncordonNode: moves.DrainNode, moves.RegainNode: moves.LoseNode,
 					moves.RegainZone: moves.LoseZone, "stop self-heal": "self-heal", "webhook up": "webhook down"}

@@ -151,7 +151,8 @@ func (r scriptRun) has(want podCounts) bool {
 			return false
 		}
 		if i := slices.Index(r.versions, v.Metadata.Labels[driver.VersionLabel]); i >= 0 {
-			if now[i].live++; v.IsReady() {
+			now[i].live++
+			if v.IsReady() {
 				now[i].ready++
 			}
 		}

@@ -122,7 +122,8 @@ func (c *simulation) applyMove(m move) error {
 	switch m.verb {
 	case moveUpdate, moveUpdateToUnreadyVersion:
 		c.template, c.previous = version(len(c.versions)), c.template
-		if c.versions = append(c.versions, c.template); m.verb == moveUpdate {
+		c.versions = append(c.versions, c.template)
+		if m.verb == moveUpdate {
 			c.good = append(c.good, c.template)
 		}
 	case moveRollBack:

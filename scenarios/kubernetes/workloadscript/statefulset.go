@@ -113,7 +113,8 @@ func (s statefulModel) settle(good []string) (out lowPoint) {
 func (s statefulModel) pods(version string) (n podCount) {
 	for _, pod := range s.Pods() {
 		if pod.Revision == version {
-			if n.live++; pod.Ready {
+			n.live++
+			if pod.Ready {
 				n.ready++
 			}
 		}

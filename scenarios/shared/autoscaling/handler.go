@@ -96,10 +96,12 @@ func (h metricsHandler) containerUsage(pod int) (out []fields) {
 		if !source.isResource() || !source.isReportedFor(&h.pods[pod].Pod.Spec) {
 			continue
 		}
-		if resources[source.name] = true; usage[source.of] == nil {
+		resources[source.name] = true
+		if usage[source.of] == nil {
 			usage[source.of] = map[string]int64{}
 		}
-		if usage[source.of][source.name] += values[pod]; source.of != "" {
+		usage[source.of][source.name] += values[pod]
+		if source.of != "" {
 			usage[""][source.name] -= values[pod]
 		}
 	}

@@ -82,7 +82,8 @@ func (h *HPA) metrics() (out []metric) {
 		case spec.Object != nil:
 			identify(spec.Object.Metric)
 			m.formula, target = hpa.TotalAverageValue, spec.Object.Target
-			if m.of = h.objectPath(spec.Object.DescribedObject); m.of == "" {
+			m.of = h.objectPath(spec.Object.DescribedObject)
+			if m.of == "" {
 				m.whyUnserved = fmt.Sprintf("the test cluster does not serve the kind %s of its describedObject", spec.Object.DescribedObject.Kind)
 			}
 		}

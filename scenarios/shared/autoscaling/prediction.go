@@ -26,7 +26,8 @@ type SyncPrediction struct {
 // AddPods adds pods to a predicted load. Each ready one is at the given percentage of the target.
 func (l *Load) AddPods(all, ready, percent int) {
 	for i := range all {
-		if l.Pods = append(l.Pods, PodLoad{}); i < ready {
+		l.Pods = append(l.Pods, PodLoad{})
+		if i < ready {
 			l.Pods[len(l.Pods)-1] = PodLoad{IsReady: true, Percent: percent}
 		}
 	}

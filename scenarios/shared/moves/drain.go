@@ -142,7 +142,8 @@ func (t *Target) evictAll(ctx context.Context, node string, fault *recorder.Inje
 				r.RecordOn(fault)
 				mu.Lock()
 				defer mu.Unlock()
-				if last, refusals[pod.UID] = r, r.String(); r.Code == http.StatusCreated {
+				last, refusals[pod.UID] = r, r.String()
+				if r.Code == http.StatusCreated {
 					refusals[pod.UID] = fmt.Sprintf("pod %s does not terminate", pod.Name)
 				}
 			})
@@ -175,7 +176,8 @@ func (t *Target) awaitDrained(ctx context.Context, targets []corev1.Pod, notice 
 		inGracePeriod := slices.ContainsFunc(left, func(p corev1.Pod) bool {
 			return p.DeletionTimestamp != nil && t.Driver.Clock.Now().Before(p.DeletionTimestamp.Time)
 		})
-		if idle += nodePollInterval; inGracePeriod || !slices.Equal(versions, previous) {
+		idle += nodePollInterval
+		if inGracePeriod || !slices.Equal(versions, previous) {
 			idle = 0
 		}
 		previous, total = versions, total+nodePollInterval

@@ -19,7 +19,8 @@ func (s Script) UseScaledObjects(initial *userobjects.Set, applied Manifests) {
 	if !s.HasLoad() {
 		return
 	}
-	if initial.UseScaledObject(); initial.ScaledObject() != nil {
+	initial.UseScaledObject()
+	if initial.ScaledObject() != nil {
 		for _, set := range applied {
 			set.UseScaledObject()
 		}

@@ -37,7 +37,8 @@ func (t *Target) run(ctx context.Context, w *steady.Waiter, m Move, step steady.
 	if !isLast || !t.hasInjected && t.selfHeal == nil || err != nil && !errors.Is(err, driver.ErrNotReached) {
 		return err
 	}
-	if t.stopSelfHeal(); t.hasInjected {
+	t.stopSelfHeal()
+	if t.hasInjected {
 		t.Driver.APIFaults.Clear()
 	}
 	return cmp.Or(w.Perform(ctx, steady.Step{Until: step.Until, AfterFaults: true}), err)

@@ -79,7 +79,8 @@ func withoutEmpty(value any) any {
 	case fields:
 		out := fields{}
 		for key, field := range value {
-			if field = withoutEmpty(field); field != nil {
+			field = withoutEmpty(field)
+			if field != nil {
 				out[key] = field
 			}
 		}

@@ -73,7 +73,8 @@ func (d *PanicLoopDetector) Observe(at time.Duration, line string) error {
 	if match == nil {
 		return nil
 	}
-	if d.panics.add(at); !d.panics.isEstablished() {
+	d.panics.add(at)
+	if !d.panics.isEstablished() {
 		return nil
 	}
 	return fmt.Errorf("the controller keeps panicking: %s", unescape(match[1]))
@@ -134,7 +135,8 @@ func findErrorLoop(set *series.Set) (out finding) {
 			loops[key] = &loop{}
 		}
 		l := loops[key]
-		if l.add(p.Time); l.isEstablished() && set.End-l.last <= maxRetryPause && !isDuringEndedFault(set, p.Time) {
+		l.add(p.Time)
+		if l.isEstablished() && set.End-l.last <= maxRetryPause && !isDuringEndedFault(set, p.Time) {
 			out = finding{value: 1, since: l.first, source: p.SourceRef,
 				impact: fmt.Sprintf("the controller in an error loop (%d times: %s)", l.count, unescape(p.Value.Text))}
 		}

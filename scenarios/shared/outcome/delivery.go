@@ -100,7 +100,8 @@ func writtenWeights(changes []series.ObjectChange) map[string]*series.Series {
 			}
 			for _, to := range route.Route {
 				service, _, _ := strings.Cut(to.Destination.Host, ".")
-				if weights[cmp.Or(to.Destination.Subset, service)] += float64(to.Weight); len(route.Route) == 1 {
+				weights[cmp.Or(to.Destination.Subset, service)] += float64(to.Weight)
+				if len(route.Route) == 1 {
 					weights[cmp.Or(to.Destination.Subset, service)] = 100
 				}
 			}

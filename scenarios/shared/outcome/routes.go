@@ -47,7 +47,8 @@ func findLostRoute(changes []series.ObjectChange, byScript map[uint64]bool, step
 			routes := lists.Map(names, func(name string) string { return fmt.Sprintf("the route %q of VirtualService %s", name, c.Name) })
 			before, existed := previous[c.Name]
 			for _, route := range routes {
-				if delete(lost, route); existed && !slices.Contains(before, route) {
+				delete(lost, route)
+				if existed && !slices.Contains(before, route) {
 					added[route] = !byScript[c.ResourceVersion]
 				}
 			}

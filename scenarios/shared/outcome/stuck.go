@@ -117,7 +117,8 @@ func (t *timeline) findLoop() (start *moment, where string) {
 		if m.position == previous.position {
 			continue
 		}
-		if revisits++; !seen[m.position] || m.at-previous.at > maxLoopPeriod {
+		revisits++
+		if !seen[m.position] || m.at-previous.at > maxLoopPeriod {
 			revisits, start = 0, m
 		}
 		seen[m.position], previous = true, m

@@ -66,7 +66,8 @@ func newHistory(w recording.Workload, changes []series.ObjectChange, end time.Du
 	hasPods := false
 	for _, c := range h.changes {
 		if g, ok := c.Decoded.(*podGroup); ok && h.owns(g) {
-			if hasPods = true; c.Resource == recording.ResourcePods {
+			hasPods = true
+			if c.Resource == recording.ResourcePods {
 				h.podResource = recording.ResourcePods
 				break
 			}
@@ -160,12 +161,14 @@ func (e *endpoints) apply(i int) bool {
 		return c.Resource == e.podResource && e.setPod(i, c.Name, *o, deleted)
 	case serviceSelector:
 		s = e.service(c.Name)
-		if s.exists, s.selector = !deleted, o; deleted {
+		s.exists, s.selector = !deleted, o
+		if deleted {
 			s.selector = nil
 		}
 	case *endpointSlice:
 		s = e.service(o.service)
-		if s.slices[c.Name] = o.pods; deleted {
+		s.slices[c.Name] = o.pods
+		if deleted {
 			delete(s.slices, c.Name)
 		}
 		clear(s.listed)

@@ -31,7 +31,8 @@ func newNetwork(h *history, entryService string) network {
 func (n *network) applyRouting(c *series.ObjectChange) bool {
 	switch o := c.Decoded.(type) {
 	case *workload:
-		if n.workload, n.namespace = o, c.Namespace; c.Type == recording.Deleted {
+		n.workload, n.namespace = o, c.Namespace
+		if c.Type == recording.Deleted {
 			o.Spec.Replicas = new(0)
 		}
 	case routeObject:
@@ -50,7 +51,8 @@ func (n *network) applyRouting(c *series.ObjectChange) bool {
 }
 
 func store[T any](objects map[string]T, key string, c *series.ObjectChange, o T) {
-	if objects[key] = o; c.Type == recording.Deleted {
+	objects[key] = o
+	if c.Type == recording.Deleted {
 		delete(objects, key)
 	}
 }

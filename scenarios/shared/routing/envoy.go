@@ -115,7 +115,8 @@ func (e *envoy) setEndpoints(r *recording.XDSResource) error {
 	if err := proto.Unmarshal(r.Body, &a); err != nil {
 		return err
 	}
-	if e.assignments[r.Name] = stateOf(&a); e.clusters[r.Name] != clusterMissing {
+	e.assignments[r.Name] = stateOf(&a)
+	if e.clusters[r.Name] != clusterMissing {
 		e.clusters[r.Name] = e.assignments[r.Name]
 	}
 	return nil

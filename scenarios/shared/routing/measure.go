@@ -106,7 +106,8 @@ func (n *network) measureRoute(r route) (l Load, targets map[target]targetLoad) 
 	l.Busiest, targets = busiestOf(serving), map[target]targetLoad{}
 	for i, d := range r.destinations {
 		b, got := backends[i], targetLoad{}
-		if got.busiest = busiestOf(b.pods); percents[i] > 0 && b.endpoints == 0 {
+		got.busiest = busiestOf(b.pods)
+		if percents[i] > 0 && b.endpoints == 0 {
 			got = targetLoad{Share{Percent: lostByHash[b.hash]}, percents[i]}
 			l.Busiest = busier(l.Busiest, got.busiest)
 		}

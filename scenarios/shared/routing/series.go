@@ -152,7 +152,8 @@ func (m *meter) neededReplicas(l *Load) float64 {
 		replicas = max(replicas, 1)
 	}
 	m.capacity = max(m.capacity, l.ReadyPods, l.ServingPods)
-	if m.isStarting = m.isStarting && m.capacity < replicas; m.isStarting {
+	m.isStarting = m.isStarting && m.capacity < replicas
+	if m.isStarting {
 		return m.capacity
 	}
 	return replicas
@@ -161,7 +162,8 @@ func (m *meter) neededReplicas(l *Load) float64 {
 // record adds the current state to all series.
 func (m *meter) record(at *series.ObjectChange) {
 	l, targets := m.measure(m.routes)
-	if l.Replicas = m.neededReplicas(&l); l.Replicas == 0 {
+	l.Replicas = m.neededReplicas(&l)
+	if l.Replicas == 0 {
 		l.NoEndpointPercent = 0
 	}
 	for _, f := range l.fields() {
@@ -225,7 +227,8 @@ func extremes(states []series.JointState) (low, high, positiveSeconds float64) {
 	var positive time.Duration
 	for i, s := range states {
 		value := s.Points[0].Value.Num
-		if high = max(high, value); i == 0 || value < low {
+		high = max(high, value)
+		if i == 0 || value < low {
 			low = value
 		}
 		if value > 0 {

@@ -137,7 +137,8 @@ func (m *sidecarMeter) replay(updates []series.XDSUpdate, end time.Duration) err
 		for ; next < len(m.changes) && m.changes[next].Time <= until; next++ {
 			c := &m.changes[next]
 			m.apply(next)
-			if m.applyRouting(c); m.workload != nil {
+			m.applyRouting(c)
+			if m.workload != nil {
 				m.writes.observe(&m.network, c)
 				m.record(c.Time, "")
 			}
@@ -204,12 +205,14 @@ func (m *sidecarMeter) worstFailure() (worst upstreamFailure, hasRoutes bool) {
 			case state == clusterPassthrough:
 				m.passthrough = name
 			case state != clusterHealthy:
-				if failed += d.weight; d.weight > heaviest {
+				failed += d.weight
+				if d.weight > heaviest {
 					heaviest, f = d.weight, upstreamFailure{cluster: name, to: d.target, state: state}
 				}
 			}
 		}
-		if f.percent = 100 * failed / r.totalWeight(); f.percent > worst.percent {
+		f.percent = 100 * failed / r.totalWeight()
+		if f.percent > worst.percent {
 			worst = f
 		}
 	}

@@ -60,7 +60,8 @@ func TestTamperingBreaksEachGuard(t *testing.T) {
 					broken = append(broken, g.ID)
 				}
 			}
-			if slices.Sort(broken); strings.Join(broken, " ") != c.broken {
+			slices.Sort(broken)
+			if strings.Join(broken, " ") != c.broken {
 				t.Errorf("broken guards: got %q, want %q", broken, c.broken)
 			}
 		})

@@ -41,7 +41,8 @@ func (l writeLog) observe(n *network, c *series.ObjectChange) {
 	percents := map[target]float64{}
 	for _, r := range routes {
 		for _, d := range r.destinations {
-			if percents[d.target] = max(percents[d.target], 100*d.weight/r.totalWeight()); l.targets[d.target] == nil {
+			percents[d.target] = max(percents[d.target], 100*d.weight/r.totalWeight())
+			if l.targets[d.target] == nil {
 				l.targets[d.target] = &targetWrites{}
 			}
 		}

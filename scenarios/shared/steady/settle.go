@@ -114,10 +114,12 @@ func (t *tracker) next(ctx context.Context) (active bool, err error) {
 		t.last.Activity, t.atChange, t.failuresInARow = driver.Activity{}, driver.Activity{}, 0
 	}
 	reconciles, failures := now.Reconciles-t.last.Reconciles, now.Failures-t.last.Failures
-	if t.failuresInARow += failures; failures < reconciles {
+	t.failuresInARow += failures
+	if failures < reconciles {
 		t.failuresInARow = min(failures, 1)
 	}
-	if t.recentFailures += failures; reconciles > 0 && failures == 0 {
+	t.recentFailures += failures
+	if reconciles > 0 && failures == 0 {
 		t.recentFailures = 0
 	}
 	if now.workloadRevision != t.last.workloadRevision {
@@ -129,7 +131,8 @@ func (t *tracker) next(ctx context.Context) (active bool, err error) {
 		credit = 0
 	}
 	t.watched += credit
-	if t.unchangedFor += credit; changed {
+	t.unchangedFor += credit
+	if changed {
 		t.unchangedFor, t.changedAt, t.idlePause = 0, t.now(), 0
 	}
 	if progress := now.progress(); !t.seen.Has(progress) {
@@ -169,7 +172,8 @@ func (t *tracker) settle(ctx context.Context) (looping bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		if quiet++; active {
+		quiet++
+		if active {
 			quiet = 0
 		}
 		busy := t.last.podsInTransition() || t.last.isDelayed

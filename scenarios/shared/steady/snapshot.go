@@ -58,7 +58,8 @@ func newSnapshot(w recording.Workload, objects objectsByResource) *snapshot {
 				s.pods = append(s.pods, series.DecodeView(o.Body))
 			case resource == recording.ResourceReplicaSets:
 				rs := series.DecodeView(o.Body)
-				if s.replicaSets = append(s.replicaSets, rs); rs.IsControlledBy(string(w.Kind), w.Name) {
+				s.replicaSets = append(s.replicaSets, rs)
+				if rs.IsControlledBy(string(w.Kind), w.Name) {
 					s.workloadRevision.add(o)
 				}
 			}
@@ -80,7 +81,8 @@ func isGateOpen(pod *series.ObjectView) bool { return pod.HasCondition(cluster.R
 func (s *snapshot) countPods(kind, name string) (all, ready int) {
 	for _, pod := range s.pods {
 		if pod.IsControlledBy(kind, name) && !pod.IsTerminating() {
-			if all++; pod.IsReady() {
+			all++
+			if pod.IsReady() {
 				ready++
 			}
 		}

@@ -84,7 +84,8 @@ func (w *Waiter) Perform(ctx context.Context, step Step) error {
 	}
 	var refused error
 	if step.Do != nil {
-		if refused = step.Do(ctx); refused != nil && !errors.Is(refused, driver.ErrNotReached) {
+		refused = step.Do(ctx)
+		if refused != nil && !errors.Is(refused, driver.ErrNotReached) {
 			return refused
 		}
 	}
@@ -102,7 +103,8 @@ func (w *Waiter) wait(ctx context.Context, step Step) error {
 		}
 		// A restart passes through the same state once for each pod. Any more visits are a slow loop.
 		progress := w.last.progress()
-		if visits[progress]++; visits[progress] > len(w.last.pods)+maxVisits {
+		visits[progress]++
+		if visits[progress] > len(w.last.pods)+maxVisits {
 			return nil
 		}
 		if more, err := w.advance(ctx, step, looping); err != nil || !more {

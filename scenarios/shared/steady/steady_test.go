@@ -160,7 +160,8 @@ func TestPerform(t *testing.T) {
 		{name: "a controller that ignores the move", cluster: fakeCluster{ready: all, reconcile: func(*fakeCluster) {}},
 			want: outcome.Progressing, readyAt: "[]", least: outcome.StallLimit, most: 15 * time.Second},
 		{name: "time in which a fault delays the controller is no stall", cluster: fakeCluster{ready: all, reconcile: func(c *fakeCluster) {
-			if c.isDelayed = c.clock.Sub(time.Time{}) < time.Minute; !c.isDelayed {
+			c.isDelayed = c.clock.Sub(time.Time{}) < time.Minute
+			if !c.isDelayed {
 				c.catchUp()
 			}
 		}}, want: outcome.Converged, readyAt: "[]", least: time.Minute, most: 61 * time.Second},

@@ -53,7 +53,8 @@ func (f *finder) addScaling(at Timer, fields map[string]any, path string, byDefa
 	}
 	at.Kind, at.Duration, at.IsDefault = Scaling, byDefault, true
 	at.set = func(short time.Duration) {
-		if unstructured.RemoveNestedField(fields, keys...); short != byDefault {
+		unstructured.RemoveNestedField(fields, keys...)
+		if short != byDefault {
 			write(encode(short))
 		}
 	}

@@ -133,7 +133,8 @@ func (f *finder) visit(at Timer, parent, name string, value any, replace func(an
 func (f *finder) visitMap(at Timer, name string, fields map[string]any) {
 	object := unstructured.Unstructured{Object: fields}
 	spec, isObject := fields["spec"].(map[string]any)
-	if isObject = isObject && object.GetKind() != ""; isObject {
+	isObject = isObject && object.GetKind() != ""
+	if isObject {
 		at = Timer{Object: object.GetKind() + " " + object.GetName()}
 	}
 	if isObject && object.GetKind() == "ScaledObject" {
@@ -191,7 +192,8 @@ func (f *finder) add(t Timer, kind Kind, text string, original any, replace func
 	}
 	t.Kind, t.Duration = kind, d
 	t.set = func(short time.Duration) {
-		if replace(original); short != d {
+		replace(original)
+		if short != d {
 			replace(encode(short))
 		}
 	}

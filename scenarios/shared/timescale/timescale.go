@@ -96,7 +96,8 @@ func Shorten[P scenario.Shortenable](params P, defaults func() P, o Options[P]) 
 		var changes []judge.Substitution
 		for _, t := range timers {
 			short := cmp.Or(m[t.rank()], t.Duration)
-			if t.set(short); short != t.Duration && (t.Param == "" || o.FieldPathByParam[t.Param] == "") {
+			t.set(short)
+			if short != t.Duration && (t.Param == "" || o.FieldPathByParam[t.Param] == "") {
 				changes = append(changes, t.substitution(short))
 			}
 		}
@@ -168,7 +169,8 @@ type mapping map[time.Duration]time.Duration
 func mappingOf(levels []level) mapping {
 	out, previous := mapping{}, time.Duration(0)
 	for _, l := range levels {
-		if previous = min(l.real, max(l.min, previous+l.gap).Round(time.Second)); previous < l.real {
+		previous = min(l.real, max(l.min, previous+l.gap).Round(time.Second))
+		if previous < l.real {
 			out[l.real] = previous
 		}
 	}

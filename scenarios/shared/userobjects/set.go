@@ -211,7 +211,8 @@ func setValue(parent any, path []string, value any) any {
 	if m == nil {
 		m = fields{}
 	}
-	if m[path[0]] = setValue(m[path[0]], path[1:], value); m[path[0]] == nil {
+	m[path[0]] = setValue(m[path[0]], path[1:], value)
+	if m[path[0]] == nil {
 		delete(m, path[0])
 	}
 	return m

@@ -213,7 +213,8 @@ var debugLine = regexp.MustCompile(`^I\d{4} `)
 func (e *commandError) Error() string {
 	var output []string
 	for line := range strings.Lines(e.output) {
-		if line = strings.TrimSpace(line); line != "" && !stackFrame.MatchString(line) && !debugLine.MatchString(line) {
+		line = strings.TrimSpace(line)
+		if line != "" && !stackFrame.MatchString(line) && !debugLine.MatchString(line) {
 			output = append(output, line)
 		}
 	}

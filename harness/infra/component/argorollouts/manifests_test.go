@@ -121,7 +121,8 @@ func TestWatchedNamespaceGetsRBAC(t *testing.T) {
 				places = append(places, o.GetKind())
 			}
 		}
-		if slices.Sort(places); !slices.Equal(places, []string{"Role", "RoleBinding"}) {
+		slices.Sort(places)
+		if !slices.Equal(places, []string{"Role", "RoleBinding"}) {
 			t.Errorf("%s: in the watched namespace: %v", version, places)
 		}
 		for _, b := range ofKind[rbacv1.RoleBinding](t, objects, "RoleBinding") {

@@ -113,7 +113,8 @@ func checkIstiodConfig(t *testing.T, mesh *istio.Istio) {
 			names = append(names, s.Labels["name"])
 		}
 	}
-	if slices.Sort(names); !slices.Equal(names, []string{"istio-base", "istiod"}) {
+	slices.Sort(names)
+	if !slices.Equal(names, []string{"istio-base", "istiod"}) {
 		t.Errorf("releases %v", names)
 	}
 }

@@ -199,7 +199,8 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 			if parseErr != nil {
 				return parseErr
 			}
-			if again, parseErr = f.deliver(e, again); parseErr != nil {
+			again, parseErr = f.deliver(e, again)
+			if parseErr != nil {
 				return parseErr
 			}
 		}

@@ -191,7 +191,8 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 	for {
 		ready := poll.IsURLHealthy(ctx, p.http, url)
 		at := p.cfg.Elapsed()
-		if failures++; ready {
+		failures++
+		if ready {
 			overdue, failures = nil, 0
 		}
 		if ready || failures >= failureThreshold {

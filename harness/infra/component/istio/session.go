@@ -146,7 +146,8 @@ func (s *Session) Connect(ctx context.Context, proxies ...recording.XDSProxy) er
 			return errors.Join(fmt.Errorf("proxy %s: %w", spec.Name, err), group.Wait())
 		}
 		s.proxies = append(s.proxies, p)
-		if group.Go(func() error { return p.AwaitCurrent(ctx, 0) }); ctx.Err() != nil {
+		group.Go(func() error { return p.AwaitCurrent(ctx, 0) })
+		if ctx.Err() != nil {
 			break
 		}
 	}
@@ -159,7 +160,8 @@ func (s *Session) connect(spec recording.XDSProxy) (*xdsclient.Proxy, error) {
 	}
 	s.names[spec.Name] = true
 	version := cmp.Or(spec.Version, s.cfg.Version)
-	if spec.Version = component.IstioProxyVersion(version); spec.Version == "" {
+	spec.Version = component.IstioProxyVersion(version)
+	if spec.Version == "" {
 		s.substitute(fmt.Sprintf("%s is not an Istio release, so istiod treated the proxies of that version as the newest", version))
 	}
 	node, err := s.injector.node(spec)

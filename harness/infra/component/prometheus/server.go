@@ -105,7 +105,8 @@ func (s *Server) Start(ctx context.Context) error {
 	}
 	s.process = p
 	go func() {
-		if <-p.Done(); p.Err() != nil {
+		<-p.Done()
+		if p.Err() != nil {
 			s.config.OnCrash(p.Err())
 		}
 	}()

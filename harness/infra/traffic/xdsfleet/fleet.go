@@ -103,7 +103,8 @@ func (f *fleet) awaitReady(ctx context.Context, commands <-chan command) error {
 			if !c.setReady {
 				return errors.New("received a grow command before any ready istiod replica")
 			}
-			if f.ready.set(c.ready); len(c.ready) > 0 {
+			f.ready.set(c.ready)
+			if len(c.ready) > 0 {
 				return nil
 			}
 		}

@@ -46,7 +46,8 @@ func (f *frameScanner) read(p []byte) bool {
 		}
 		n := min(frameHead-len(f.head), len(p))
 		f.head = append(f.head, p[:n]...)
-		if p = p[n:]; len(f.head) == frameHead {
+		p = p[n:]
+		if len(f.head) == frameHead {
 			f.skip = int(f.head[0])<<16 | int(f.head[1])<<8 | int(f.head[2])
 			found = found || f.head[3] == goAwayType
 			f.head = f.head[:0]

@@ -75,7 +75,8 @@ func TestReferencesAreParsed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if slices.Sort(got); !slices.Equal(got, tt.want) {
+			slices.Sort(got)
+			if !slices.Equal(got, tt.want) {
 				t.Errorf("%q, want %q", got, tt.want)
 			}
 		})
@@ -212,7 +213,8 @@ func TestBackoffDoublesWithFullJitter(t *testing.T) {
 		for i := range longest {
 			longest[i] = max(longest[i], p.next(random))
 		}
-		if p.reset(); p.bound != 0 {
+		p.reset()
+		if p.bound != 0 {
 			t.Fatal("a stream that delivered leaves the bound as it was")
 		}
 	}

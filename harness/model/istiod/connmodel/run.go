@@ -64,7 +64,8 @@ func FirstBalancedIndex(n int, even func(i int) bool) int {
 			row = 0
 			continue
 		}
-		if row++; row == BalancedReadingsRequired {
+		row++
+		if row == BalancedReadingsRequired {
 			return i - BalancedReadingsRequired + 1
 		}
 	}

@@ -358,7 +358,8 @@ func (s *Simulator) requestAdmission(i int32, t float64, path *SimulatedRun) flo
 	}
 	start := t
 	if s.interval > 0 {
-		if start = max(t, s.token[r]); start-t > 1 {
+		start = max(t, s.token[r])
+		if start-t > 1 {
 			s.refusals++
 			if refusal := s.template[i].RefusalDelay; refusal > 0 {
 				s.state[i] = fails

@@ -147,7 +147,8 @@ func TestTimeToRebalance(t *testing.T) {
 		}
 	}
 	plan.Lifetime = ConnectionLifetime{}
-	if b = simulate(t, plan, 100); b.SecondsToRebalance.RunsWithoutValue != 100 {
+	b = simulate(t, plan, 100)
+	if b.SecondsToRebalance.RunsWithoutValue != 100 {
 		t.Errorf("%d of 100 fleets that nothing moves are even again", 100-b.SecondsToRebalance.RunsWithoutValue)
 	}
 	if _, ok := b.SecondsToRebalance.Quantile(0.5); ok {

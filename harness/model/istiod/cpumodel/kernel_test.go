@@ -62,7 +62,8 @@ func (k *kernel) advance(wants []bool) {
 	}
 	k.Span += step
 	if k.active {
-		if k.left -= step; k.left <= 0 {
+		k.left -= step
+		if k.left <= 0 {
 			k.end()
 		}
 	}

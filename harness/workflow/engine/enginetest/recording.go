@@ -107,7 +107,8 @@ func (rc *Recording) IndexOfObject(resource string, nth int, match func(o *recor
 		if o == nil || o.Resource != resource || !rc.ObjectMatches(i, match) {
 			continue
 		}
-		if nth--; nth < 0 {
+		nth--
+		if nth < 0 {
 			return i
 		}
 	}

@@ -25,7 +25,8 @@ func (c *rejectingClient) Get(_ context.Context, _ client.ObjectKey, o client.Ob
 }
 
 func (c *rejectingClient) Patch(context.Context, client.Object, client.Patch, ...client.PatchOption) error {
-	if c.patches++; c.patches > c.rejections {
+	c.patches++
+	if c.patches > c.rejections {
 		return nil
 	}
 	return apierrors.NewInvalid(schema.GroupKind{Kind: "Rollout"}, "checkout", nil)

@@ -26,7 +26,8 @@ const (
 func ParseSubject(text string) (rbacv1.Subject, error) {
 	kind, name, _ := strings.Cut(text, ":")
 	namespace, account, _ := strings.Cut(name, ":")
-	switch kind = strings.ToLower(kind); {
+	kind = strings.ToLower(kind)
+	switch {
 	case kind == "user" && name != "":
 		return rbacv1.Subject{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: name}, nil
 	case kind == "group" && name != "":
