@@ -380,26 +380,13 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 		return nil, err
 	}
 	o := &unstructured.Unstructured{Object: fields}
-	_, resources := fields["resources"].([]any)
 	switch {
-	case strings.HasPrefix(o.GetAPIVersion(), "kustomize.config.k8s.io/") || o.GetKind() == "" && resources:
+	case strings.HasPrefix(o.GetAPIVersion(), "kustomize.config.k8s.io/"):
 		return nil, errKustomization
-	case o.GetKind() == "" && o.GetAPIVersion() != "" && fields["name"] != nil && fields["version"] != nil:
-		return nil, errChartFile
-	case o.GetKind() == "" && o.GroupVersionKind().Group == argo:
-		return nil, errors.New("kind is missing; expected a kind such as Rollout")
-	case o.GetKind() == "Rollout" && o.GetAPIVersion() == "":
-		return nil, errors.New("the Rollout has no apiVersion; expected " + argo + "/v1alpha1")
-	case (o.GetAPIVersion() == "") != (o.GetKind() == "") && o.GetName() != "" && fields["spec"] != nil:
-		return nil, errors.New("the object has metadata and a spec, but apiVersion or kind is missing")
-	case o.GetAPIVersion() == "v1" && o.GetKind() == "" && o.GetName() != "" && fields["data"] != nil:
-		return nil, &documentError{ProblemInvalid, "kind is missing; expected a kind such as ConfigMap"}
 	case o.GetKind() == "List" && fields["item"] != nil:
 		return nil, &documentError{ProblemInvalid, `unknown field "item", did you mean "items"?`}
-	case o.GetAPIVersion() == "" && o.GetKind() == "" && o.GetName() != "" && fields["spec"] != nil:
-		return nil, errNoHeader
 	case o.GetAPIVersion() == "" || o.GetKind() == "":
-		return nil, errNoKind
+		return nil, untypedError(o)
 	case o.GetName() == "" && o.GetKind() == "IstioOperator": // istioctl needs no name
 		if MapAt(fields, "metadata") == nil {
 			fields["metadata"] = map[string]any{}
@@ -411,6 +398,30 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 		return nil, fmt.Errorf("%s has no metadata.name", o.GetKind())
 	}
 	return o, nil
+}
+
+// untypedError tells what a document without an apiVersion or without a kind probably is.
+func untypedError(o *unstructured.Unstructured) error {
+	fields, hasKind, hasVersion := o.Object, o.GetKind() != "", o.GetAPIVersion() != ""
+	_, hasResources := fields["resources"].([]any)
+	hasBody := o.GetName() != "" && fields["spec"] != nil
+	switch {
+	case !hasKind && hasResources:
+		return errKustomization
+	case hasVersion && fields["name"] != nil && fields["version"] != nil:
+		return errChartFile
+	case o.GroupVersionKind().Group == argo:
+		return errors.New("kind is missing; expected a kind such as Rollout")
+	case o.GetKind() == "Rollout":
+		return errors.New("the Rollout has no apiVersion; expected " + argo + "/v1alpha1")
+	case hasBody && (hasKind || hasVersion):
+		return errors.New("the object has metadata and a spec, but apiVersion or kind is missing")
+	case o.GetAPIVersion() == "v1" && o.GetName() != "" && fields["data"] != nil:
+		return &documentError{ProblemInvalid, "kind is missing; expected a kind such as ConfigMap"}
+	case hasBody:
+		return errNoHeader
+	}
+	return errNoKind
 }
 
 // kubectlTable matches the header of kubectl's table output.

@@ -88,11 +88,8 @@ func (p *planner) account(set *manifest.Set, units map[string]unit) {
 		failure, failed := failures[in.File]
 		values, isValues := p.files[in.RealPath]
 		switch {
-		case in.Kind != "" && !used.files[in.RealPath] && p.isUnlisted(in.RealPath):
-			in.State, in.Reason = manifest.InputIrrelevant, causeUnlistedFile.text
-		case in.Kind != "" && p.flux.unparsable[in.Location()] != "":
-			in.State, in.Reason = manifest.InputUnreadable, p.flux.unparsable[in.Location()]
 		case in.Kind != "":
+			p.accountForObject(in, used)
 		case failed && (in.Line == 0 || in.State == manifest.InputUnreadable || used.files[in.RealPath]):
 			in.State, in.Reason = manifest.InputUnreadable, cmp.Or(failure.Detail, failure.Cause)
 		case used.isChartFile(*in):
@@ -110,6 +107,15 @@ func (p *planner) account(set *manifest.Set, units map[string]unit) {
 		}
 	}
 	slices.SortStableFunc(set.Inputs, func(a, b manifest.Input) int { return strings.Compare(a.File, b.File) })
+}
+
+// accountForObject corrects the state of an object that is not deployed, or whose data cannot be parsed.
+func (p *planner) accountForObject(in *manifest.Input, used usedFiles) {
+	if !used.files[in.RealPath] && p.isUnlisted(in.RealPath) {
+		in.State, in.Reason = manifest.InputIrrelevant, causeUnlistedFile.text
+	} else if reason := p.flux.unparsable[in.Location()]; reason != "" {
+		in.State, in.Reason = manifest.InputUnreadable, reason
+	}
 }
 
 // isChartFile reports whether an input is a file that every release of a used chart reads.

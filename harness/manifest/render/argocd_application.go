@@ -89,7 +89,9 @@ func (a *argoState) noteNamesakes(all []manifest.Object) {
 		key := argoKey(o)
 		if a.planned[key] {
 			continue
-		} else if first[o.String()] = cmp.Or(first[o.String()], key); first[o.String()] != key {
+		}
+		first[o.String()] = cmp.Or(first[o.String()], key)
+		if first[o.String()] != key {
 			a.labels[o.String()]++
 		}
 	}
@@ -209,7 +211,10 @@ func (p *planner) planApplication(app *application) {
 			} else if !p.addIstioSource(d, err) {
 				p.reportSource(d, err)
 			}
-		} else if p.argo.sources[d.identity(p).name] = d; d.deploysOtherRevision() {
+			continue
+		}
+		p.argo.sources[d.identity(p).name] = d
+		if d.deploysOtherRevision() {
 			p.report(causeAssumedRevision.at(d.location("targetRevision"), d.String(), "targetRevision is "+d.TargetRevision))
 		}
 	}

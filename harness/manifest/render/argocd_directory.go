@@ -108,7 +108,9 @@ func (p *planner) listManifests(dir, sub string, recurse bool) ([]string, error)
 	entries, err := p.charts.repo.ReadDir(path.Join(dir, sub))
 	if err != nil {
 		return nil, fileError(path.Join(dir, sub), err)
-	} else if p.argo.deployedEntries += len(entries); p.argo.deployedEntries > maxDeployedEntries {
+	}
+	p.argo.deployedEntries += len(entries)
+	if p.argo.deployedEntries > maxDeployedEntries {
 		return nil, fmt.Errorf("the directories of all Applications have more than the limit of %d files", maxDeployedEntries)
 	}
 	var out []string

@@ -103,7 +103,10 @@ func (u *usage) addCall(cpu, timeout time.Duration, err error) error {
 			err = withTimeoutHint(err)
 		}
 		u.exceeded = err
-	} else if u.cpu += cpu; u.cpu/maxChartCPU > timeout {
+		return err
+	}
+	u.cpu += cpu
+	if u.cpu/maxChartCPU > timeout {
 		u.exceeded = withTimeoutHint(fmt.Errorf("its releases need more than the limit of %s of CPU time", maxChartCPU*timeout))
 	}
 	return err

@@ -143,8 +143,8 @@ func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeO
 		c = UpgradeOutcome{EffectOldReplicaSetReused,
 			"the pod template hash changes, and the controller picks the older of two ReplicaSets with the same template",
 			to.basisOf(RulePodTemplateHash, RuleFindOldestReplicaSet, RuleFindByEqualTemplate)}
-		l.label, l.older, l.olderStable, l.PausedMidUpdate, l.HasDuplicateReplicaSet = nil, l.label,
-			!l.PausedMidUpdate && l.WaitsForManualPromotion, l.WaitsForManualPromotion, false
+		l.replaceReplicaSet(nil)
+		l.HasDuplicateReplicaSet = false
 	case l.ReplicaSetTemplateEdited:
 		c = UpgradeOutcome{EffectRedeployed,
 			"the pod template hash changes, and no ReplicaSet matches the Rollout because the ReplicaSet's template was edited",
@@ -163,8 +163,9 @@ func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeO
 	}
 	switch {
 	case c.Effect == EffectRedeployed:
-		l.label, l.older, l.olderStable, l.PausedMidUpdate, l.ReplicaSetTemplateEdited, l.CreatedByUpdate = &next,
-			l.label, !l.PausedMidUpdate && l.WaitsForManualPromotion, l.WaitsForManualPromotion, false, true
+		l.replaceReplicaSet(&next)
+		l.ReplicaSetTemplateEdited = false
+		l.CreatedByUpdate = true
 		l.bare = l.bare && !next.filled
 	case c.Effect == EffectOldReplicaSetReused:
 		l.bare = l.bare && !next.filled
@@ -174,6 +175,14 @@ func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeO
 			to.basisOf(RuleStepHash, RuleAnalysisStepTypeField, RuleResetStatus)}
 	}
 	return l, c
+}
+
+// replaceReplicaSet starts an update to the ReplicaSet with another label.
+func (l *UpgradeHistory) replaceReplicaSet(label *serialization) {
+	l.older = l.label
+	l.label = label
+	l.olderStable = !l.PausedMidUpdate && l.WaitsForManualPromotion
+	l.PausedMidUpdate = l.WaitsForManualPromotion
 }
 
 // IsSpecRejected reports whether the running release rejects the Rollout's spec.

@@ -98,38 +98,8 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	if err := w.parseLimits(guards); err != nil {
 		return w, err
 	}
-	for _, kv := range o.ParamAssignments {
-		key, value, ok := strings.Cut(kv, "=")
-		flag := "--set " + kv
-		if name := o.FlagNameByParam[key]; name != "" {
-			flag = name + " " + value
-		}
-		if err := checkPair(flag, ok, key, "parameter", "PARAMETER=VALUE", params); err != nil {
-			return w, err
-		}
-		if value == "-" { // "-" means standard input, but YAML would parse it as a list
-			value = strconv.Quote(value)
-		}
-		doc, err := strictyaml.ParseValue(flag, key, value)
-		if err != nil {
-			return w, err
-		}
-		w.set[key] = doc
-	}
-	for _, own := range []struct{ param, kind, file string }{{rolloutspec.ManifestParam, "Rollout", o.RolloutPath},
-		{"deployment", "Deployment", o.DeploymentPath}, {"statefulset", "StatefulSet", o.StatefulSetPath}} {
-		if own.file == "" {
-			continue
-		}
-		flag := fmt.Sprintf("--%s %s", own.param, own.file)
-		if !slices.Contains(params, own.param) {
-			return w, fmt.Errorf("%s: %s does not test a %s", flag, d.Metadata.Name, own.kind)
-		}
-		doc, err := strictyaml.ParseValue(flag, own.param, strconv.Quote(own.file))
-		if err != nil {
-			return w, err
-		}
-		w.set[own.param] = doc
+	if err := w.parseParams(d, params); err != nil {
+		return w, err
 	}
 	for _, kv := range o.Versions {
 		component, version, ok := strings.Cut(kv, "=")
@@ -148,6 +118,44 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		return w, nil
 	}
 	return w, w.addVersion(scenario.Kubernetes, o.KubernetesVersion, "--kubernetes "+o.KubernetesVersion)
+}
+
+// parseParams parses --set and the flags that name a workload. params are the parameters of the drill.
+func (w parsedOverrides) parseParams(d *drills.Drill, params []string) error {
+	for _, kv := range w.ParamAssignments {
+		key, value, ok := strings.Cut(kv, "=")
+		flag := "--set " + kv
+		if name := w.FlagNameByParam[key]; name != "" {
+			flag = name + " " + value
+		}
+		if err := checkPair(flag, ok, key, "parameter", "PARAMETER=VALUE", params); err != nil {
+			return err
+		}
+		if value == "-" { // "-" means standard input, but YAML would parse it as a list
+			value = strconv.Quote(value)
+		}
+		doc, err := strictyaml.ParseValue(flag, key, value)
+		if err != nil {
+			return err
+		}
+		w.set[key] = doc
+	}
+	for _, own := range []struct{ param, kind, file string }{{rolloutspec.ManifestParam, "Rollout", w.RolloutPath},
+		{"deployment", "Deployment", w.DeploymentPath}, {"statefulset", "StatefulSet", w.StatefulSetPath}} {
+		if own.file == "" {
+			continue
+		}
+		flag := fmt.Sprintf("--%s %s", own.param, own.file)
+		if !slices.Contains(params, own.param) {
+			return fmt.Errorf("%s: %s does not test a %s", flag, d.Metadata.Name, own.kind)
+		}
+		doc, err := strictyaml.ParseValue(flag, own.param, strconv.Quote(own.file))
+		if err != nil {
+			return err
+		}
+		w.set[own.param] = doc
+	}
+	return nil
 }
 
 // parseLimits reads the values of --guard, which may name the given guards.

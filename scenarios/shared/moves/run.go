@@ -48,7 +48,10 @@ func (t *Target) run(ctx context.Context, w *steady.Waiter, m Move, step steady.
 func (t *Target) countTowardsRelease(m Move) {
 	if m.Keyword == HoldAfter {
 		t.movesUntilRelease = movesPerHold
-	} else if t.movesUntilRelease--; t.movesUntilRelease == 0 {
+		return
+	}
+	t.movesUntilRelease--
+	if t.movesUntilRelease == 0 {
 		t.Driver.APIFaults.Release()
 	}
 }
