@@ -44,8 +44,8 @@ func completeSet(_ *cobra.Command, args []string, typed string) ([]string, cobra
 	for _, s := range scenariosOf(args) {
 		for _, p := range scenario.DescribeParams(s.Defaults()) {
 			out = append(out, p.Name+"=")
-			if strings.HasPrefix(typed, p.Name+"=") && strings.Contains(p.Bounds, " | ") {
-				for value := range strings.SplitSeq(p.Bounds, " | ") {
+			if strings.HasPrefix(typed, p.Name+"=") {
+				for _, value := range p.Enum {
 					out = append(out, p.Name+"="+value)
 				}
 			}

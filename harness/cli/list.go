@@ -75,7 +75,7 @@ type scenarioDescription struct {
 	Guards     map[string]string   `json:"guards,omitempty"`
 }
 
-// parameter is a scenario.Param with JSON tags.
+// parameter is the JSON form of a scenario.Param.
 type parameter struct {
 	Name    string `json:"name"`
 	Type    string `json:"type"`
@@ -92,7 +92,7 @@ func (a *app) describe(name, output string) error {
 	needs := s.RequiredCapabilities(s.Defaults())
 	d := scenarioDescription{listEntry: listEntry{s.Name, s.Summary}, Components: map[string][]string{}}
 	for _, p := range scenario.DescribeParams(s.Defaults()) {
-		d.Parameters = append(d.Parameters, parameter(p))
+		d.Parameters = append(d.Parameters, parameter{Name: p.Name, Type: p.Type, Default: p.Default, Bounds: p.Bounds, Doc: p.Doc})
 	}
 	for _, need := range needs {
 		d.Needs = append(d.Needs, string(need))

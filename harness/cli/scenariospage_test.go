@@ -104,9 +104,8 @@ func writeScenarioHeading(t *testing.T, w io.Writer, s scenario.Scenario) {
 
 func parameterEntries(s scenario.Scenario) []referenceEntry {
 	return lists.Map(scenario.DescribeParams(s.Defaults()), func(p scenario.Param) referenceEntry {
-		choices := strings.Split(p.Bounds, " | ")
-		if len(choices) > 1 && slices.ContainsFunc(choices, func(choice string) bool { return !strings.Contains(p.Doc, choice) }) {
-			p.Doc += " (`" + strings.Join(choices, "`, `") + "`)"
+		if slices.ContainsFunc(p.Enum, func(choice string) bool { return !strings.Contains(p.Doc, choice) }) {
+			p.Doc += " (`" + strings.Join(p.Enum, "`, `") + "`)"
 		}
 		if word := strings.Trim(p.Default, `"`); word != "" && !strings.ContainsAny(word, `" `) {
 			p.Default = word

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
 	"strconv"
@@ -21,9 +20,16 @@ type Param struct {
 	Name    string
 	Type    string
 	Default string
-	Bounds  string
-	Doc     string
+	// Bounds describes Min, Max and Enum for people, as in "0 to 200".
+	Bounds string
+	Doc    string
+	// Min and Max are inclusive, and nil if there is no such bound. Durations are in nanoseconds.
+	Min, Max *int64
+	// Enum lists the valid values. It is nil if the parameter is not an enumeration.
+	Enum []string
 }
+
+func (p Param) isBounded() bool { return p.Min != nil || p.Max != nil || p.Enum != nil }
 
 // DescribeParams lists the parameters of a defaults struct in field order. It omits fields tagged
 // "derived", which Definition.LoadParamFiles fills in and users cannot set.
@@ -165,7 +171,7 @@ func checkFields(params any, all bool) error {
 				return err
 			}
 		}
-		if t := f.StructField.Type; f.Bounds == "" || !all && (isDuration(t) || t.Kind() == reflect.Float64) {
+		if t := f.StructField.Type; !f.isBounded() || !all && (isDuration(t) || t.Kind() == reflect.Float64) {
 			continue
 		}
 		if err := checkField(f, value.FieldByIndex(f.Index)); err != nil {
@@ -201,12 +207,12 @@ func checkField(f *paramField, v reflect.Value) error {
 		n = v.Float()
 	}
 	switch number := v.CanInt() || v.CanFloat(); {
-	case number && n < f.low:
+	case number && f.Min != nil && n < float64(*f.Min):
 		return NewFieldError(name, "%v is too %s, expected %s", v, small, f.Bounds)
-	case number && n > f.high:
+	case number && f.Max != nil && n > float64(*f.Max):
 		return NewFieldError(name, "%v is too %s, expected %s", v, large, f.Bounds)
-	case f.enum != nil && !slices.Contains(f.enum, v.String()):
-		return NewFieldError(name, "unknown value %q, expected %s%s", v.String(), f.Bounds, suggest.DidYouMean(v.String(), f.enum))
+	case f.Enum != nil && !slices.Contains(f.Enum, v.String()):
+		return NewFieldError(name, "unknown value %q, expected %s%s", v.String(), f.Bounds, suggest.DidYouMean(v.String(), f.Enum))
 	}
 	return nil
 }
@@ -224,9 +230,6 @@ type paramField struct {
 	derived bool
 	// containsDurations is set if the type implements DurationChecker.
 	containsDurations bool
-	// low and high are infinite if the field has no such bound.
-	low, high float64
-	enum      []string
 }
 
 // paramTypes caches a *paramType for each reflect.Type.
@@ -238,17 +241,17 @@ func typeOf(params reflect.Value) *paramType {
 	}
 	out := &paramType{byName: map[string]*paramField{}}
 	for _, f := range fields(params.Type()) {
-		one := &paramField{StructField: f, derived: f.Tag.Get("derived") != "", low: math.Inf(-1), high: math.Inf(1),
+		one := &paramField{StructField: f, derived: f.Tag.Get("derived") != "",
 			Param: Param{Name: fieldName(f), Type: typeName(f.Type), Bounds: bounds(f), Doc: f.Tag.Get("doc")}}
 		one.containsDurations = f.Type.Implements(reflect.TypeFor[DurationChecker]())
 		if n, ok := limit(f, "min"); ok {
-			one.low = float64(n)
+			one.Min = &n
 		}
 		if n, ok := limit(f, "max"); ok {
-			one.high = float64(n)
+			one.Max = &n
 		}
 		if enum := f.Tag.Get("enum"); enum != "" {
-			one.enum = strings.Split(enum, ",")
+			one.Enum = strings.Split(enum, ",")
 		}
 		out.fields, out.byName[fieldName(f)] = append(out.fields, one), cmp.Or(out.byName[fieldName(f)], one)
 		if !one.derived {

@@ -38,14 +38,15 @@ func TestDescribe(t *testing.T) {
 	t.Parallel()
 	_ = params{}.hidden
 	want := []scenario.Param{
-		{Name: "replicas", Type: "integer", Default: "20", Bounds: "0 to 500", Doc: "replicas"},
-		{Name: "ramp", Type: "duration", Default: `"1s"`, Bounds: "200ms to 1m", Doc: "one pod each"},
-		{Name: "name", Type: "string", Default: `"a"`, Bounds: "a | b", Doc: "a name"},
+		{Name: "replicas", Type: "integer", Default: "20", Bounds: "0 to 500", Doc: "replicas", Min: new(int64(0)), Max: new(int64(500))},
+		{Name: "ramp", Type: "duration", Default: `"1s"`, Bounds: "200ms to 1m", Doc: "one pod each",
+			Min: new(int64(200 * time.Millisecond)), Max: new(int64(time.Minute))},
+		{Name: "name", Type: "string", Default: `"a"`, Bounds: "a | b", Doc: "a name", Enum: []string{"a", "b"}},
 		{Name: "list", Type: "list", Default: "null"},
-		{Name: "low", Type: "integer", Default: "1", Bounds: "at least 1"},
+		{Name: "low", Type: "integer", Default: "1", Bounds: "at least 1", Min: new(int64(1))},
 		{Name: "high", Type: "integer", Default: "null"},
 		{Name: "ready", Type: "bool", Default: "false"},
-		{Name: "top", Type: "integer", Default: "0", Bounds: "at most 9"},
+		{Name: "top", Type: "integer", Default: "0", Bounds: "at most 9", Max: new(int64(9))},
 	}
 	if got := scenario.DescribeParams(validParams()); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)

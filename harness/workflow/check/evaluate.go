@@ -128,11 +128,13 @@ func (q *query) init(of *parsedSpec) (err error) {
 	}
 	q.params = q.scenario.Defaults()
 	for _, p := range scenario.DeclaredParams(q.params) {
-		if _, upper, _ := strings.Cut(p.Bounds, " to "); p.Name == "replicas" {
-			if q.maxReplicas, err = strconv.Atoi(upper); err != nil {
-				return fmt.Errorf("replicas of %s: %w", q.Scenario, err)
-			}
+		if p.Name != "replicas" {
+			continue
 		}
+		if p.Max == nil {
+			return fmt.Errorf("replicas of %s has no maximum", q.Scenario)
+		}
+		q.maxReplicas = int(*p.Max)
 	}
 	given := []string{"replicas"}
 	sets, applies := of.settingsFor(q.rule)

@@ -439,7 +439,7 @@ func (r *manifestReader) checkStrategy(known []scenario.Param, acceptsAnyRollout
 	case !blue && !hasParam(known, "steps"):
 		return errors.New("spec.strategy.canary: this scenario needs a blue-green Rollout; use rollback-window, canary-abort or rollout")
 	case !blue && r.typed.Spec.Strategy.Canary.TrafficRouting == nil &&
-		!strings.Contains(known[routing].Bounds, string(rollouts.RoutingNone)):
+		!slices.Contains(known[routing].Enum, string(rollouts.RoutingNone)):
 		return errors.New("spec.strategy.canary.trafficRouting: this scenario needs traffic routing; " +
 			"use the scenario canary-abort or rollout")
 	}

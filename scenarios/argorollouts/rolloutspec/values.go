@@ -262,15 +262,13 @@ func (r *manifestReader) replicas() paramValue {
 // clampDelay limits a delay to the parameter's bounds, which affects only the run's duration. It
 // returns other values unchanged.
 func (r *manifestReader) clampDelay(p scenario.Param, v paramValue) any {
-	var low, high int
 	n, isNumber := v.of.(int)
-	if !isNumber || !strings.HasSuffix(p.Name, "DelaySeconds") {
+	if !isNumber || !strings.HasSuffix(p.Name, "DelaySeconds") || p.Min == nil || p.Max == nil {
 		return v.of
 	}
-	if _, err := fmt.Sscanf(p.Bounds, "%d to %d", &low, &high); err != nil || low <= n && n <= high {
-		return v.of
+	got := min(max(n, int(*p.Min)), int(*p.Max))
+	if got != n {
+		r.note("the test sets %s to %d instead of %d", v.path, got, n)
 	}
-	got := min(max(n, low), high)
-	r.note("the test sets %s to %d instead of %d", v.path, got, n)
 	return got
 }
