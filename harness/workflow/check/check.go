@@ -163,6 +163,7 @@ func groupBySpec(members []rolloutEntry) []*specGroup {
 			k = &specGroup{normalizedSpec: m.normalizedSpec, results: make([]ruleResult, len(rolloutRules))}
 			of[key], out = k, append(out, k)
 		}
+		m.normalizedSpec = k.normalizedSpec // so that the members share its parsed form
 		k.members = append(k.members, m)
 	}
 	return out
