@@ -55,6 +55,7 @@ type Executor struct {
 	// SendMoveOverride, if set, is called instead of SendMove.
 	SendMoveOverride func(context.Context, rollouts.MoveResult) error
 
+	mode mode
 	// controllerVersion is the release of the running controller.
 	controllerVersion string
 	// created reports whether the Rollout has been created.
@@ -66,11 +67,6 @@ type Executor struct {
 	// pendingDelay is the total duration of pauses and delays that the script has not waited for yet.
 	// It is added to the next timeout.
 	pendingDelay time.Duration
-	// hasDiverged reports that the controller missed a predicted state, so later ones are not awaited.
-	hasDiverged bool
-	// usesNearestModel reports that the release is not modelled, so the simulation of the nearest one paces the
-	// moves but predicts nothing. With another pace, the same behavior would differ from a modelled release's.
-	usesNearestModel bool
 	// skipsBackoff is set in a run with shortened times. See skipBackoff.
 	skipsBackoff bool
 	steady       *steady.Waiter
@@ -80,13 +76,9 @@ type Executor struct {
 func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
 	readyExperimentPods(st)
 	on := NewEnvironment(scenario.PredictionInput{Capabilities: st.Capabilities, Versions: st.Versions, ForRun: true})
-	plan := coveredPlan(params, on)
-	usesNearestModel := plan.Gap != nil && plan.Gap.isRelease
-	if usesNearestModel {
-		plan = planOf(params, on)
-	}
+	plan, start := initialMode(params, on)
 	workload := recording.Workload{Kind: recording.KindRollout, Name: plan.names().rollout}
-	return &Executor{RolloutPlan: plan, Driver: st, controllerVersion: on.Version, usesNearestModel: usesNearestModel,
+	return &Executor{RolloutPlan: plan, Driver: st, controllerVersion: on.Version, mode: start,
 		Target:       &moves.Target{Driver: st, Workload: workload, Manifests: plan.Manifests, Initial: plan.ObjectsToApply()},
 		skipsBackoff: slices.ContainsFunc(scenario.ShortenedTimes(params), func(s judge.Substitution) bool { return s.Reason == wakeReason })}
 }
@@ -117,7 +109,7 @@ func (s *Executor) moveSteps() (out []ScriptStep) {
 	for i, move := range s.Script {
 		out = append(out, ScriptStep{move.Title, func(ctx context.Context) error { return s.runScriptedMove(ctx, i, predicted) }})
 	}
-	if s.Script != nil {
+	if s.hasUserScript() {
 		return out
 	}
 	for _, phase := range s.Phases() {
@@ -147,7 +139,7 @@ func StepRecords(name string, from, to time.Duration) []recording.Record {
 // RunSetUp applies the set-up moves. It fails if any state is not reached, because the run could
 // not be judged.
 func (s *Executor) RunSetUp(ctx context.Context) error {
-	if s.isUnpredicted() && s.Script != nil {
+	if s.mode == modeUnpredicted && s.hasUserScript() {
 		return s.Driver.RunStep(ctx, stepSetUp, func(ctx context.Context) error {
 			if err := s.setUpUnpredicted(ctx); err != nil {
 				return err
@@ -157,30 +149,33 @@ func (s *Executor) RunSetUp(ctx context.Context) error {
 	}
 	var steps []ScriptStep
 	for _, stops := range rollouts.SplitResultsByPhase(s.SetUpResults) {
-		steps = append(steps, ScriptStep{stops[0].PhaseTitle, func(ctx context.Context) error {
-			if s.hasDiverged || s.isUnpredicted() {
-				return s.replay(ctx, stops)
-			}
-			for i := range stops {
-				if i+1 < len(stops) && raisesReadyPodsTwice(stops[i].Move, stops[i+1].Move) {
-					continue // no claim depends on the state in between
-				}
-				err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit)
-				s.hasDiverged = s.usesNearestModel && errors.Is(err, driver.ErrNotReached)
-				if s.hasDiverged {
-					return s.replay(ctx, stops[i+1:])
-				}
-				if err != nil {
-					return fmt.Errorf("setting up the scenario failed at %q: %v", stops[i].Move, err)
-				}
-			}
-			return nil
-		}})
+		steps = append(steps, ScriptStep{stops[0].PhaseTitle, func(ctx context.Context) error { return s.runSetUpPhase(ctx, stops) }})
 	}
-	if err := RunSteps(ctx, s.Driver, steps); err != nil || s.Script != nil || !s.UserRollout.IsPaused() {
+	if err := RunSteps(ctx, s.Driver, steps); err != nil || s.hasUserScript() || !s.UserRollout.IsPaused() {
 		return err
 	}
 	return s.waiter().React(ctx, s.Target.PauseIfDeclared)
+}
+
+// runSetUpPhase applies the moves of one phase of the set-up.
+func (s *Executor) runSetUpPhase(ctx context.Context, stops []rollouts.MoveResult) error {
+	if !s.mode.followsSimulation() {
+		return s.replay(ctx, stops)
+	}
+	for i := range stops {
+		if i+1 < len(stops) && raisesReadyPodsTwice(stops[i].Move, stops[i+1].Move) {
+			continue // no claim depends on the state in between
+		}
+		err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit)
+		if s.mode == modeNearestModel && errors.Is(err, driver.ErrNotReached) {
+			s.mode = modeDiverged
+			return s.replay(ctx, stops[i+1:])
+		}
+		if err != nil {
+			return fmt.Errorf("setting up the scenario failed at %q: %v", stops[i].Move, err)
+		}
+	}
+	return nil
 }
 
 // raisesReadyPodsTwice reports whether a makes pods ready and b makes more of the same version ready.
@@ -192,16 +187,16 @@ func raisesReadyPodsTwice(a, b rollouts.RolloutMove) bool {
 // remaining moves without a prediction and returns driver.ErrNotReached. The claims then report what
 // happened instead. Without claims, on a release that is not modelled, the miss is not an error.
 func (s *Executor) RunPhase(ctx context.Context, phase rollouts.ScriptPhase) error {
-	if s.hasDiverged || s.isUnpredicted() {
+	if !s.mode.followsSimulation() {
 		return s.replay(ctx, phase.MoveResults)
 	}
 	for i := range phase.MoveResults {
 		err := s.runMove(ctx, &phase.MoveResults[i], s.MoveResults, moveLimit)
-		s.hasDiverged = errors.Is(err, driver.ErrNotReached)
-		if s.hasDiverged {
-			if s.usesNearestModel {
+		if errors.Is(err, driver.ErrNotReached) {
+			if s.mode == modeNearestModel {
 				err = nil
 			}
+			s.mode = modeDiverged
 			return cmp.Or(s.replay(ctx, phase.MoveResults[i+1:]), err)
 		}
 		if err != nil {
@@ -246,11 +241,17 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 	if err := s.waitForStop(ctx, ahead, limit); err != nil {
 		return err
 	}
-	still := idlePeriod
+	return s.waitBeforeNextMove(ctx, ahead, idle)
+}
+
+// waitBeforeNextMove waits until the controller, which has reached the state that is predicted after
+// ahead[0], is ready for the next move. idle reports that it was predicted not to react to ahead[0].
+func (s *Executor) waitBeforeNextMove(ctx context.Context, ahead []rollouts.MoveResult, idle bool) error {
+	stop, still := &ahead[0], idlePeriod
 	switch within := len(ahead) > 1 && ahead[1].PhaseTitle == stop.PhaseTitle; {
 	case within && ahead[1].Move.Kind == rollouts.MoveAdvanceClock:
 		return nil
-	case stop.PhaseTitle == rollouts.PhaseTitlePodsBecomeReady && mv.Count == 1 && stop.FinalRow.Err != "":
+	case stop.PhaseTitle == rollouts.PhaseTitlePodsBecomeReady && stop.Move.Count == 1 && stop.FinalRow.Err != "":
 		still = firstPodReactionTime
 	case within && ahead[1].Move.Kind == rollouts.MoveAllowReadyPods:
 		return s.Driver.WaitUnchanged(ctx, recording.ResourceRollouts, idleBetweenPods, idleLimit)
@@ -325,8 +326,8 @@ func (s *Executor) WaitForWeight(ctx context.Context, limit time.Duration, is fu
 
 // waitUntilIdle waits until the objects that the controller writes are unchanged for settlePeriod.
 func (s *Executor) waitUntilIdle(ctx context.Context) error {
-	switch observed := s.Gap != nil || s.hasDiverged; {
-	case observed && s.Script != nil: // the last move ended in an observed steady state
+	switch observed := !s.endsAsSimulated(); {
+	case observed && s.hasUserScript(): // the last move ended in an observed steady state
 		return nil
 	case observed:
 		return s.waiter().Await(ctx, func() bool { return false })

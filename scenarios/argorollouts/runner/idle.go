@@ -64,7 +64,7 @@ func (s *Executor) waitQuietPeriod(ctx context.Context) error {
 // controller could change. Autoscalers, istiod and real pods act on timers of their own.
 func (s *Executor) shouldBeIdle() bool {
 	d, end := s.Driver, s.FinalRow()
-	isPredicted := s.Gap == nil && !s.hasDiverged && !s.usesNearestModel
+	isPredicted := s.mode == modePredicted && s.endsAsSimulated()
 	isHealthy := end.Phase == rollouts.PhaseHealthy && end.Err == "" && !s.IsHotLooping()
 	hasOtherActors := d.Readiness == nil || d.APIFaults != nil || s.HasSidecar || s.hasExperiments() ||
 		len(d.Recorder.Objects("horizontalpodautoscalers.autoscaling", d.Namespace)) > 0

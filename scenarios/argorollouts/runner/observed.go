@@ -50,8 +50,8 @@ func (s *Executor) waiter() *steady.Waiter {
 // the controller has followed it, and from observed state from then on.
 func (s *Executor) runScriptedMove(ctx context.Context, i int, predicted []rollouts.ScriptPhase) error {
 	move := s.Script[i]
-	if i >= len(predicted) || s.hasDiverged {
-		if i == len(predicted) && i > 0 && !s.hasDiverged {
+	if i >= len(predicted) || s.mode == modeDiverged {
+		if i == len(predicted) && i > 0 && s.mode != modeDiverged {
 			if err := s.holdPods(ctx, s.Script[i-1]); err != nil {
 				return err
 			}
@@ -60,7 +60,7 @@ func (s *Executor) runScriptedMove(ctx context.Context, i int, predicted []rollo
 		return s.Target.Run(ctx, s.waiter(), move.Shared, step, i == len(s.Script)-1)
 	}
 	missed := s.RunPhase(ctx, predicted[i])
-	if !s.hasDiverged || missed != nil && !errors.Is(missed, driver.ErrNotReached) {
+	if s.mode != modeDiverged || missed != nil && !errors.Is(missed, driver.ErrNotReached) {
 		return missed
 	}
 	if err := s.holdPods(ctx, move); err != nil {

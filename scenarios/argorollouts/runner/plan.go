@@ -138,6 +138,10 @@ func StepWindow(step string) series.Window { return series.Window{FirstStep: ste
 // empty or unknown version.
 func (p *RolloutPlan) versionNumber(version string) int { return slices.Index(p.Versions, version) + 1 }
 
+// hasUserScript reports whether the moves come from a user's script, and so can be made without the
+// simulation. The moves of other scenarios can only be replayed from it.
+func (p *RolloutPlan) hasUserScript() bool { return p.Script != nil }
+
 func (p *RolloutPlan) isBlueGreen() bool { return p.Spec.BlueGreen != nil }
 
 // IsBasicCanary reports whether the Rollout is a canary without traffic routing, where pod counts
@@ -175,7 +179,7 @@ func (p *RolloutPlan) EstimateDuration() time.Duration {
 			d += pod
 		}
 	}
-	if p.Gap != nil && p.Script != nil {
+	if p.Gap != nil && p.hasUserScript() {
 		d += time.Duration(len(p.Script)-len(p.predictedPhases())) * (move + time.Duration(p.Spec.Replicas)*pod)
 	}
 	return d

@@ -164,7 +164,7 @@ func (p *RolloutPlan) safeDeadline() time.Duration {
 			stall = 0
 		}
 		stall += p.realTimeOf(stop.Move)
-		if p.Spec.ProgressDeadlineSeconds == 0 && p.Script == nil && previous.Phase == rollouts.PhaseProgressing &&
+		if p.Spec.ProgressDeadlineSeconds == 0 && !p.hasUserScript() && previous.Phase == rollouts.PhaseProgressing &&
 			stop.Move.Kind == rollouts.MoveAdvanceClock { // the model does not know the manifest's deadline
 			stall += p.moveDuration(stop.Move)
 		}
@@ -202,7 +202,7 @@ func newTimerPolicy(params DrillParams, real []*RolloutPlan, on cluster.Capabili
 		if !on.Has(cluster.CapabilityScriptedReadiness) { // real pods take time to start
 			out.minDeadline = max(out.minDeadline, timescale.Background+time.Duration(spec.Replicas)*plan.PodReadyInterval)
 		}
-		if plan.Gap != nil && plan.Script != nil {
+		if plan.Gap != nil && plan.hasUserScript() {
 			out.hasGap, out.longestWait = true, max(out.longestWait, steady.MaxDelay)
 		}
 		if slices.ContainsFunc(plan.Script, func(m ScriptedMove) bool { return m.UntilWeight != nil || m.SkipWait }) {
