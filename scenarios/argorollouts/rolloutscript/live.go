@@ -80,99 +80,181 @@ var podTimings = []podTiming{{}, {together: true}, {prompt: true}, {late: true},
 // readiness there, so it keeps only the claims that hold however fast pods become ready. Notes list
 // the skipped claims with the reason.
 func (p *Params) predictLive(version string, limits map[string]float64) judge.Prediction {
+	live := p.LiveRollout
 	rules, _ := rollouts.RulesFor(version)
-	plan := p.planOf(p.simulate(runner.Environment{Rules: rules}, podTiming{}))
-	out, not := plan.Predict(limits), skippedClaims{}
-	for _, pace := range podTimings[1:] {
-		if pace.prompt && slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.MakeUnready != nil }) {
-			continue
-		}
-		next := p.planOf(p.simulate(runner.Environment{Rules: rules}, pace)).Predict(limits)
-		not.skip(&out, "the result depends on how fast pods become ready", func(claim judge.Claim) bool {
-			return !slices.ContainsFunc(next.Claims, func(c judge.Claim) bool {
-				return c.ID == claim.ID && reflect.DeepEqual(c.Check, claim.Check)
-			})
-		})
-		for i, g := range next.Guards {
-			if g.PredictedWorst != nil && *g.PredictedWorst > *out.Guards[i].PredictedWorst {
-				out.Guards[i] = g
-			}
-		}
+	on := runner.Environment{Rules: rules}
+	plan := p.planOf(p.simulate(on, podTimings[0]))
+	out := plan.Predict(limits)
+	others := p.predictOtherTimings(on, limits)
+
+	skipped := skippedClaims{}
+	claims := skipped.filter(out.Claims, live.timingExclusions(others))
+	if len(live.HarmlessPodLosses) == 0 { // otherwise pods could be unavailable for an unrelated reason
+		peaks, definitions := plan.PredictMaxCanaryWeights()
+		claims = append(claims, peaks...)
+		out.SeriesDefinitions = append(out.SeriesDefinitions, definitions...)
 	}
-	not.skip(&out,
-		"the Rollout was changed again before the controller had reacted to the previous change", func(claim judge.Claim) bool {
-			return p.LiveRollout.MovesOverlap && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
-		})
-	for i := range out.Guards { // guards also cover the part of the recording that has no prediction
-		out.Guards[i].Window.LastStep = ""
-	}
-	if len(p.LiveRollout.HarmlessPodLosses) == 0 { // otherwise pods could be unavailable for an unrelated reason
-		claims, defs := plan.PredictMaxCanaryWeights()
-		out.Claims, out.SeriesDefinitions = append(out.Claims, claims...), append(out.SeriesDefinitions, defs...)
-	}
-	if n := len(p.Script); p.LiveRollout.Truncated && n > 0 && p.Script[n-1].UntilWeight != nil {
-		// The writes that the model expects next may be missing only because the file ends.
-		not.skip(&out, "an input file ends while the controller is still working", func(judge.Claim) bool { return true })
-	}
-	blind := p.LiveRollout.unrecordedSeries(out.SeriesDefinitions)
-	for _, reason := range slices.Sorted(maps.Keys(blind)) {
-		unrecorded := blind[reason]
-		not.skip(&out, reason, func(claim judge.Claim) bool { return unrecorded.HasAny(claim.Check.Series()...) })
-		out.Guards = slices.DeleteFunc(out.Guards, func(g judge.Guard) bool {
-			isSkipped := unrecorded.Has(g.Series) ||
-				outcome.ReadsObjects(g.ID) && p.LiveRollout.UnrecordedResources[recording.ResourceReplicaSets] == reason
-			if isSkipped {
-				out.SkippedGuards = append(out.SkippedGuards, judge.SkippedGuard{ID: g.ID, Title: g.Title, Reason: reason})
-			}
-			return isSkipped
-		})
-	}
-	if p.LiveRollout.NoPodsReason != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool {
-		return g.ID == routing.GuardNoReadyPodTraffic
-	}) {
-		out.Notes = append(out.Notes, fmt.Sprintf("the safety check %s is based on the status of ReplicaSets, because %s. "+
-			"The status lags behind deleted pods, so the check can miss a short time without any pod",
-			routing.GuardNoReadyPodTraffic, p.LiveRollout.NoPodsReason))
-	}
+	unrecorded := live.unrecordedSeries(out.SeriesDefinitions)
+	out.Claims = skipped.filter(claims, p.recordingExclusions(unrecorded))
+
+	guards, skippedGuards := live.splitGuards(live.worstGuards(out.Guards, others), unrecorded)
+	out.Guards = guards
+	out.SkippedGuards = append(out.SkippedGuards, skippedGuards...)
+
 	out.Chart.EventMarkSeries = nil // marks come from the controller log, which was not recorded
 	out.Chart.Window.LastStep, out.RoutingWindow.LastStep = "", ""
-	if p.LiveRollout.StopReason != "" {
-		if p.LiveRollout.Truncated { // the guards miss the rest too, so they cannot pass the run without claims
-			out.Notes = append(out.Notes, "the result covers only the first part of the recording, because "+p.LiveRollout.StopReason)
-		} else {
-			moves := len(p.Script.Phases(p.Steps)) // the event that ended the script counts as one more
-			out.Coverage = &judge.Coverage{PredictedMoves: moves, TotalMoves: moves + 1, Reason: p.LiveRollout.StopReason}
+	out.Coverage = p.liveCoverage()
+
+	notes := slices.Concat(out.Notes, live.limitationNotes(guards), live.HarmlessPodLosses, p.UserRollout.Notes,
+		[]string{live.versionLegend()})
+	if out.Coverage != nil && len(p.Script) > 0 && p.Script[0].Evict != nil { // it only marks the start of the run
+		out.LimitTo(judge.Coverage{TotalMoves: 1, Reason: live.StopReason})
+		out.Notes = notes
+		return out
+	}
+	out.Notes = slices.Concat(skipped.notes(), p.productionNotes(version, limits), notes)
+	return out
+}
+
+// predictOtherTimings returns a prediction for each of podTimings after the first that suits the script.
+func (p *Params) predictOtherTimings(on runner.Environment, limits map[string]float64) []judge.Prediction {
+	losesPods := slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.MakeUnready != nil })
+	var out []judge.Prediction
+	for _, timing := range podTimings[1:] {
+		if !timing.prompt || !losesPods {
+			out = append(out, p.planOf(p.simulate(on, timing)).Predict(limits))
 		}
-		// Guards are evaluated on the whole recording, but only its first part was simulated. Do not
-		// predict that they stay within their limits.
-		for i, g := range out.Guards {
-			if !g.IsPredictedUnsafe() || g.ID == outcome.GuardStuck {
-				out.Guards[i].PredictedWorst = nil
+	}
+	return out
+}
+
+// An exclusion is a reason why some claims cannot be checked.
+type exclusion struct {
+	reason    string
+	appliesTo func(judge.Claim) bool
+}
+
+// timingExclusions excludes the claims that depend on when pods became ready or moves were made. others
+// holds the predictions for the other pod timings.
+func (f *LiveRollout) timingExclusions(others []judge.Prediction) []exclusion {
+	var out []exclusion
+	for _, other := range others {
+		out = append(out, exclusion{"the result depends on how fast pods become ready", func(claim judge.Claim) bool {
+			return !slices.ContainsFunc(other.Claims, func(c judge.Claim) bool {
+				return c.ID == claim.ID && reflect.DeepEqual(c.Check, claim.Check)
+			})
+		}})
+	}
+	if f.MovesOverlap {
+		out = append(out, exclusion{"the Rollout was changed again before the controller had reacted to the previous change",
+			func(claim judge.Claim) bool { return strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods" }})
+	}
+	return out
+}
+
+// recordingExclusions excludes the claims that the recording has no data for. unrecorded is the result
+// of unrecordedSeries.
+func (p *Params) recordingExclusions(unrecorded map[string]sets.Set[string]) []exclusion {
+	var out []exclusion
+	if n := len(p.Script); p.LiveRollout.Truncated && n > 0 && p.Script[n-1].UntilWeight != nil {
+		// The writes that the model expects next may be missing only because the file ends.
+		out = append(out, exclusion{"an input file ends while the controller is still working", func(judge.Claim) bool { return true }})
+	}
+	for _, reason := range slices.Sorted(maps.Keys(unrecorded)) {
+		out = append(out, exclusion{reason, func(claim judge.Claim) bool { return unrecorded[reason].HasAny(claim.Check.Series()...) }})
+	}
+	return out
+}
+
+// worstGuards returns each guard as the pod timing with its worst value predicts it. The guards cover the
+// whole recording, including any part that has no prediction.
+func (f *LiveRollout) worstGuards(guards []judge.Guard, others []judge.Prediction) []judge.Guard {
+	out := slices.Clone(guards)
+	for _, other := range others {
+		for i, g := range other.Guards {
+			if g.PredictedWorst != nil && *g.PredictedWorst > *out[i].PredictedWorst {
+				out[i] = g
 			}
 		}
 	}
-	if out.Coverage != nil && len(p.Script) > 0 && p.Script[0].Evict != nil { // it only marks the start of the run
-		out.LimitTo(judge.Coverage{TotalMoves: 1, Reason: p.LiveRollout.StopReason})
-		not = nil
-	} else {
-		out.Notes = append(p.productionNotes(version, limits), out.Notes...)
+	for i, g := range out {
+		out[i].Window.LastStep = ""
+		// If only the first part was simulated, do not predict that a guard stays within its limit.
+		if f.StopReason != "" && (!g.IsPredictedUnsafe() || g.ID == outcome.GuardStuck) {
+			out[i].PredictedWorst = nil
+		}
 	}
-	out.Notes = slices.Concat(not.notes(), out.Notes, p.LiveRollout.HarmlessPodLosses, p.UserRollout.Notes,
-		[]string{p.LiveRollout.versionLegend()})
 	return out
+}
+
+// splitGuards separates the guards that the recording can answer from those that it has no data for.
+// unrecorded is the result of unrecordedSeries.
+func (f *LiveRollout) splitGuards(guards []judge.Guard, unrecorded map[string]sets.Set[string]) ([]judge.Guard, []judge.SkippedGuard) {
+	var skipped []judge.SkippedGuard
+	for _, reason := range slices.Sorted(maps.Keys(unrecorded)) {
+		var blind []judge.Guard
+		blind, guards = partition(guards, func(g judge.Guard) bool {
+			return unrecorded[reason].Has(g.Series) ||
+				outcome.ReadsObjects(g.ID) && f.UnrecordedResources[recording.ResourceReplicaSets] == reason
+		})
+		for _, g := range blind {
+			skipped = append(skipped, judge.SkippedGuard{ID: g.ID, Title: g.Title, Reason: reason})
+		}
+	}
+	return guards, skipped
+}
+
+// liveCoverage returns how much of the recording the inferred script covers, or nil if it covers all. It is
+// also nil for a truncated recording: the guards miss the rest too, so they cannot pass the run without claims.
+func (p *Params) liveCoverage() *judge.Coverage {
+	if p.LiveRollout.StopReason == "" || p.LiveRollout.Truncated {
+		return nil
+	}
+	moves := len(p.Script.Phases(p.Steps)) // the event that ended the script counts as one more
+	return &judge.Coverage{PredictedMoves: moves, TotalMoves: moves + 1, Reason: p.LiveRollout.StopReason}
+}
+
+// limitationNotes explains what the result, which includes guards, can miss.
+func (f *LiveRollout) limitationNotes(guards []judge.Guard) []string {
+	var out []string
+	if f.NoPodsReason != "" && slices.ContainsFunc(guards, func(g judge.Guard) bool { return g.ID == routing.GuardNoReadyPodTraffic }) {
+		out = append(out, fmt.Sprintf("the safety check %s is based on the status of ReplicaSets, because %s. "+
+			"The status lags behind deleted pods, so the check can miss a short time without any pod",
+			routing.GuardNoReadyPodTraffic, f.NoPodsReason))
+	}
+	if f.StopReason != "" && f.Truncated {
+		out = append(out, "the result covers only the first part of the recording, because "+f.StopReason)
+	}
+	return out
+}
+
+// partition returns the items that match, and the rest. rest is nil only if items is, because JSON tells
+// an empty list from none.
+func partition[T any](items []T, matches func(T) bool) (matching, rest []T) {
+	rest = items[:0:0]
+	for _, item := range items {
+		if matches(item) {
+			matching = append(matching, item)
+		} else {
+			rest = append(rest, item)
+		}
+	}
+	return matching, rest
 }
 
 // skippedClaims lists the IDs of skipped claims by reason.
 type skippedClaims map[string][]string
 
-func (n skippedClaims) skip(p *judge.Prediction, reason string, out func(judge.Claim) bool) {
-	p.Claims = slices.DeleteFunc(p.Claims, func(claim judge.Claim) bool {
-		if !out(claim) {
-			return false
+// filter returns the claims to which no exclusion applies. It lists each other claim under the first that does.
+func (n skippedClaims) filter(claims []judge.Claim, exclusions []exclusion) []judge.Claim {
+	for _, e := range exclusions {
+		var excluded []judge.Claim
+		excluded, claims = partition(claims, e.appliesTo)
+		for _, claim := range excluded {
+			n[e.reason] = append(n[e.reason], claim.ID)
 		}
-		n[reason] = append(n[reason], claim.ID)
-		return true
-	})
+	}
+	return claims
 }
 
 func (n skippedClaims) notes() []string {
