@@ -208,7 +208,10 @@ func (c *Simulation) write(edit specEdit) {
 func (c *Simulation) editFields(edit *specEdit, changes fields, rollout *unstructured.Unstructured) {
 	var walk func(path string, value any)
 	walk = func(path string, value any) {
-		if c.editField(edit, path, value, rollout) {
+		isCovered := coversEdit(&edit.spec, path, value, rollout)
+		edit.set(path, value)
+		c.notePatchedField(path, value)
+		if isCovered {
 			return
 		}
 		inner, ok := value.(fields)
@@ -222,66 +225,71 @@ func (c *Simulation) editFields(edit *specEdit, changes fields, rollout *unstruc
 	}
 }
 
-// editField sets one field of edit, and reports whether the model knows the field and its value. A nil
-// value removes the field.
-func (c *Simulation) editField(edit *specEdit, path string, value any, rollout *unstructured.Unstructured) bool {
-	spec := &edit.spec
-	strategy := "spec.strategy.canary."
-	if spec.BlueGreen != nil {
-		strategy = "spec.strategy.blueGreen."
-	}
+// Paths that a script can change, and that need more than a row in rolloutspec's table of fields.
+const (
+	templatePath = "spec.template"
+	pausedPath   = "spec.paused"
+	replicasPath = "spec.replicas"
+	stepsPath    = "spec.strategy.canary.steps"
+)
+
+// coversEdit reports whether the model knows a field and its new value. A nil value removes the field.
+func coversEdit(spec *rollouts.Spec, path string, value any, rollout *unstructured.Unstructured) bool {
 	switch path {
-	case "spec.template":
+	case templatePath:
 		return !spec.TemplateFromWorkloadRef && keepsSelectedLabels(value, rollout)
-	case "spec.paused":
-		edit.paused = false
-		return decode(value, &edit.paused)
-	case "spec.replicas":
-		spec.Replicas = 1
-		return decode(value, &spec.Replicas) && spec.Replicas >= 0 && spec.Replicas <= moves.MaxReplicas
-	}
-	var number int
-	c.fieldsEdited = c.fieldsEdited || c.currentPhase.Move.Patch != nil && !isContainer(value)
-	switch path {
-	case "spec.rollbackWindow", "spec.rollbackWindow.revisions":
-		spec.RollbackWindowRevisions = 0
-		return decode(value, &spec.RollbackWindowRevisions) && spec.RollbackWindowRevisions >= 0
-	case strategy + "abortScaleDownDelaySeconds":
-		spec.AbortScaleDownDelaySeconds = nil
-		if value != nil {
-			spec.AbortScaleDownDelaySeconds = &number
-		}
-		return decode(value, &number) && number >= 0
-	case strategy + "scaleDownDelaySeconds":
-		return value != nil && decode(value, &spec.ScaleDownDelaySeconds) && spec.ScaleDownDelaySeconds > 0 &&
-			spec.Routing != rollouts.RoutingNone && !spec.DynamicStableScale
-	case "spec.strategy.canary.minPodsPerReplicaSet":
-		spec.MinPodsPerReplicaSet = 0
-		return decode(value, &spec.MinPodsPerReplicaSet) && spec.MinPodsPerReplicaSet >= 0 && spec.BlueGreen == nil
-	case "spec.strategy.canary.dynamicStableScale": // turning it on is invalid while scaleDownDelaySeconds is set
-		spec.DynamicStableScale = false
-		return (value == nil || value == false) && spec.BlueGreen == nil
-	case "spec.strategy.canary.steps":
-		edit.steps = nil
+	case pausedPath:
+		_, isBool := value.(bool)
+		return isBool || value == nil
+	case stepsPath:
+		steps, isValid := decodeSteps(value)
 		isOther := func(s rolloutspec.Step) bool { return s.SetWeight == nil && s.Pause == nil }
-		items, _ := value.([]any)
-		known := !slices.ContainsFunc(items, func(item any) bool { return !isContainer(item) }) && // not the short form
-			decode(value, &edit.steps) && edit.steps.Check() == nil && !slices.ContainsFunc(edit.steps, isOther)
-		spec.Steps = edit.steps.ModelSteps()
-		return known && spec.BlueGreen == nil
+		return isValid && steps.Check() == nil && !slices.ContainsFunc(steps, isOther) && spec.BlueGreen == nil
 	}
-	return false
+	field := rolloutspec.EditableField(spec, path)
+	return field != nil && field.CoversEdit(spec, value)
+}
+
+// set changes one field. It also takes values that the model does not cover, because the simulation
+// continues after the prediction has ended.
+func (e *specEdit) set(path string, value any) {
+	switch path {
+	case pausedPath:
+		e.paused = value == true
+	case stepsPath:
+		e.steps, _ = decodeSteps(value)
+		e.spec.Steps = e.steps.ModelSteps()
+	default:
+		if field := rolloutspec.EditableField(&e.spec, path); field != nil {
+			field.Edit(&e.spec, value)
+		}
+	}
+}
+
+// notePatchedField records that a patch set a field which a later apply may keep.
+func (c *Simulation) notePatchedField(path string, value any) {
+	isTracked := path == templatePath || path == pausedPath || path == replicasPath
+	if c.currentPhase.Move.Patch != nil && !isTracked && !isContainer(value) {
+		c.fieldsEdited = true
+	}
+}
+
+// decodeSteps converts a JSON value to steps, and reports whether it has the syntax of a Rollout.
+func decodeSteps(value any) (steps rolloutspec.Steps, isValid bool) {
+	items, _ := value.([]any)
+	if slices.ContainsFunc(items, func(item any) bool { return !isContainer(item) }) { // the short form
+		return nil, false
+	}
+	text, err := json.Marshal(value)
+	if err == nil {
+		err = json.Unmarshal(text, &steps)
+	}
+	return steps, err == nil
 }
 
 func isContainer(value any) bool {
 	_, ok := value.(fields)
 	return ok
-}
-
-// decode converts a JSON value and reports whether it has the right type. nil leaves into unchanged.
-func decode(value, into any) bool {
-	text, err := json.Marshal(value)
-	return err == nil && json.Unmarshal(text, into) == nil
 }
 
 // keepsSelectedLabels reports whether changes to the pod template leave the labels of the selector alone.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
-	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
@@ -89,31 +88,8 @@ func (p *performer) setFields(ctx context.Context, m ScriptMove) error {
 
 // applyToRollout writes the fields that are set in f into spec.
 func (f SpecEdits) applyToRollout(spec *v1alpha1.RolloutSpec) {
-	set := func(field **int32, value *int, unset int) {
-		if value != nil {
-			*field = new(int32(*value))
-			if *value == unset {
-				*field = nil
-			}
-		}
-	}
-	if n := f.RollbackWindow; n != nil {
-		spec.RollbackWindow = nil
-		if *n > 0 {
-			spec.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: int32(*n)}
-		}
-	}
-	if b := spec.Strategy.BlueGreen; b != nil {
-		set(&b.ScaleDownDelaySeconds, f.ScaleDownDelay, 0)
-		set(&b.AbortScaleDownDelaySeconds, f.AbortScaleDownDelay, -1)
-	}
-	if c := spec.Strategy.Canary; c != nil {
-		set(&c.ScaleDownDelaySeconds, f.ScaleDownDelay, 0)
-		set(&c.AbortScaleDownDelaySeconds, f.AbortScaleDownDelay, -1)
-		set(&c.MinPodsPerReplicaSet, f.MinPodsPerReplicaSet, 0)
-		c.DynamicStableScale = ptr.Deref(f.DynamicStableScale, c.DynamicStableScale)
-		if c.DynamicStableScale && f.ScaleDownDelay == nil { // the controller rejects the combination
-			c.ScaleDownDelaySeconds = nil
-		}
+	f.byParam().ApplyToRollout(spec)
+	if c := spec.Strategy.Canary; c != nil && c.DynamicStableScale && f.ScaleDownDelay == nil {
+		c.ScaleDownDelaySeconds = nil // the controller rejects the combination
 	}
 }

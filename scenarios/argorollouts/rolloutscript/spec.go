@@ -8,10 +8,10 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -35,31 +35,20 @@ func (p *Params) ModelSpec() rollouts.Spec {
 
 // addManifestFields copies the fields that only a user's manifest can set into out.
 func (p *Params) addManifestFields(out *rollouts.Spec, spec *v1alpha1.RolloutSpec) {
-	out.ProgressDeadlineSeconds = int(ptr.Deref(spec.ProgressDeadlineSeconds, 0))
-	out.ProgressDeadlineAbort, out.TemplateFromWorkloadRef = spec.ProgressDeadlineAbort, spec.WorkloadRef != nil
+	out.TemplateFromWorkloadRef = spec.WorkloadRef != nil
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Steps, out.Routing = nil, ""
-		out.BlueGreen = &rollouts.BlueGreen{RequiresManualPromotion: !ptr.Deref(b.AutoPromotionEnabled, true),
-			AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
-		out.BlueGreen.HasPrePromotionAnalysis = p.UserRollout.HasPrePromotionAnalysis && p.Script.endsAnalyses()
+		out.BlueGreen = &rollouts.BlueGreen{HasPrePromotionAnalysis: p.UserRollout.HasPrePromotionAnalysis && p.Script.endsAnalyses()}
+		rolloutspec.ReadFixedFields(out, spec)
 		out.MaxUnavailable, out.MaxUnavailablePercent = podsOrPercent(b.MaxUnavailable)
-		if n := b.PreviewReplicaCount; n != nil {
-			out.BlueGreen.PreviewReplicas = new(int(*n))
-		}
 		return
 	}
+	rolloutspec.ReadFixedFields(out, spec)
 	c := spec.Strategy.Canary
 	out.PingPong = c.PingPong != nil
 	out.MaxSurge, out.MaxSurgePercent = podsOrPercent(c.MaxSurge)
 	out.MaxUnavailable, out.MaxUnavailablePercent = podsOrPercent(c.MaxUnavailable)
 	out.TrafficEntersStableService = p.UserRollout.TrafficEntersStableService && out.Routing == rollouts.RoutingNone
-	if t := c.ReplicaProgressThreshold; t != nil {
-		kind := rollouts.ThresholdPods
-		if t.Type == v1alpha1.ProgressTypePercentage {
-			kind = rollouts.ThresholdPercent
-		}
-		out.ReplicaProgressThreshold = &rollouts.ReplicaProgressThreshold{Type: kind, Value: int(t.Value)}
-	}
 	if t := c.TrafficRouting; t != nil && t.Istio != nil {
 		out.HasSecondVirtualService = len(t.Istio.VirtualServices) > 1
 		out.RoutesOmitted = p.LiveRollout != nil && p.LiveRollout.SoleRouteName != "" || p.UserRollout.OmitsNamedRoute()
@@ -100,14 +89,15 @@ func (f SpecEdits) check() error {
 
 // applyTo returns a copy of s with the fields that are set in f.
 func (f SpecEdits) applyTo(s rollouts.Spec) *rollouts.Spec {
-	s.MinPodsPerReplicaSet = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPodsPerReplicaSet)
-	s.DynamicStableScale = ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
-	s.RollbackWindowRevisions = ptr.Deref(f.RollbackWindow, s.RollbackWindowRevisions)
-	s.ScaleDownDelaySeconds = ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
-	if f.AbortScaleDownDelay != nil {
-		s.AbortScaleDownDelaySeconds = runner.NilIfNegative(*f.AbortScaleDownDelay)
-	}
+	f.byParam().ApplyToModel(&s)
 	return &s
+}
+
+// byParam returns the fields that are set in f.
+func (f SpecEdits) byParam() (out rolloutspec.ParamEdits) {
+	text, _ := json.Marshal(f)
+	_ = json.Unmarshal(text, &out) // f holds only numbers and bools
+	return out
 }
 
 // String returns a phrase such as "rollbackWindow 3".

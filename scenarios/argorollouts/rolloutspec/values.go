@@ -28,13 +28,6 @@ func newParamValue(path string, of any, set bool) paramValue {
 	return paramValue{path: path, of: of, set: set}
 }
 
-// Defaults of Argo Rollouts: utils/defaults/defaults.go:28, :30 and :32 (v1.8.2).
-const (
-	scaleDownDelay   = 30
-	abortDelay       = 30
-	progressDeadline = 600
-)
-
 // checkRouting rejects traffic routing with which the controller could never set a weight.
 func (r *manifestReader) checkRouting() error {
 	canary := r.typed.Spec.Strategy.Canary
@@ -128,16 +121,8 @@ func (r *manifestReader) router() string {
 // values returns the manifest's values by parameter name. All scenarios use the same names.
 func (r *manifestReader) values() map[string]paramValue {
 	spec := r.typed.Spec
-	out := map[string]paramValue{
-		"replicas": r.replicas(),
-		"progressDeadlineSeconds": newParamValue("spec.progressDeadlineSeconds",
-			intOrDefault(spec.ProgressDeadlineSeconds, progressDeadline), spec.ProgressDeadlineSeconds != nil),
-		"progressDeadlineAbort": newParamValue("spec.progressDeadlineAbort", spec.ProgressDeadlineAbort, spec.ProgressDeadlineAbort),
-		"rollbackWindow":        newParamValue("spec.rollbackWindow", 0, false),
-	}
-	if spec.RollbackWindow != nil {
-		out["rollbackWindow"] = newParamValue("spec.rollbackWindow.revisions", spec.RollbackWindow.Revisions, true)
-	}
+	out := plainParamValues(&spec)
+	out["replicas"] = r.replicas()
 	if spec.Strategy.BlueGreen != nil {
 		r.blueGreen(out, *spec.Strategy.BlueGreen)
 	} else {
@@ -147,16 +132,11 @@ func (r *manifestReader) values() map[string]paramValue {
 }
 
 func (r *manifestReader) canary(out map[string]paramValue, canary v1alpha1.CanaryStrategy) {
-	put := func(name string, v any, set bool) { out[name] = newParamValue("spec.strategy.canary."+name, v, set) }
 	steps := stepsInPercent(&canary)
 	if steps == nil {
 		steps = []v1alpha1.CanaryStep{}
 	}
-	put("steps", convertSteps(steps), len(steps) > 0)
-	put("minPodsPerReplicaSet", intOrDefault(canary.MinPodsPerReplicaSet, 0), canary.MinPodsPerReplicaSet != nil)
-	put("dynamicStableScale", canary.DynamicStableScale, canary.DynamicStableScale)
-	put("scaleDownDelaySeconds", intOrDefault(canary.ScaleDownDelaySeconds, scaleDownDelay), canary.ScaleDownDelaySeconds != nil)
-	put("abortScaleDownDelaySeconds", intOrDefault(canary.AbortScaleDownDelaySeconds, -1), canary.AbortScaleDownDelaySeconds != nil)
+	out["steps"] = newParamValue(canaryPath+".steps", convertSteps(steps), len(steps) > 0)
 	if t := canary.ReplicaProgressThreshold; t != nil {
 		out["threshold"] = newParamValue("spec.strategy.canary.replicaProgressThreshold.type", map[v1alpha1.ProgressType]string{
 			v1alpha1.ProgressTypePods: "pods", v1alpha1.ProgressTypePercentage: "percent",
@@ -223,17 +203,13 @@ func reencode(from any, to json.Unmarshaler) error {
 }
 
 func (r *manifestReader) blueGreen(out map[string]paramValue, blue v1alpha1.BlueGreenStrategy) {
-	put := func(name string, v any, set bool) { out[name] = newParamValue("spec.strategy.blueGreen."+name, v, set) }
-	put("previewReplicaCount", intOrDefault(blue.PreviewReplicaCount, 0), blue.PreviewReplicaCount != nil)
-	put("scaleDownDelaySeconds", intOrDefault(blue.ScaleDownDelaySeconds, scaleDownDelay), blue.ScaleDownDelaySeconds != nil)
-	put("abortScaleDownDelaySeconds", intOrDefault(blue.AbortScaleDownDelaySeconds, abortDelay), blue.AbortScaleDownDelaySeconds != nil)
 	approval := "none"
 	switch {
 	case blue.AutoPromotionEnabled != nil && !*blue.AutoPromotionEnabled:
 		approval = "by-hand"
 	case blue.AutoPromotionSeconds > 0:
 		approval = "seconds"
-		put("autoPromotionSeconds", blue.AutoPromotionSeconds, true)
+		out["autoPromotionSeconds"] = newParamValue(blueGreenPath+".autoPromotionSeconds", blue.AutoPromotionSeconds, true)
 	}
 	out["approval"] = newParamValue("spec.strategy.blueGreen.autoPromotionEnabled", approval, blue.AutoPromotionEnabled != nil)
 }

@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -88,7 +89,7 @@ func (s *Executor) SendMove(ctx context.Context, mv rollouts.RolloutMove) error 
 	case rollouts.MoveKillController:
 		return s.Driver.Controller.Kill(ctx)
 	case rollouts.MoveEditSpec:
-		return s.EditRollout(ctx, func(spec *v1alpha1.RolloutSpec) { applySettings(spec, *mv.Spec) })
+		return s.EditRollout(ctx, func(spec *v1alpha1.RolloutSpec) { rolloutspec.WriteEditableFields(spec, mv.Spec) })
 	case rollouts.MoveReplaceController:
 		if err := s.Driver.Controller.Stop(ctx); err != nil {
 			return err

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/manifests"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
 // Names of the drill's objects, as declared in manifests/.
@@ -88,27 +88,17 @@ func (p *RolloutPlan) buildDefaultRollout(ro *v1alpha1.Rollout) error {
 		return fmt.Errorf("reading the Rollout's manifest: %w", err)
 	}
 	ro.Spec.Template.Labels[driver.VersionLabel] = rollouts.V1
-	ro.Spec.Strategy, ro.Spec.ProgressDeadlineAbort = p.builtInStrategy(), p.Spec.ProgressDeadlineAbort
-	ro.Spec.ProgressDeadlineSeconds = cmp.Or(nilIfZero(p.Spec.ProgressDeadlineSeconds), ro.Spec.ProgressDeadlineSeconds)
+	ro.Spec.Strategy = p.builtInStrategy()
 	return nil
 }
 
-// builtInStrategy returns the built-in Rollout's spec.strategy without canary steps and scale-down
-// delays, which applySpec adds.
+// builtInStrategy returns the Services and routes of the built-in Rollout's spec.strategy. applySpec adds
+// the rest.
 func (p *RolloutPlan) builtInStrategy() v1alpha1.RolloutStrategy {
-	if b := p.Spec.BlueGreen; b != nil {
-		return v1alpha1.RolloutStrategy{BlueGreen: &v1alpha1.BlueGreenStrategy{
-			ActiveService: "drill-active", PreviewService: "drill-preview", PreviewReplicaCount: int32Of(b.PreviewReplicas),
-			AutoPromotionEnabled: new(!b.RequiresManualPromotion), AutoPromotionSeconds: int32(b.AutoPromotionSeconds),
-		}}
+	if p.isBlueGreen() {
+		return v1alpha1.RolloutStrategy{BlueGreen: &v1alpha1.BlueGreenStrategy{ActiveService: "drill-active", PreviewService: "drill-preview"}}
 	}
-	c := &v1alpha1.CanaryStrategy{MaxSurge: intOrStringOf(p.Spec.MaxSurge), MaxUnavailable: intOrStringOf(p.Spec.MaxUnavailable)}
-	if t := p.Spec.ReplicaProgressThreshold; t != nil {
-		c.ReplicaProgressThreshold = &v1alpha1.ReplicaProgressThreshold{Type: v1alpha1.ProgressTypePods, Value: int32(t.Value)}
-		if t.Type == rollouts.ThresholdPercent {
-			c.ReplicaProgressThreshold.Type = v1alpha1.ProgressTypePercentage
-		}
-	}
+	c := &v1alpha1.CanaryStrategy{}
 	if !p.IsBasicCanary() {
 		p.addIstioRouting(c)
 	}
@@ -140,31 +130,13 @@ func (p *RolloutPlan) addIstioRouting(c *v1alpha1.CanaryStrategy) {
 
 // applySpec writes the scenario parameters into the built-in Rollout.
 func applySpec(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
-	applySettings(out, spec)
+	rolloutspec.WriteFixedFields(out, &spec)
+	rolloutspec.WriteEditableFields(out, &spec)
 	if c := out.Strategy.Canary; c != nil {
 		c.Steps = ToCanarySteps(spec.Steps)
 	} else if spec.BlueGreen.HasPrePromotionAnalysis {
 		out.Strategy.BlueGreen.PrePromotionAnalysis = scriptedAnalysis()
 	}
-}
-
-// applySettings writes the sizes and delays of spec into out. It leaves steps and analyses as they are.
-func applySettings(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
-	out.Replicas, out.RollbackWindow = int32Of(&spec.Replicas), nil
-	if spec.RollbackWindowRevisions > 0 {
-		out.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: int32(spec.RollbackWindowRevisions)}
-	}
-	delay, abort := nilIfZero(spec.ScaleDownDelaySeconds), int32Of(spec.AbortScaleDownDelaySeconds)
-	if b := out.Strategy.BlueGreen; b != nil {
-		b.ScaleDownDelaySeconds, b.AbortScaleDownDelaySeconds = delay, abort
-		return
-	}
-	c := out.Strategy.Canary
-	if c.TrafficRouting == nil || spec.DynamicStableScale { // the controller's validation rejects a delay in these cases
-		delay = nil
-	}
-	c.DynamicStableScale, c.MinPodsPerReplicaSet = spec.DynamicStableScale, nilIfZero(spec.MinPodsPerReplicaSet)
-	c.ScaleDownDelaySeconds, c.AbortScaleDownDelaySeconds = delay, abort
 }
 
 // ToCanarySteps converts model steps to Argo Rollouts API steps. It never returns nil.

@@ -40,9 +40,9 @@ func (p *RolloutPlan) ObjectsToApply() *userobjects.Set {
 	if reason := p.whyBuiltInRouting(); reason != "" {
 		p.useBuiltInRouting(s, reason)
 	}
-	for _, f := range p.paramFields() {
-		if f.overrides(p.UserRollout, s) {
-			s.Replace(s.Workload(), f.path, f.value, p.reasonFor(f.param))
+	for _, f := range rolloutspec.FieldValues(&p.Spec) {
+		if overrides(f, p.UserRollout, s) {
+			s.Replace(s.Workload(), f.Path, f.Value, p.reasonFor(f.Param))
 		}
 	}
 	if !p.isBlueGreen() {
@@ -82,21 +82,13 @@ func (p *RolloutPlan) reasonFor(param string) string {
 	return "the scenario needs this value"
 }
 
-// A paramField is a field of the Rollout that a scenario can set.
-type paramField struct {
-	param, path string
-	// value is the scenario's value, or nil for unset. byDefault is what the controller uses if the
-	// field is unset.
-	value, byDefault any
-}
-
 // overrides reports whether the scenario's value replaces the manifest's. An unset value does so only
 // if the user asked for it.
-func (f paramField) overrides(ro *rolloutspec.UserRollout, s *userobjects.Set) bool {
-	if f.value == nil {
-		return slices.Contains(ro.OverriddenParams, f.param)
+func overrides(f rolloutspec.FieldValue, ro *rolloutspec.UserRollout, s *userobjects.Set) bool {
+	if f.Value == nil {
+		return slices.Contains(ro.OverriddenParams, f.Param)
 	}
-	return userobjects.Get(s.Workload(), f.path) != nil || f.value != f.byDefault
+	return userobjects.Get(s.Workload(), f.Path) != nil || f.Value != f.Default
 }
 
 // nonZero returns value, or nil for the zero value.
@@ -105,55 +97,6 @@ func nonZero[T comparable](value T) any {
 		return nil
 	}
 	return value
-}
-
-func valueOf(n *int) any {
-	if n == nil {
-		return nil
-	}
-	return *n
-}
-
-// defaultDelaySeconds is the default of both scale-down delays.
-const defaultDelaySeconds = 30
-
-func (p *RolloutPlan) paramFields() []paramField {
-	spec := &p.Spec
-	window := paramField{param: "rollbackWindow", path: "spec.rollbackWindow"}
-	if spec.RollbackWindowRevisions > 0 {
-		window.path, window.value = "spec.rollbackWindow.revisions", spec.RollbackWindowRevisions
-	}
-	out := []paramField{
-		{"replicas", "spec.replicas", spec.Replicas, 1}, window,
-		{"progressDeadlineSeconds", "spec.progressDeadlineSeconds", nonZero(spec.ProgressDeadlineSeconds), 600},
-		{"progressDeadlineAbort", "spec.progressDeadlineAbort", nonZero(spec.ProgressDeadlineAbort), nil},
-	}
-	if b := spec.BlueGreen; b != nil {
-		return append(out,
-			paramField{"scaleDownDelaySeconds", blueGreenPath + "scaleDownDelaySeconds", nonZero(spec.ScaleDownDelaySeconds), defaultDelaySeconds},
-			paramField{"abortScaleDownDelaySeconds", blueGreenPath + "abortScaleDownDelaySeconds", valueOf(spec.AbortScaleDownDelaySeconds),
-				defaultDelaySeconds},
-			paramField{"previewReplicaCount", blueGreenPath + "previewReplicaCount", valueOf(b.PreviewReplicas), nil},
-			paramField{"approval", blueGreenPath + "autoPromotionEnabled", !b.RequiresManualPromotion, true},
-			paramField{"approval", blueGreenPath + "autoPromotionSeconds", nonZero(b.AutoPromotionSeconds), nil})
-	}
-	delay := paramField{"scaleDownDelaySeconds", canaryPath + "scaleDownDelaySeconds", nonZero(spec.ScaleDownDelaySeconds), defaultDelaySeconds}
-	if p.IsBasicCanary() { // the controller's validation rejects a delay in these two cases
-		delay = paramField{param: "routing", path: delay.path}
-	} else if spec.DynamicStableScale {
-		delay = paramField{param: "dynamicStableScale", path: delay.path}
-	}
-	out = append(out, delay,
-		paramField{"abortScaleDownDelaySeconds", canaryPath + "abortScaleDownDelaySeconds", valueOf(spec.AbortScaleDownDelaySeconds), nil},
-		paramField{"minPodsPerReplicaSet", canaryPath + "minPodsPerReplicaSet", nonZero(spec.MinPodsPerReplicaSet), nil},
-		paramField{"dynamicStableScale", canaryPath + "dynamicStableScale", nonZero(spec.DynamicStableScale), nil},
-		paramField{"maxSurge", canaryPath + "maxSurge", valueOf(spec.MaxSurge), nil},
-		paramField{"maxUnavailable", canaryPath + "maxUnavailable", valueOf(spec.MaxUnavailable), nil})
-	threshold := paramField{param: "threshold", path: canaryPath + "replicaProgressThreshold"}
-	if t := p.builtInStrategy().Canary.ReplicaProgressThreshold; t != nil {
-		threshold.value = t
-	}
-	return append(out, threshold)
 }
 
 // overrideSteps writes the steps that the user set as a parameter. Otherwise it changes only the pauses
