@@ -22,21 +22,21 @@ func (c AlwaysHoldsCheck) Expected() []series.Value {
 }
 
 func (c AlwaysHoldsCheck) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.Cond.Series, c.Window)
+	s, in, early, err := ResolveSeries(set, c.Cond.Series, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
 	points := s.Changes(in)
 	if len(points) == 0 {
-		return noSampleInWindow(c.Cond.Series), nil
+		return NoSampleInWindow(c.Cond.Series), nil
 	}
 	f := Finding{Status: StatusHeld, Observed: "always", SampleCount: len(points)}
 	wrong := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool { return c.Cond.Holds(p.Value) })
 	if len(wrong) == 0 {
-		return checkGaps(set, in, false, f, c.Cond.Series), nil
+		return CheckGaps(set, in, false, f, c.Cond.Series), nil
 	}
 	p, gap := firstCertain(set, s, in, wrong)
-	f = f.at(p)
+	f = f.At(p)
 	f.Status, f.Observed, f.Reason = StatusBroken, p.Value.String(), fmt.Sprintf("%s became %s", c.Cond.Series, p.Value)
 	f.Values = []series.Value{p.Value}
 	if gap != nil {

@@ -66,13 +66,13 @@ func (c BoundCheck) unit(n float64) string {
 }
 
 func (c BoundCheck) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
+	s, in, early, err := ResolveSeries(set, c.SeriesName, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
 	points := s.Changes(in)
 	if len(points) == 0 {
-		return noSampleInWindow(c.SeriesName), nil
+		return NoSampleInWindow(c.SeriesName), nil
 	}
 	passed := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool {
 		return !c.exceeds(p.Value.Num) || obscuringGap(set, s, in, p) != nil
@@ -80,7 +80,7 @@ func (c BoundCheck) Eval(set *series.Set) (Finding, error) {
 	if len(passed) > 0 {
 		return c.finding(passed, len(points)), nil // missing data cannot undo an observed violation
 	}
-	return checkGaps(set, in, false, c.finding(points, len(points)), c.SeriesName), nil
+	return CheckGaps(set, in, false, c.finding(points, len(points)), c.SeriesName), nil
 }
 
 // exceeds reports whether v is below the lower limit of a minimum or above the upper limit of a
@@ -96,7 +96,7 @@ func (c BoundCheck) finding(points []series.Point, samples int) Finding {
 		extreme = slices.MinFunc(points, byValue)
 	}
 	v := extreme.Value.Num
-	f := Finding{Status: StatusHeld, Observed: c.format(v), Values: FloatValues(v), SampleCount: samples}.at(extreme)
+	f := Finding{Status: StatusHeld, Observed: c.format(v), Values: FloatValues(v), SampleCount: samples}.At(extreme)
 	if c.Unit == UnitSeconds {
 		f.Unit = UnitSeconds
 	}

@@ -276,7 +276,7 @@ type Finding struct {
 	// Detail is an optional breakdown of Observed.
 	Detail *Table
 	// Disagreements lists the periods in which the configured and the effective traffic weight
-	// differed. Only WeightAgreementCheck checks set it.
+	// differed. Only trafficcheck.WeightAgreementCheck sets it.
 	Disagreements []Disagreement
 }
 
@@ -287,7 +287,8 @@ func inconclusive(samples int, format string, args ...any) Finding {
 	return Finding{Status: Inconclusive, Observed: "-", Reason: fmt.Sprintf(format, args...), SampleCount: samples}
 }
 
-func (f Finding) at(p series.Point) Finding {
+// At returns f with p as the state that determined it.
+func (f Finding) At(p series.Point) Finding {
 	f.DecidedAt = new(p.Time)
 	f.EvidenceRefs = append(f.EvidenceRefs, p.SourceRef)
 	return f
@@ -333,4 +334,10 @@ func (c Cond) Holds(v series.Value) bool {
 	return false
 }
 
-func seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+// FormatSeconds formats a duration as findings show it: "1.250 s".
+func FormatSeconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+
+// NonEmpty returns the names that are not empty.
+func NonEmpty(names ...string) []string {
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -79,10 +80,10 @@ func (p *parser) traffic(c *corpusCase) {
 }
 
 // requestTarget reads CLIENT VERSION[/TARGET...].
-func (p *parser) requestTarget() judge.RequestTarget {
+func (p *parser) requestTarget() trafficcheck.RequestTarget {
 	client := p.next("a client")
 	parts := strings.Split(p.next("a version"), "/")
-	return judge.RequestTarget{Client: client, Version: parts[0], Targets: parts[1:]}
+	return trafficcheck.RequestTarget{Client: client, Version: parts[0], Targets: parts[1:]}
 }
 
 func (p *parser) trafficCheck(kind string) judge.Check {
@@ -91,11 +92,11 @@ func (p *parser) trafficCheck(kind string) judge.Check {
 		return p.share()
 	case "lost":
 		client, of := p.next("a client"), p.causes()
-		return judge.NoFailedRequestsCheck(client, p.window(), of...)
+		return trafficcheck.NoFailedRequestsCheck(client, p.window(), of...)
 	case "requests":
 		return p.requestsCheck()
 	case "propagated":
-		check := judge.PropagationCheck{SourceSeries: p.next("a series")}
+		check := trafficcheck.PropagationCheck{SourceSeries: p.next("a series")}
 		p.expect("to")
 		check.FollowerSeries = p.next("a series")
 		p.expect("within")
@@ -109,7 +110,7 @@ func (p *parser) trafficCheck(kind string) judge.Check {
 }
 
 func (p *parser) share() judge.Check {
-	check := judge.TrafficShareCheck{WeightSeries: p.next("a series")}
+	check := trafficcheck.TrafficShareCheck{WeightSeries: p.next("a series")}
 	p.expect("of")
 	check.RequestTarget = p.requestTarget()
 	if p.accept("after") {
@@ -137,19 +138,19 @@ func (p *parser) causes() []recording.Cause {
 }
 
 func (p *parser) requestsCheck() judge.Check {
-	check := judge.RequestCountCheck{Client: p.next("a client"), CountedKind: judge.RequestKind(p.next("due, answered or failed"))}
+	check := trafficcheck.RequestCountCheck{Client: p.next("a client"), CountedKind: trafficcheck.RequestKind(p.next("due, answered or failed"))}
 	check.Causes = p.causes()
 	if p.accept("by") {
 		check.Versions = strings.Split(p.next("versions"), ",")
 	}
 	p.expect("=")
 	low, high := p.limits()
-	check.Min, check.Max = int64(max(low, 0)), judge.UnlimitedRequests
+	check.Min, check.Max = int64(max(low, 0)), trafficcheck.UnlimitedRequests
 	if high < 1e15 {
 		check.Max = int64(high)
 	}
 	if outside := p.accept("outside"); outside || p.accept("while") {
-		check.Part = &judge.WindowPart{WhileConditions: []judge.Cond{p.cond()}, Inverted: outside}
+		check.Part = &trafficcheck.WindowPart{WhileConditions: []judge.Cond{p.cond()}, Inverted: outside}
 		p.expect("moved")
 		check.Part.StartOffset, check.Part.EndOffset = secs(p.number()), secs(p.number())
 	}
@@ -158,7 +159,7 @@ func (p *parser) requestsCheck() judge.Check {
 }
 
 func (p *parser) agree() judge.Check {
-	check := judge.WeightAgreementCheck{}
+	check := trafficcheck.WeightAgreementCheck{}
 	names := strings.Split(p.next("three series"), ",")
 	if len(names) != 3 {
 		p.fail("expected three series, not %q", names)
@@ -167,7 +168,7 @@ func (p *parser) agree() judge.Check {
 	p.expect("of")
 	check.RequestTarget = p.requestTarget()
 	p.expect("limits")
-	check.Limits = judge.LagLimits{StatusToVirtualService: secs(p.number()), VirtualServiceToClient: secs(p.number()),
+	check.Limits = trafficcheck.LagLimits{StatusToVirtualService: secs(p.number()), VirtualServiceToClient: secs(p.number()),
 		ClientToResponses: secs(p.number())}
 	if p.accept("meant") {
 		check.IntendedSeries = p.next("a series")

@@ -25,7 +25,7 @@ type EventCountCheck struct {
 	Window          series.Window
 }
 
-func (c EventCountCheck) Series() []string        { return nonEmpty(c.SeriesName, c.LivenessSeries) }
+func (c EventCountCheck) Series() []string        { return NonEmpty(c.SeriesName, c.LivenessSeries) }
 func (c EventCountCheck) livenessNames() []string { return []string{c.LivenessSeries} }
 
 func (c EventCountCheck) Predicted() string {
@@ -50,7 +50,7 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	in, ok := set.ResolveWindow(c.Window)
 	if !ok {
-		return windowNotReached(c.Window), nil
+		return WindowNotReached(c.Window), nil
 	}
 	points := s.Changes(in)
 	f := Finding{Status: StatusHeld, Observed: fmt.Sprint(len(points)), Values: IntsToValues(len(points)), SampleCount: len(points)}
@@ -62,7 +62,7 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 		}
 		f.SampleCount = max(len(points), seen)
 	} else if len(points) == 0 {
-		return noSampleInWindow(c.SeriesName), nil
+		return NoSampleInWindow(c.SeriesName), nil
 	}
 	if why := LivenessProblem(set, in, required, ""); why != "" && len(points) <= c.Max {
 		return inconclusive(f.SampleCount, "%s, so events of %s may be missing", why, c.SeriesName), nil
@@ -72,9 +72,9 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 		f.Reason = fmt.Sprintf("%s occurred %s", c.SeriesName, times(len(points)))
 	}
 	if len(points) > c.Max {
-		return f.at(points[c.Max]), nil
+		return f.At(points[c.Max]), nil
 	}
-	return checkGaps(set, in, false, f, c.SeriesName), nil
+	return CheckGaps(set, in, false, f, c.SeriesName), nil
 }
 
 func times(n int) string {
@@ -87,13 +87,13 @@ func times(n int) string {
 // countLivenessPoints counts the points of a liveness series in a window. It returns an
 // inconclusive finding if there are none.
 func countLivenessPoints(set *series.Set, name string, w series.Window) (int, *Finding, error) {
-	s, in, early, err := resolveSeries(set, name, w)
+	s, in, early, err := ResolveSeries(set, name, w)
 	if err != nil || early != nil {
 		return 0, early, err
 	}
 	n := len(s.Changes(in))
 	if n == 0 && !slices.ContainsFunc(set.Heartbeats[s.Component], in.Contains) {
-		return 0, new(noSampleInWindow(name)), nil
+		return 0, new(NoSampleInWindow(name)), nil
 	}
 	return max(n, 1), nil, nil
 }

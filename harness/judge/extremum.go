@@ -98,7 +98,7 @@ func extremumFinding(set *series.Set, in series.Interval, c ConditionalMaxCheck,
 	if value > c.ExpectedMax && c.isCertain(set, in, best) {
 		return f // missing data cannot undo an observed violation
 	}
-	return checkGaps(set, in, false, f, c.Series()...)
+	return CheckGaps(set, in, false, f, c.Series()...)
 }
 
 // isCertain reports whether the maximum certainly occurred while the condition held. It is

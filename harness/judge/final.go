@@ -18,7 +18,7 @@ func (c FinalValueCheck) Predicted() string        { return c.ExpectedValue.Stri
 func (c FinalValueCheck) Expected() []series.Value { return []series.Value{c.ExpectedValue} }
 
 func (c FinalValueCheck) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
+	s, in, early, err := ResolveSeries(set, c.SeriesName, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
@@ -26,10 +26,10 @@ func (c FinalValueCheck) Eval(set *series.Set) (Finding, error) {
 	if !ok {
 		return inconclusive(0, "no sample of %s before the end of the checked period", c.SeriesName), nil
 	}
-	f := Finding{Status: StatusHeld, Observed: last.Value.String(), Values: []series.Value{last.Value}, SampleCount: 1}.at(last)
+	f := Finding{Status: StatusHeld, Observed: last.Value.String(), Values: []series.Value{last.Value}, SampleCount: 1}.At(last)
 	if last.Value != c.ExpectedValue {
 		f.Status = StatusBroken
 		f.Reason = fmt.Sprintf("the final value of %s was %s", c.SeriesName, last.Value)
 	}
-	return checkGaps(set, series.Interval{From: in.To, To: in.To}, false, f, c.SeriesName), nil
+	return CheckGaps(set, series.Interval{From: in.To, To: in.To}, false, f, c.SeriesName), nil
 }

@@ -8,16 +8,16 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// resolveSeries looks up a series and resolves a window. It returns an inconclusive finding if the
+// ResolveSeries looks up a series and resolves a window. It returns an inconclusive finding if the
 // window was not reached or the series is empty.
-func resolveSeries(set *series.Set, name string, w series.Window) (*series.Series, series.Interval, *Finding, error) {
+func ResolveSeries(set *series.Set, name string, w series.Window) (*series.Series, series.Interval, *Finding, error) {
 	s, err := set.Get(name)
 	if err != nil {
 		return nil, series.Interval{}, nil, err
 	}
 	in, ok := set.ResolveWindow(w)
 	if !ok {
-		return s, in, new(windowNotReached(w)), nil
+		return s, in, new(WindowNotReached(w)), nil
 	}
 	if len(s.Points) == 0 {
 		return s, in, new(inconclusive(0, "no sample of %s was recorded", name)), nil
@@ -30,7 +30,7 @@ func resolveSeries(set *series.Set, name string, w series.Window) (*series.Serie
 func joinSeries(set *series.Set, names []string, w series.Window) ([]series.JointState, series.Interval, *Finding, error) {
 	in, _ := set.ResolveWindow(w)
 	for _, name := range names {
-		if _, _, early, err := resolveSeries(set, name, w); err != nil || early != nil {
+		if _, _, early, err := ResolveSeries(set, name, w); err != nil || early != nil {
 			return nil, in, early, err
 		}
 	}
@@ -41,19 +41,21 @@ func joinSeries(set *series.Set, names []string, w series.Window) ([]series.Join
 	return states, in, nil, err
 }
 
-func windowNotReached(w series.Window) Finding {
+// WindowNotReached returns the inconclusive finding for a window whose steps the run did not complete.
+func WindowNotReached(w series.Window) Finding {
 	return inconclusive(0, "the run did not complete the steps from %q to %q", w.FirstStep, w.LastStep)
 }
 
-func noSampleInWindow(name string) Finding {
+// NoSampleInWindow returns the inconclusive finding for a series without a value in the checked period.
+func NoSampleInWindow(name string) Finding {
 	return inconclusive(0, "no sample of %s in the checked period", name)
 }
 
-// checkGaps makes f inconclusive if a watch interruption could hide a change in the named series.
+// CheckGaps makes f inconclusive if a watch interruption could hide a change in the named series.
 // An interruption after which the watch resumed only delays events. It matters only if the finding
 // depends on timing, or if a delayed event may belong on the other side of the interval's start or
 // end.
-func checkGaps(set *series.Set, in series.Interval, timing bool, f Finding, names ...string) Finding {
+func CheckGaps(set *series.Set, in series.Interval, timing bool, f Finding, names ...string) Finding {
 	for _, name := range names {
 		s, err := set.Get(name)
 		if err != nil {
@@ -70,12 +72,13 @@ func checkGaps(set *series.Set, in series.Interval, timing bool, f Finding, name
 
 func inconclusiveForGap(f Finding, g series.Gap) Finding {
 	f.Status = Inconclusive
-	f.Reason = fmt.Sprintf("%s, so a change may have been missed", describeGap(g))
+	f.Reason = fmt.Sprintf("%s, so a change may have been missed", DescribeGap(g))
 	return f
 }
 
-func describeGap(g series.Gap) string {
-	return fmt.Sprintf("the %s was interrupted from %s to %s (%s)", g.Source(), seconds(g.From), seconds(g.To), g.Reason)
+// DescribeGap says what was interrupted, when and why.
+func DescribeGap(g series.Gap) string {
+	return fmt.Sprintf("the %s was interrupted from %s to %s (%s)", g.Source(), FormatSeconds(g.From), FormatSeconds(g.To), g.Reason)
 }
 
 // straddles reports whether the gap spans the start or end of the interval and the series has a

@@ -20,7 +20,7 @@ type CounterGrowthCheck struct {
 	Window          series.Window
 }
 
-func (c CounterGrowthCheck) Series() []string { return nonEmpty(c.SeriesName, c.LivenessSeries) }
+func (c CounterGrowthCheck) Series() []string { return NonEmpty(c.SeriesName, c.LivenessSeries) }
 
 func (c CounterGrowthCheck) Predicted() string {
 	if c.Max >= UnboundedCount {
@@ -35,7 +35,7 @@ func (c CounterGrowthCheck) Predicted() string {
 func (c CounterGrowthCheck) Expected() []series.Value { return FloatValues(c.Min, c.Max) }
 
 func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
+	s, in, early, err := ResolveSeries(set, c.SeriesName, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
@@ -50,7 +50,7 @@ func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
 		}
 		if d := longestSilence(set, alive, in); d > c.MaxSilence {
 			return inconclusive(0, "%s showed no activity for %s, so %s may be out of date",
-				c.LivenessSeries, seconds(d), c.SeriesName), nil
+				c.LivenessSeries, FormatSeconds(d), c.SeriesName), nil
 		}
 	}
 	if why := LivenessProblem(set, in, c.MinWindowLength, ""); why != "" {
@@ -65,7 +65,7 @@ func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
 	case by < c.Min, by > c.Max:
 		f.Status = StatusBroken
 		f.Reason = fmt.Sprintf("%s went from %.6g to %.6g", c.SeriesName, first.Value.Num, last.Value.Num)
-		f = f.at(last)
+		f = f.At(last)
 	}
-	return checkGaps(set, in, true, f, c.SeriesName), nil
+	return CheckGaps(set, in, true, f, c.SeriesName), nil
 }

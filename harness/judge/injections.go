@@ -17,7 +17,7 @@ type FaultResult struct {
 
 func faultResults(set *series.Set) (out []FaultResult) {
 	for _, f := range set.InjectedFaults {
-		r := FaultResult{Name: f.Name, AtSec: round(f.Begin), EffectCount: len(f.Effects)}
+		r := FaultResult{Name: f.Name, AtSec: RoundSeconds(f.Begin), EffectCount: len(f.Effects)}
 		if len(f.Effects) > 0 {
 			r.FirstEffect = f.Effects[0].Value.Text
 		}

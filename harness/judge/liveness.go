@@ -31,7 +31,7 @@ func LivenessProblem(set *series.Set, in series.Interval, long time.Duration, ab
 		if part == absent || signs.MinUptime(in) >= long {
 			continue
 		}
-		return fmt.Sprintf("%s sent no heartbeat for %s of %s", part, seconds(signs.LongestGap(in)), seconds(in.To-in.From))
+		return fmt.Sprintf("%s sent no heartbeat for %s of %s", part, FormatSeconds(signs.LongestGap(in)), FormatSeconds(in.To-in.From))
 	}
 	return ""
 }

@@ -59,7 +59,7 @@ func (c StateTransitionCheck) Eval(set *series.Set) (Finding, error) {
 	if moves < c.MinTransitions {
 		f.Status, f.Reason = StatusBroken, fmt.Sprintf("%d state changes were observed, but at least %d were predicted", moves, c.MinTransitions)
 	}
-	return checkGaps(set, in, false, f, c.SeriesNames...), nil
+	return CheckGaps(set, in, false, f, c.SeriesNames...), nil
 }
 
 // broken returns the finding for an invalid transition. The finding is inconclusive if an earlier

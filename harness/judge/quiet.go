@@ -40,13 +40,13 @@ func (p ResponsivenessCheck) missing(set *series.Set) (string, error) {
 	}
 	in, ok := set.ResolveWindow(p.Window)
 	if !ok {
-		return windowNotReached(p.Window).Reason, nil
+		return WindowNotReached(p.Window).Reason, nil
 	}
 	before, known := s.At(in.From)
 	after, _ := s.At(in.To)
 	if known && !p.Cond.Holds(before.Value) && p.Cond.Holds(after.Value) {
 		if g := obscuringGap(set, s, in, after); g != nil {
-			return fmt.Sprintf("%s, so it is unknown when %s became true", describeGap(*g), p.Cond), nil
+			return fmt.Sprintf("%s, so it is unknown when %s became true", DescribeGap(*g), p.Cond), nil
 		}
 		return "", nil
 	}
@@ -90,20 +90,22 @@ func longestTimeWithoutPoint(s *series.Series, in series.Interval) time.Duration
 	return max(longest, in.To-last)
 }
 
-func (c NoChangeCheck) Predicted() string        { return "no change for " + seconds(c.MinQuietDuration) }
-func (c NoChangeCheck) Expected() []series.Value { return durations(c.MinQuietDuration) }
+func (c NoChangeCheck) Predicted() string {
+	return "no change for " + FormatSeconds(c.MinQuietDuration)
+}
+func (c NoChangeCheck) Expected() []series.Value { return DurationValues(c.MinQuietDuration) }
 
 func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 	in, _ := set.ResolveWindow(c.Window)
 	required, isIdle := requiredQuietPeriod(set, in, c.MinQuietDuration)
 	samples := 0
 	for _, name := range c.SeriesNames {
-		s, in, early, err := resolveSeries(set, name, c.Window)
+		s, in, early, err := ResolveSeries(set, name, c.Window)
 		if err != nil || early != nil {
 			return deref(early), err
 		}
 		if in.To-in.From < required {
-			return inconclusive(samples, "the idle period lasted only %s, which is too short to check", seconds(in.To-in.From)), nil
+			return inconclusive(samples, "the idle period lasted only %s, which is too short to check", FormatSeconds(in.To-in.From)), nil
 		}
 		changes := s.Changes(extendToNextStep(set, in))
 		samples += len(changes)
@@ -112,9 +114,9 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 		}
 		if len(changes) > 0 {
 			p, gap := firstCertain(set, s, in, changes)
-			f := Finding{Status: StatusBroken, Observed: fmt.Sprintf("%s became %s", name, p.Value), SampleCount: samples}.at(p)
+			f := Finding{Status: StatusBroken, Observed: fmt.Sprintf("%s became %s", name, p.Value), SampleCount: samples}.At(p)
 			f.Values = append(TextValues(name), p.Value)
-			f.Reason = fmt.Sprintf("%s changed %s into the period that should be idle", name, seconds(p.Time-in.From))
+			f.Reason = fmt.Sprintf("%s changed %s into the period that should be idle", name, FormatSeconds(p.Time-in.From))
 			if gap != nil {
 				return inconclusiveForGap(f, *gap), nil
 			}
@@ -130,7 +132,7 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 			return Finding{}, err
 		}
 		if d := longestSilence(set, alive, in); d > c.MaxSilence {
-			return inconclusive(samples, "%s showed no activity for %s, so the component may have been stalled instead of idle", c.LivenessSeries, seconds(d)), nil
+			return inconclusive(samples, "%s showed no activity for %s, so the component may have been stalled instead of idle", c.LivenessSeries, FormatSeconds(d)), nil
 		}
 	}
 	if c.LivenessProof != nil {
@@ -146,10 +148,10 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 	if len(set.Heartbeats) > 0 { // the window was extended until all components had run for MinQuietDuration; its length is incidental
 		lasted = c.MinQuietDuration
 	}
-	f := Finding{Status: StatusHeld, Observed: "no change for " + seconds(lasted), Values: durations(lasted),
+	f := Finding{Status: StatusHeld, Observed: "no change for " + FormatSeconds(lasted), Values: DurationValues(lasted),
 		Unit: UnitSeconds, SampleCount: samples}
 	if isIdle { // Values stays the period that the evidence covers, so that runs compare equal
 		f.Observed = "no change, and no work or timer left"
 	}
-	return checkGaps(set, in, false, f, c.SeriesNames...), nil
+	return CheckGaps(set, in, false, f, c.SeriesNames...), nil
 }

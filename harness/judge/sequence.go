@@ -18,13 +18,13 @@ type SequenceCheck struct {
 	Window         series.Window
 }
 
-func (c SequenceCheck) Series() []string         { return nonEmpty(c.SeriesName, c.LivenessSeries) }
+func (c SequenceCheck) Series() []string         { return NonEmpty(c.SeriesName, c.LivenessSeries) }
 func (c SequenceCheck) Predicted() string        { return joinValues(c.ExpectedValues) }
 func (c SequenceCheck) Expected() []series.Value { return c.ExpectedValues }
 func (c SequenceCheck) livenessNames() []string  { return []string{c.LivenessSeries} }
 
 func (c SequenceCheck) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
+	s, in, early, err := ResolveSeries(set, c.SeriesName, c.Window)
 	if err != nil {
 		return Finding{}, err
 	}
@@ -39,7 +39,7 @@ func (c SequenceCheck) Eval(set *series.Set) (Finding, error) {
 		return *early, nil
 	}
 	if len(s.Changes(in)) == 0 {
-		return noSampleInWindow(c.SeriesName), nil
+		return NoSampleInWindow(c.SeriesName), nil
 	}
 	return c.compare(set, s, in, 0), nil
 }
@@ -49,16 +49,16 @@ func (c SequenceCheck) compare(set *series.Set, s *series.Series, in series.Inte
 	got := mapSlice(points, pointValue)
 	f := Finding{Status: StatusHeld, Observed: joinValues(got), Values: got, SampleCount: max(len(points), livenessPoints)}
 	if slices.Equal(got, c.ExpectedValues) {
-		return checkGaps(set, in, false, f, c.SeriesName)
+		return CheckGaps(set, in, false, f, c.SeriesName)
 	}
 	f.Status = StatusBroken
 	i := firstDifference(got, c.ExpectedValues)
 	switch {
 	case i < len(points):
-		f = f.at(points[i])
+		f = f.At(points[i])
 		f.Reason = fmt.Sprintf("value %d of the sequence is %s, but %s was predicted", i+1, got[i], orNothing(c.ExpectedValues, i))
 	case i > 0:
-		f = f.at(points[i-1])
+		f = f.At(points[i-1])
 		f.Reason = fmt.Sprintf("the sequence ends after %s; %s was predicted next", got[i-1], c.ExpectedValues[i])
 	default:
 		f.Reason = fmt.Sprintf("%s was never observed; %s was predicted", c.SeriesName, c.ExpectedValues[i])

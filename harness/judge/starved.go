@@ -31,7 +31,7 @@ func starvationReason(set *series.Set) string {
 		if from := late[first].From; stood >= starvedFor {
 			return fmt.Sprintf("the Job's pod was throttled or starved of CPU: starting at %s, it stalled for %s of %s, "+
 				"which may have caused the failure; raise --cpu",
-				seconds(from), seconds(stood), seconds(l.To-from))
+				FormatSeconds(from), FormatSeconds(stood), FormatSeconds(l.To-from))
 		}
 	}
 	return ""

@@ -13,13 +13,14 @@ import (
 	"pgregory.net/rapid"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recordingtest"
 	"reckon.dev/reckon/harness/recording/series"
 )
 
 // canary selects the requests that these tests count.
-var canary = judge.RequestTarget{Client: "grpc", Version: "v2", Targets: []string{"canary"}}
+var canary = trafficcheck.RequestTarget{Client: "grpc", Version: "v2", Targets: []string{"canary"}}
 
 // delivered defines the series of the delivered weight.
 var delivered = series.Definition{Name: "w", Sample: &series.FromSample{MetricName: "w", GapResource: recording.XDSStreamGapResource}}
@@ -82,7 +83,7 @@ func TestTrafficShareFalseAlarmRate(t *testing.T) {
 			weights = append(weights, rng.IntN(101))
 		}
 		set := rollout(t, rng, weights, 1+rng.Int64N(60), inProportion)
-		if eval(t, judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", ConfidenceLevel: 0.9, ResolutionPercentPoints: 100},
+		if eval(t, trafficcheck.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", ConfidenceLevel: 0.9, ResolutionPercentPoints: 100},
 			set).Status == judge.StatusBroken {
 			broken++
 		}
@@ -102,10 +103,10 @@ func TestTrafficShareDetectsDeviation(t *testing.T) {
 		if off > 100 || rapid.Bool().Draw(rt, "below") && float64(weight) >= 2*points {
 			off = float64(weight) - 2*points
 		}
-		n := 2 * judge.RequiredSampleSize(float64(weight), points, judge.DefaultConfidenceLevel) / 10
+		n := 2 * trafficcheck.RequiredSampleSize(float64(weight), points, trafficcheck.DefaultConfidenceLevel) / 10
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 		set := rollout(t, rng, []int{weight}, n+1, func(int) float64 { return off / 100 })
-		if f := eval(t, judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", ResolutionPercentPoints: points},
+		if f := eval(t, trafficcheck.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", ResolutionPercentPoints: points},
 			set); f.Status != judge.StatusBroken {
 			rt.Errorf("a share of %g %% at a weight of %d is %s: %s", off, weight, f.Status, f.Observed)
 		}
@@ -118,7 +119,7 @@ func TestRequiredSampleSizeIsMinimal(t *testing.T) {
 		weight, points float64
 		want           int64
 	}{{0, 5, 149}, {100, 5, 149}, {20, 5, 791}, {50, 5, 1083}, {50, 0.5, 108_333}, {5, 5, 358}} {
-		got := judge.RequiredSampleSize(c.weight, c.points, judge.DefaultConfidenceLevel)
+		got := trafficcheck.RequiredSampleSize(c.weight, c.points, trafficcheck.DefaultConfidenceLevel)
 		if got < c.want-c.want/50-2 || got > c.want+c.want/50+2 {
 			t.Errorf("%g points at %g %% take %d requests, want about %d", c.points, c.weight, got, c.want)
 		}
@@ -127,7 +128,7 @@ func TestRequiredSampleSizeIsMinimal(t *testing.T) {
 
 func TestZeroResolutionIsUnreachable(t *testing.T) {
 	t.Parallel()
-	if got := judge.RequiredSampleSize(50, 0, judge.DefaultConfidenceLevel); got != math.MaxInt64 {
+	if got := trafficcheck.RequiredSampleSize(50, 0, trafficcheck.DefaultConfidenceLevel); got != math.MaxInt64 {
 		t.Errorf("got %d", got)
 	}
 }
@@ -138,7 +139,7 @@ func TestWeightAgreementFalseAlarmRate(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 100 {
 		set := rollout(t, rng, []int{0, 5, 5, 40, 40, 80, 100, 100}, 30, inProportion)
-		check := judge.WeightAgreementCheck{RequestTarget: canary, DeliveredSeries: "w", Limits: judge.LagLimits{}}
+		check := trafficcheck.WeightAgreementCheck{RequestTarget: canary, DeliveredSeries: "w", Limits: trafficcheck.LagLimits{}}
 		if f := eval(t, check, set); f.Status == judge.StatusBroken {
 			t.Fatalf("%s: %+v", f.Reason, f.Disagreements)
 		}
@@ -160,8 +161,8 @@ func TestWeightAgreementMeasuresResponseLag(t *testing.T) {
 			}
 			return float64(w) / 100
 		})
-		f := eval(t, judge.WeightAgreementCheck{RequestTarget: canary, DeliveredSeries: "w",
-			Limits: judge.LagLimits{ClientToResponses: 500 * time.Millisecond}},
+		f := eval(t, trafficcheck.WeightAgreementCheck{RequestTarget: canary, DeliveredSeries: "w",
+			Limits: trafficcheck.LagLimits{ClientToResponses: 500 * time.Millisecond}},
 			set)
 		if len(f.Disagreements) != 1 || f.Status != judge.StatusBroken {
 			rt.Fatalf("%s, %+v", f.Observed, f.Disagreements)
@@ -184,16 +185,16 @@ func TestMeasuresReportPeriods(t *testing.T) {
 		"step drill 2..11", "end 12")
 	window := series.Window{FirstStep: "drill", LastStep: "drill"}
 	short := judge.Cond{Series: "pods", Op: judge.Less, Value: series.Number(3)}
-	m := judge.TrafficMeasure{
+	m := trafficcheck.Measure{
 		Title: "requests", Client: "grpc", BusiestPodCount: 1,
-		Periods: []judge.Period{
+		Periods: []trafficcheck.Period{
 			{Name: "drill", Window: window},
 			{Name: "while pods are missing", WhileConditions: []judge.Cond{short}, Window: window},
 			{Name: "never", WhileConditions: []judge.Cond{{Series: "pods", Op: judge.Greater, Value: series.Number(9)}}, Window: window},
 			{Name: "not there", Window: series.Window{FirstStep: "later"}},
 			{Name: "to the end"},
 		},
-		PropagationDelays: []judge.PropagationDelay{
+		PropagationDelays: []trafficcheck.PropagationDelay{
 			{Name: "to the first answer", WeightSeries: "w", ResponseTarget: &canary, MaxWait: 2 * time.Second, Window: window},
 			{Name: "from the pods to the weight", WeightSeries: "pods", FollowerSeries: "w", MaxWait: time.Second, Window: window},
 		},
@@ -260,9 +261,9 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 		"requests grpc 9..14 every 0.1 v1=80 v2=20", "step drill 3..13", "end 14")
 	window := series.Window{FirstStep: "drill", LastStep: "drill"}
 	v, err := judge.Judge(recording.Header{}, judge.Prediction{Claims: []judge.Claim{
-		{ID: "weights-agree", Check: judge.WeightAgreementCheck{RequestTarget: canary, VirtualServiceSeries: "vs", DeliveredSeries: "w",
-			Limits: judge.LagLimits{VirtualServiceToClient: time.Second, ClientToResponses: time.Second}, Window: window}},
-		{ID: "shares", Check: judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", PropagationDelay: 200 * time.Millisecond,
+		{ID: "weights-agree", Check: trafficcheck.WeightAgreementCheck{RequestTarget: canary, VirtualServiceSeries: "vs", DeliveredSeries: "w",
+			Limits: trafficcheck.LagLimits{VirtualServiceToClient: time.Second, ClientToResponses: time.Second}, Window: window}},
+		{ID: "shares", Check: trafficcheck.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", PropagationDelay: 200 * time.Millisecond,
 			PropagationBasis: "measured", Window: window}},
 	}}, set, judge.Gate{})
 	if err != nil {
@@ -281,17 +282,17 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 func TestPredictionsOfTrafficReadWell(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]judge.Check{
-		"share of v2 matches w (99.9 % confidence)": judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w",
+		"share of v2 matches w (99.9 % confidence)": trafficcheck.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w",
 			PropagationDelay: 500 * time.Millisecond, PropagationBasis: "measured"},
-		"0 failed":                   judge.NoFailedRequestsCheck("grpc", series.Window{}),
-		"0 failed of reset, refused": judge.NoFailedRequestsCheck("grpc", series.Window{}, recording.CauseReset, recording.CauseRefused),
-		"at least 5 answered by v2": judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsServed,
-			Versions: []string{"v2"}, Min: 5, Max: judge.UnlimitedRequests},
-		"at most 5 failed": judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsFailed, Max: 5},
-		"2 to 5 due":       judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsScheduled, Min: 2, Max: 5},
-		"each change of a reaches b within 1.000 s": judge.PropagationCheck{SourceSeries: "a", FollowerSeries: "b", MaxDelay: time.Second},
-		"no unexplained mismatch longer than 0.500 s (VirtualService), 1.000 s (istiod) or 2.000 s (responses)": judge.WeightAgreementCheck{
-			Limits: judge.LagLimits{StatusToVirtualService: 500 * time.Millisecond, VirtualServiceToClient: time.Second,
+		"0 failed":                   trafficcheck.NoFailedRequestsCheck("grpc", series.Window{}),
+		"0 failed of reset, refused": trafficcheck.NoFailedRequestsCheck("grpc", series.Window{}, recording.CauseReset, recording.CauseRefused),
+		"at least 5 answered by v2": trafficcheck.RequestCountCheck{Client: "grpc", CountedKind: trafficcheck.RequestsServed,
+			Versions: []string{"v2"}, Min: 5, Max: trafficcheck.UnlimitedRequests},
+		"at most 5 failed": trafficcheck.RequestCountCheck{Client: "grpc", CountedKind: trafficcheck.RequestsFailed, Max: 5},
+		"2 to 5 due":       trafficcheck.RequestCountCheck{Client: "grpc", CountedKind: trafficcheck.RequestsScheduled, Min: 2, Max: 5},
+		"each change of a reaches b within 1.000 s": trafficcheck.PropagationCheck{SourceSeries: "a", FollowerSeries: "b", MaxDelay: time.Second},
+		"no unexplained mismatch longer than 0.500 s (VirtualService), 1.000 s (istiod) or 2.000 s (responses)": trafficcheck.WeightAgreementCheck{
+			Limits: trafficcheck.LagLimits{StatusToVirtualService: 500 * time.Millisecond, VirtualServiceToClient: time.Second,
 				ClientToResponses: 2 * time.Second}},
 	} {
 		if got := c.Predicted(); got != want {

@@ -49,11 +49,6 @@ func TextValues[T ~string](texts ...T) []series.Value {
 	return mapSlice(texts, func(text T) series.Value { return series.Text(string(text)) })
 }
 
-// int64Values converts request counts to series values.
-func int64Values(ns ...int64) []series.Value {
-	return mapSlice(ns, func(n int64) series.Value { return series.Number(float64(n)) })
-}
-
 // IntsToValues converts integers to series values.
 func IntsToValues(ns ...int) []series.Value {
 	return mapSlice(ns, func(n int) series.Value { return series.Number(float64(n)) })
@@ -90,8 +85,8 @@ func rounded(format byte, precision int, vs []float64) []series.Value {
 	return out
 }
 
-// durations converts durations to seconds, rounded to milliseconds.
-func durations(ds ...time.Duration) []series.Value {
+// DurationValues converts durations to seconds, rounded to milliseconds.
+func DurationValues(ds ...time.Duration) []series.Value {
 	return RoundToDecimals(3, mapSlice(ds, time.Duration.Seconds)...)
 }
 

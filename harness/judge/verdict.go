@@ -85,7 +85,7 @@ type ClaimResult struct {
 	AtSec       *float64 `json:"atSeconds,omitempty"`
 	Objects     []string `json:"objects,omitempty"`
 	Samples     int      `json:"samples"`
-	// Detail is an optional breakdown of Observed, such as the segments of a TrafficShareCheck.
+	// Detail is an optional breakdown of Observed, such as the segments of a trafficcheck.TrafficShareCheck.
 	Detail *Table `json:"detail,omitempty"`
 	// Expected and Values hold the prediction and the observation as comparable values, and Unit is
 	// the unit of Values. They are not written to JSON, so a recording must be judged again before it
@@ -138,7 +138,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		Scenario: h.Scenario, Workload: p.Workload, Event: p.Event,
 		Coverage: p.Coverage, Substitutions: p.Substitutions, SkippedGuards: slices.Clone(p.SkippedGuards), Faults: faultResults(set),
 		Gate: gate, Model: p.Model, Notes: p.Notes, Components: h.Components,
-		Cluster: h.Cluster, RecordCount: set.RecordCount, DurationSec: round(set.End), Claims: []ClaimResult{}, Guards: []GuardResult{},
+		Cluster: h.Cluster, RecordCount: set.RecordCount, DurationSec: RoundSeconds(set.End), Claims: []ClaimResult{}, Guards: []GuardResult{},
 	}
 	for _, c := range p.Claims {
 		f, err := c.Check.Eval(set)
@@ -171,9 +171,9 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		v.Guards = append(v.Guards, r)
 	}
 	for _, m := range p.TrafficMeasures {
-		r, err := m.measure(set)
+		r, err := m.Eval(set)
 		if err != nil {
-			return Verdict{}, fmt.Errorf("measure %s: %w", m.Title, err)
+			return Verdict{}, fmt.Errorf("measure %s: %w", r.Title, err)
 		}
 		v.Measures = append(v.Measures, r)
 	}
@@ -227,7 +227,7 @@ func (v *Verdict) decide(set *series.Set) {
 		if f.FailedPart == recording.FaultStop {
 			what = "stopped"
 		}
-		v.Reasons = append(v.Reasons, fmt.Sprintf("%s at %s: %s", what, seconds(f.At), f.Detail))
+		v.Reasons = append(v.Reasons, fmt.Sprintf("%s at %s: %s", what, FormatSeconds(f.At), f.Detail))
 	}
 	broken, unclear := v.count()
 	switch {
@@ -305,7 +305,7 @@ func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 	if late == 0 {
 		return
 	}
-	note := fmt.Sprintf("the load client was delayed by up to %s, so %d of its %d reporting intervals are ignored", seconds(most), late, len(bins))
+	note := fmt.Sprintf("the load client was delayed by up to %s, so %d of its %d reporting intervals are ignored", FormatSeconds(most), late, len(bins))
 	r.Notes = append(r.Notes, note)
 	if 2*late > len(bins) {
 		r.Status, r.Why = Inconclusive, note+"; too few remain"
@@ -318,7 +318,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	if !finite(g.Limit) || g.PredictedWorst != nil && !finite(*g.PredictedWorst) {
 		return r, fmt.Errorf("limit or expected value: %w", errNotFinite)
 	}
-	s, in, early, err := resolveSeries(set, g.Series, g.Window)
+	s, in, early, err := ResolveSeries(set, g.Series, g.Window)
 	if err != nil {
 		return r, err
 	}
@@ -337,10 +337,10 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	}
 	worst, tooLong := worstOf(states, g.Limit)
 	value := worst.Points[0].Value.Num
-	r.Worst, r.SecondsAboveLimit, r.Samples = &value, round(tooLong), len(states)
+	r.Worst, r.SecondsAboveLimit, r.Samples = &value, RoundSeconds(tooLong), len(states)
 	r.AtSec, r.Objects = roundPtr(&worst.Since), distinctRefs(worst.Points)
 	if !Exceeds(value, g.Limit) {
-		f := checkGaps(set, in, false, Finding{Status: StatusHeld}, g.Series)
+		f := CheckGaps(set, in, false, Finding{Status: StatusHeld}, g.Series)
 		r.Status, r.Why = f.Status, f.Reason
 		return r, nil
 	}
@@ -350,7 +350,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		r.Why = r.Name() + " occurred, which is not allowed"
 	}
 	if _, gap := firstCertain(set, s, in, above(states, g.Limit)); gap != nil {
-		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so it is unknown whether the limit was exceeded", describeGap(*gap))
+		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so it is unknown whether the limit was exceeded", DescribeGap(*gap))
 		return r, nil
 	}
 	if g.Impact != nil {
@@ -361,7 +361,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		}
 	}
 	for _, gap := range set.GapsOf(s.Resources, in) {
-		r.Notes = append(r.Notes, describeGap(gap)+", so the time above the limit may be off by that long")
+		r.Notes = append(r.Notes, DescribeGap(gap)+", so the time above the limit may be off by that long")
 	}
 	return r, nil
 }
@@ -393,12 +393,12 @@ func worstOf(states []series.JointState, limit float64) (worst series.JointState
 
 func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
-// round converts d to seconds with millisecond precision, which is finer than any watch.
-func round(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
+// RoundSeconds converts d to seconds with millisecond precision, which is finer than any watch.
+func RoundSeconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
 func roundPtr(d *time.Duration) *float64 {
 	if d == nil {
 		return nil
 	}
-	return new(round(*d))
+	return new(RoundSeconds(*d))
 }

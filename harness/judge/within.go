@@ -19,17 +19,17 @@ func (c ElapsedTimeCheck) Series() []string {
 	return []string{c.StartCondition.Series, c.EndCondition.Series}
 }
 func (c ElapsedTimeCheck) Predicted() string {
-	return fmt.Sprintf("%s to %s", seconds(c.Min), seconds(c.Max))
+	return fmt.Sprintf("%s to %s", FormatSeconds(c.Min), FormatSeconds(c.Max))
 }
 
-func (c ElapsedTimeCheck) Expected() []series.Value { return durations(c.Min, c.Max) }
+func (c ElapsedTimeCheck) Expected() []series.Value { return DurationValues(c.Min, c.Max) }
 
 func (c ElapsedTimeCheck) Eval(set *series.Set) (Finding, error) {
-	from, in, early, err := resolveSeries(set, c.StartCondition.Series, c.Window)
+	from, in, early, err := ResolveSeries(set, c.StartCondition.Series, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
-	to, _, early, err := resolveSeries(set, c.EndCondition.Series, c.Window)
+	to, _, early, err := ResolveSeries(set, c.EndCondition.Series, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
@@ -40,16 +40,16 @@ func (c ElapsedTimeCheck) Eval(set *series.Set) (Finding, error) {
 	b, ok := firstHolding(to, c.EndCondition, series.Interval{From: a.Time, To: in.To})
 	if !ok {
 		f := Finding{Status: StatusBroken, Observed: "never", SampleCount: 1,
-			Reason: fmt.Sprintf("%s was never observed after %s", c.EndCondition, c.StartCondition)}.at(a)
-		return checkGaps(set, in, true, f, c.Series()...), nil
+			Reason: fmt.Sprintf("%s was never observed after %s", c.EndCondition, c.StartCondition)}.At(a)
+		return CheckGaps(set, in, true, f, c.Series()...), nil
 	}
 	took := b.Time - a.Time
-	f := Finding{Status: StatusHeld, Observed: seconds(took), Values: durations(took), Unit: UnitSeconds, SampleCount: 2}.at(b)
+	f := Finding{Status: StatusHeld, Observed: FormatSeconds(took), Values: DurationValues(took), Unit: UnitSeconds, SampleCount: 2}.At(b)
 	if took < c.Min || took > c.Max {
 		f.Status = StatusBroken
-		f.Reason = fmt.Sprintf("it took %s", seconds(took))
+		f.Reason = fmt.Sprintf("it took %s", FormatSeconds(took))
 	}
-	return checkGaps(set, series.Interval{From: in.From, To: b.Time}, true, f, c.Series()...), nil
+	return CheckGaps(set, series.Interval{From: in.From, To: b.Time}, true, f, c.Series()...), nil
 }
 
 func firstHolding(s *series.Series, c Cond, in series.Interval) (series.Point, bool) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -120,7 +121,7 @@ func (tp *recordingBuilder) requests(rng *rand.Rand, from, to float64) {
 
 func measuredPrediction() judge.Prediction {
 	window := series.Window{FirstStep: "release v2", LastStep: "stay quiet"}
-	aim := judge.RequestTarget{Client: gatewayClient, Version: "v2", Targets: []string{"canary"}}
+	aim := trafficcheck.RequestTarget{Client: gatewayClient, Version: "v2", Targets: []string{"canary"}}
 	defs := definitions()[:5]
 	defs = append(defs, series.Definition{Name: "delivered", Unit: "%", Sample: &series.FromSample{
 		MetricName: recording.DeliveredWeightMetric, Labels: map[string]string{"target": "canary"}, GapResource: recording.XDSStreamGapResource}})
@@ -136,15 +137,15 @@ func measuredPrediction() judge.Prediction {
 		Claims: []judge.Claim{
 			{ID: "shares", Sentence: "Requests are answered in proportion to the delivered weights.",
 				Basis: []string{"docs/features/traffic-management/istio.md"},
-				Check: judge.TrafficShareCheck{RequestTarget: aim, WeightSeries: "delivered", PropagationDelay: 500 * time.Millisecond,
+				Check: trafficcheck.TrafficShareCheck{RequestTarget: aim, WeightSeries: "delivered", PropagationDelay: 500 * time.Millisecond,
 					PropagationBasis: "measured: 7 to 190 ms", Window: window}},
 			{ID: "none-lost", Sentence: "No request fails.", Basis: []string{"formula: available > 0"},
-				Check: judge.NoFailedRequestsCheck(gatewayClient, window)},
+				Check: trafficcheck.NoFailedRequestsCheck(gatewayClient, window)},
 			{ID: "delivery", Sentence: "Each weight is delivered within a second.", Basis: []string{"measured"},
-				Check: judge.PropagationCheck{SourceSeries: "weight", FollowerSeries: "delivered", MaxDelay: time.Second, Window: window}},
+				Check: trafficcheck.PropagationCheck{SourceSeries: "weight", FollowerSeries: "delivered", MaxDelay: time.Second, Window: window}},
 			{ID: "weights-agree", Sentence: "The weights and the answers agree, or the recording says why.", Basis: []string{"measured"},
-				Check: judge.WeightAgreementCheck{RequestTarget: aim, VirtualServiceSeries: "weight", DeliveredSeries: "delivered",
-					Limits: judge.LagLimits{StatusToVirtualService: time.Second, VirtualServiceToClient: time.Second,
+				Check: trafficcheck.WeightAgreementCheck{RequestTarget: aim, VirtualServiceSeries: "weight", DeliveredSeries: "delivered",
+					Limits: trafficcheck.LagLimits{StatusToVirtualService: time.Second, VirtualServiceToClient: time.Second,
 						ClientToResponses: time.Second}, Window: window}},
 		},
 		Guards: []judge.Guard{
@@ -153,16 +154,16 @@ func measuredPrediction() judge.Prediction {
 			{ID: "p99", Sentence: "Of a hundred answers one takes longer than 100 ms at most.",
 				Series: series.P99LatencySeriesName(gatewayClient), Limit: 100, Window: window},
 		},
-		TrafficMeasures: []judge.TrafficMeasure{{
+		TrafficMeasures: []judge.TrafficMeasure{trafficcheck.Measure{
 			Title: "rollout", Client: gatewayClient, BusiestPodCount: 1,
-			Periods: []judge.Period{
+			Periods: []trafficcheck.Period{
 				{Name: "all of it", Window: window},
 				{Name: "while v2 has no pods",
 					WhileConditions: []judge.Cond{missing, {Series: "weight", Op: judge.Greater, Value: series.Number(0)}},
 					Window:          window},
 				{Name: "after", Window: series.Window{FirstStep: "stay quiet", LastStep: "stay quiet"}},
 			},
-			PropagationDelays: []judge.PropagationDelay{
+			PropagationDelays: []trafficcheck.PropagationDelay{
 				{Name: "VirtualService to istiod", WeightSeries: "weight", FollowerSeries: "delivered",
 					MaxWait: 10 * time.Second, Window: window},
 				{Name: "istiod to the first answer", WeightSeries: "delivered", ResponseTarget: &aim,

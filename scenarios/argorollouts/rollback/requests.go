@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
@@ -69,8 +70,8 @@ func (k requestPredictor) target(service, subset string) string {
 }
 
 // v1Requests selects the requests that are routed to v1.
-func (k requestPredictor) v1Requests() judge.RequestTarget {
-	return judge.RequestTarget{Client: driver.GRPCClient, Version: rollouts.V1,
+func (k requestPredictor) v1Requests() trafficcheck.RequestTarget {
+	return trafficcheck.RequestTarget{Client: driver.GRPCClient, Version: rollouts.V1,
 		Targets: []string{k.target(runner.CanaryService, runner.CanarySubset)}}
 }
 
@@ -103,7 +104,7 @@ func (k requestPredictor) claims() []judge.Claim {
 		{
 			ID: "share", Title: "Share of requests to v1",
 			Sentence: "the share of requests that v1 receives matches the weight that istiod delivered", Basis: picks,
-			Check: judge.TrafficShareCheck{RequestTarget: k.v1Requests(), WeightSeries: seriesExpectedV1Share, TargetSeries: moving,
+			Check: trafficcheck.TrafficShareCheck{RequestTarget: k.v1Requests(), WeightSeries: seriesExpectedV1Share, TargetSeries: moving,
 				PropagationDelay: responseLag, PropagationBasis: responseLagBasis, Window: k.DrillWindow()},
 		},
 		{
@@ -111,10 +112,10 @@ func (k requestPredictor) claims() []judge.Claim {
 			Sentence: "the Rollout's status, the VirtualService, " +
 				"istiod and the responses agree on the canary weight, apart from explained delays",
 			Basis: append(debounce, picks...),
-			Check: judge.WeightAgreementCheck{
+			Check: trafficcheck.WeightAgreementCheck{
 				RequestTarget: k.v1Requests(), RolloutStatusSeries: seriesStatusWeight, VirtualServiceSeries: runner.SeriesCanaryWeight,
 				DeliveredSeries: seriesDeliveredWeight, IntendedSeries: seriesExpectedV1Share, TargetSeries: moving,
-				Limits: judge.LagLimits{StatusToVirtualService: writeLimit, VirtualServiceToClient: deliverLimit,
+				Limits: trafficcheck.LagLimits{StatusToVirtualService: writeLimit, VirtualServiceToClient: deliverLimit,
 					ClientToResponses: responseLag}, Window: k.DrillWindow(),
 			},
 		},
@@ -124,7 +125,7 @@ func (k requestPredictor) claims() []judge.Claim {
 	}
 	return append(out, judge.Claim{
 		ID: "delivered", Title: "Weight delivery", Sentence: "istiod delivers every weight that the controller writes", Basis: debounce,
-		Check: judge.PropagationCheck{SourceSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
+		Check: trafficcheck.PropagationCheck{SourceSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
 			MaxDelay: deliverLimit, Window: k.DrillWindow()},
 	})
 }
@@ -137,16 +138,16 @@ func (k requestPredictor) measures() []judge.TrafficMeasure {
 	v2Remains := []judge.Cond{runner.NewCondition(runner.SeriesPromoted, judge.Equal, 1),
 		runner.NewCondition(runner.AvailableSeries(rollouts.V2), judge.Greater, 0)}
 	during := series.Window{FirstStep: rollouts.PhaseTitleRollBackToV1, LastStep: rollouts.PhaseTitleWaitForScaleDownDelays}
-	return []judge.TrafficMeasure{{
+	return []judge.TrafficMeasure{trafficcheck.Measure{
 		Title: "rollback", Client: driver.GRPCClient, Versions: k.Versions, BusiestPodCount: 3,
-		Periods: []judge.Period{
+		Periods: []trafficcheck.Period{
 			{Name: "before", Window: runner.StepWindow(stepBefore)},
 			{Name: "rollback", Window: during},
 			{Name: "v1 has traffic but too few pods", WhileConditions: v1Incomplete, Window: during},
 			{Name: "v1 promoted, v2 still running", WhileConditions: v2Remains, Window: during},
 			{Name: "after", Window: runner.StepWindow(runner.StepQuietPeriod)},
 		},
-		PropagationDelays: []judge.PropagationDelay{
+		PropagationDelays: []trafficcheck.PropagationDelay{
 			{Name: "from VirtualService update to delivery by istiod", WeightSeries: runner.SeriesCanaryWeight,
 				FollowerSeries: seriesDeliveredWeight,
 				MaxWait:        deliverLimit, Window: k.DrillWindow()},

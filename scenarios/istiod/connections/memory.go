@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
@@ -62,9 +63,9 @@ func newMemoryCheck(mesh syntheticmesh.Mesh, busiest, maxReplicas int, limits ma
 // push. The lower bound is that without a push, which the replica may get with few connections.
 func (c memoryCheck) predict(connections int) memmodel.Interval {
 	load := c.mesh.Load(connections)
-	push := c.push.Predict(load, judge.DefaultConfidenceLevel)
+	push := c.push.Predict(load, trafficcheck.DefaultConfidenceLevel)
 	return memmodel.Interval{Value: math.Round(push.Value / mega), High: math.Ceil(push.High / mega),
-		Low: math.Floor(c.ramp.Predict(load, judge.DefaultConfidenceLevel).Low / mega)}
+		Low: math.Floor(c.ramp.Predict(load, trafficcheck.DefaultConfidenceLevel).Low / mega)}
 }
 
 func (c memoryCheck) claim() judge.Claim {

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
@@ -115,7 +116,7 @@ func fitLaws(all []memmodel.Measurement) (memoryLaws, error) {
 // request limit or a memory limit, peaks have only an upper bound.
 func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 	claim := func(id, title, sentence string, q memmodel.MemoryMetric, of, step string, basis ...string) judge.Claim {
-		in := laws[q].Predict(p.load(), judge.DefaultConfidenceLevel)
+		in := laws[q].Predict(p.load(), trafficcheck.DefaultConfidenceLevel)
 		low, high := math.Floor(in.Low/mega), math.Ceil(in.High/mega)
 		if q != memmodel.LiveHeap && !p.isUnconstrained() {
 			low = math.Inf(-1)
@@ -210,7 +211,7 @@ func (p *Params) tables(laws memoryLaws) []judge.Table {
 			row = append(row, interval(l.CoefficientInterval(i, confidence)))
 		}
 		terms.Rows = append(terms.Rows, append(row, fmt.Sprint(l.Exponent), fmt.Sprintf("%.0f %%", 100*l.RelativeStdDev)))
-		often, rarely := l.Predict(load, confidence), l.Predict(load, judge.DefaultConfidenceLevel)
+		often, rarely := l.Predict(load, confidence), l.Predict(load, trafficcheck.DefaultConfidenceLevel)
 		here.Rows = append(here.Rows, []string{string(q), memmodel.FormatBytes(often.Value), span(often), span(rarely)})
 	}
 	reported := memmodel.FormatBytes(memmodel.OperatorReportedFormula().PredictedBytes(load))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/model/deployment"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
@@ -22,9 +23,9 @@ func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingPara
 	errorGuard.Basis = []string{"a zero-downtime update fails no request"}
 	errorGuard.PredictedWorst = p.peakErrorPercent(k.Deployment, startup)
 	out.Guards = append(out.Guards, errorGuard, latencyGuard)
-	out.TrafficMeasures = append(out.TrafficMeasures, judge.TrafficMeasure{
+	out.TrafficMeasures = append(out.TrafficMeasures, trafficcheck.Measure{
 		Title: "requests", Client: driver.HTTPClient, Versions: k.TemplateVersions,
-		Periods: []judge.Period{
+		Periods: []trafficcheck.Period{
 			{Name: "before", Window: StepWindow(stepBaselineTraffic)},
 			{Name: "update", Window: series.Window{FirstStep: window.FirstStep, LastStep: StepSettle}},
 			{Name: "while no pod is ready",
@@ -41,8 +42,8 @@ func AddObservedRequests(out *judge.Prediction, versions []string, limits map[st
 	out.SeriesDefinitions = append(out.SeriesDefinitions, series.RequestDefinitions(driver.HTTPClient, versions...)...)
 	errorGuard, latencyGuard := judge.RequestGuards(driver.HTTPClient, RequestGuardDescriptions(), limits, defaultErrorLimit, window)
 	out.Guards = append(out.Guards, errorGuard, latencyGuard)
-	out.TrafficMeasures = append(out.TrafficMeasures, judge.TrafficMeasure{Title: "requests", Client: driver.HTTPClient, Versions: versions,
-		Periods: []judge.Period{{Name: "before", Window: StepWindow(stepBaselineTraffic)}, {Name: "script", Window: window}}})
+	out.TrafficMeasures = append(out.TrafficMeasures, trafficcheck.Measure{Title: "requests", Client: driver.HTTPClient, Versions: versions,
+		Periods: []trafficcheck.Period{{Name: "before", Window: StepWindow(stepBaselineTraffic)}, {Name: "script", Window: window}}})
 	out.Chart.Panels = append(judge.RequestPanels(driver.HTTPClient, versions), out.Chart.Panels...)
 }
 
@@ -214,7 +215,7 @@ func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, 
 	cost := p.PredictRequestLoss(k.Deployment, startup)
 	out := []judge.Claim{{ID: "lost", Title: "Failed requests",
 		Sentence: cost.Explanation, Basis: cost.SourceRefs,
-		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
+		Check: trafficcheck.RequestCountCheck{Client: driver.HTTPClient, CountedKind: trafficcheck.RequestsFailed, Causes: p.causes(),
 			Min: cost.MinFailed, Max: cost.MaxFailed, Window: window}}}
 	if cost.MaxFailed > 0 {
 		out = append(out, k.lossWindowClaim(p, window))
@@ -266,8 +267,8 @@ func (k ClaimBuilder) lossWindowClaim(p ServingParams, window series.Window) jud
 			"after the last pod has terminated and a new one is ready",
 			serves, staleRouteTime),
 		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refProxySync},
-		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
-			Window: window, Part: &judge.WindowPart{
+		Check: trafficcheck.RequestCountCheck{Client: driver.HTTPClient, CountedKind: trafficcheck.RequestsFailed, Causes: p.causes(),
+			Window: window, Part: &trafficcheck.WindowPart{
 				WhileConditions: []judge.Cond{SeriesEquals(seriesInTransition, 1)},
 				StartOffset:     serves - p.WorkPerRequest.AsTimeDuration() - recorderLag, EndOffset: staleRouteTime, Inverted: true,
 			}},
@@ -277,8 +278,8 @@ func (k ClaimBuilder) lossWindowClaim(p ServingParams, window series.Window) jud
 // expectNoResponse returns a check that the given versions, or all if there are none, serve no
 // request while the pod count readyPods is 0. It allows for the recorder observing a ready pod late.
 func expectNoResponse(readyPods string, window series.Window, versions ...string) judge.Check {
-	return judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsServed, Versions: versions, Window: window,
-		Part: &judge.WindowPart{WhileConditions: []judge.Cond{SeriesBelow(readyPods, 1)}, EndOffset: -recorderLag}}
+	return trafficcheck.RequestCountCheck{Client: driver.HTTPClient, CountedKind: trafficcheck.RequestsServed, Versions: versions, Window: window,
+		Part: &trafficcheck.WindowPart{WhileConditions: []judge.Cond{SeriesBelow(readyPods, 1)}, EndOffset: -recorderLag}}
 }
 
 // requestSeries defines the pod series that the request claims use.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -82,7 +83,7 @@ func weightDelays(set *series.Set, writes *series.Replay) (out []judge.WeightDel
 		for proxy := range proxies {
 			followers = append(followers, cmp.Or(delivered[route][proxy], &series.Series{}))
 		}
-		out = append(out, judge.MeasureWeightDelays(route, written[route], followers, set.End)...)
+		out = append(out, trafficcheck.MeasureWeightDelays(route, written[route], followers, set.End)...)
 	}
 	slices.SortStableFunc(out, func(a, b judge.WeightDelay) int { return cmp.Compare(a.AtSec, b.AtSec) })
 	return out

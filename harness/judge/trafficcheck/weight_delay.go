@@ -1,27 +1,18 @@
-package judge
+package trafficcheck
 
 import (
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// WeightDelay is how long one change of a VirtualService's weights took to reach all proxies.
-type WeightDelay struct {
-	// Route is "VIRTUALSERVICE/ROUTE".
-	Route   string  `json:"route"`
-	Weights string  `json:"weights"`
-	AtSec   float64 `json:"atSeconds"`
-	// Seconds is the time until every proxy had these weights or later ones. It is nil if one never did.
-	Seconds *float64 `json:"seconds"`
-}
-
 // MeasureWeightDelays returns the delay of each change of written, whose values are texts. Each of
 // delivered holds the values that one proxy had. end is the end of the recording.
-func MeasureWeightDelays(route string, written *series.Series, delivered []*series.Series, end time.Duration) (out []WeightDelay) {
+func MeasureWeightDelays(route string, written *series.Series, delivered []*series.Series, end time.Duration) (out []judge.WeightDelay) {
 	in := series.Interval{From: written.Points[0].Time, To: end}
 	for _, change := range changesOf(written, in) {
-		out = append(out, WeightDelay{Route: route, Weights: change.Value.Text, AtSec: round(change.Time), Seconds: new(0.0)})
+		out = append(out, judge.WeightDelay{Route: route, Weights: change.Value.Text, AtSec: judge.RoundSeconds(change.Time), Seconds: new(0.0)})
 	}
 	for _, proxy := range delivered {
 		matches := matchChanges(written, proxy, in, end)
@@ -36,7 +27,7 @@ func MeasureWeightDelays(route string, written *series.Series, delivered []*seri
 			if arrival == nil {
 				out[i].Seconds = nil
 			} else if out[i].Seconds != nil {
-				*out[i].Seconds = max(*out[i].Seconds, round(*arrival-m.change.Time))
+				*out[i].Seconds = max(*out[i].Seconds, judge.RoundSeconds(*arrival-m.change.Time))
 			}
 		}
 	}

@@ -1,10 +1,13 @@
-package judge
+package trafficcheck
 
 import (
 	"fmt"
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/plural"
 )
@@ -21,25 +24,25 @@ type PropagationCheck struct {
 
 func (c PropagationCheck) Series() []string { return []string{c.SourceSeries, c.FollowerSeries} }
 func (c PropagationCheck) Predicted() string {
-	return fmt.Sprintf("each change of %s reaches %s within %s", c.SourceSeries, c.FollowerSeries, seconds(c.MaxDelay))
+	return fmt.Sprintf("each change of %s reaches %s within %s", c.SourceSeries, c.FollowerSeries, judge.FormatSeconds(c.MaxDelay))
 }
 
 func (c PropagationCheck) Expected() []series.Value {
-	return append(TextValues(c.SourceSeries, c.FollowerSeries), durations(c.MaxDelay)...)
+	return append(judge.TextValues(c.SourceSeries, c.FollowerSeries), judge.DurationValues(c.MaxDelay)...)
 }
 
-func (c PropagationCheck) Eval(set *series.Set) (Finding, error) {
-	from, in, early, err := resolveSeries(set, c.SourceSeries, c.Window)
+func (c PropagationCheck) Eval(set *series.Set) (judge.Finding, error) {
+	from, in, early, err := judge.ResolveSeries(set, c.SourceSeries, c.Window)
 	if err != nil || early != nil {
-		return deref(early), err
+		return ptr.Deref(early, judge.Finding{}), err
 	}
-	to, _, early, err := resolveSeries(set, c.FollowerSeries, c.Window)
+	to, _, early, err := judge.ResolveSeries(set, c.FollowerSeries, c.Window)
 	if err != nil || early != nil {
-		return deref(early), err
+		return ptr.Deref(early, judge.Finding{}), err
 	}
 	all := matchChanges(from, to, in, c.MaxDelay)
 	if len(all) == 0 {
-		return checkGaps(set, in, true, inconclusive(0, "%s never changed in the checked period", c.SourceSeries), c.SourceSeries), nil
+		return judge.CheckGaps(set, in, true, judge.Inconclusivef("%s never changed in the checked period", c.SourceSeries), c.SourceSeries), nil
 	}
 	return c.finding(set, in, all), nil
 }
@@ -106,44 +109,46 @@ func changesOf(s *series.Series, in series.Interval) []series.Point {
 	return points[min(1, len(points)):]
 }
 
-func (c PropagationCheck) finding(set *series.Set, in series.Interval, all []propagation) Finding {
-	f := Finding{Status: StatusHeld, Unit: UnitSeconds, SampleCount: len(all)}
+func (c PropagationCheck) finding(set *series.Set, in series.Interval, all []propagation) judge.Finding {
+	f := judge.Finding{Status: judge.StatusHeld, Unit: judge.UnitSeconds, SampleCount: len(all)}
 	f.Observed, f.Values = describeDelays(all)
 	unclear := f
 	for _, p := range all {
 		switch miss := c.evalChange(set, f, p); miss.Status {
-		case StatusBroken:
+		case judge.StatusBroken:
 			return miss // a gap elsewhere cannot undo an observed violation
-		case Inconclusive:
+		case judge.Inconclusive:
 			unclear = miss
 		}
 	}
-	if unclear.Status == Inconclusive {
+	if unclear.Status == judge.Inconclusive {
 		return unclear
 	}
-	return checkGaps(set, in, false, f, c.SourceSeries)
+	return judge.CheckGaps(set, in, false, f, c.SourceSeries)
 }
 
 // evalChange checks whether one change of the source series propagated in time. Only watch
 // interruptions that may have delayed this change make it inconclusive.
-func (c PropagationCheck) evalChange(set *series.Set, f Finding, p propagation) Finding {
+func (c PropagationCheck) evalChange(set *series.Set, f judge.Finding, p propagation) judge.Finding {
 	if p.arrived || p.already {
 		when := series.Interval{From: min(p.change.Time, p.at.Time), To: max(p.change.Time, p.at.Time)}
-		return checkGaps(set, when, true, f, c.Series()...)
+		return judge.CheckGaps(set, when, true, f, c.Series()...)
 	}
 	if p.overtaken {
 		return f
 	}
-	f = f.at(p.change)
+	f = f.At(p.change)
 	when := series.Interval{From: p.change.Time - watchLag, To: p.change.Time + c.MaxDelay}
 	if set.End < when.To {
-		f.Status, f.Reason = Inconclusive,
-			fmt.Sprintf("%s became %s less than %s before the end of the recording", c.SourceSeries, p.change.Value, seconds(c.MaxDelay))
+		f.Status, f.Reason = judge.Inconclusive,
+			fmt.Sprintf("%s became %s less than %s before the end of the recording", c.SourceSeries, p.change.Value,
+				judge.FormatSeconds(c.MaxDelay))
 		return f
 	}
-	f.Status = StatusBroken
-	f.Reason = fmt.Sprintf("%s became %s, but %s did not follow within %s", c.SourceSeries, p.change.Value, c.FollowerSeries, seconds(c.MaxDelay))
-	return checkGaps(set, when, true, f, c.Series()...)
+	f.Status = judge.StatusBroken
+	f.Reason = fmt.Sprintf("%s became %s, but %s did not follow within %s", c.SourceSeries, p.change.Value, c.FollowerSeries,
+		judge.FormatSeconds(c.MaxDelay))
+	return judge.CheckGaps(set, when, true, f, c.Series()...)
 }
 
 // describeDelays summarizes the delays: "7 changes: 0.125 s to 0.238 s (median 0.161 s)".
@@ -163,17 +168,17 @@ func describeDelays(all []propagation) (string, []series.Value) {
 		}
 	}
 	text := fmt.Sprintf("%s: none arrived", plural.Count(len(all), "change"))
-	values := IntsToValues(len(all))
+	values := judge.IntsToValues(len(all))
 	switch d, ok := summarizeDurations(took); {
 	case len(took) == 1 && len(all) == 1:
-		text = "1 change: " + seconds(took[0])
-		values = append(values, durations(took[0])...)
+		text = "1 change: " + judge.FormatSeconds(took[0])
+		values = append(values, judge.DurationValues(took[0])...)
 	case ok:
 		text = fmt.Sprintf("%s: %s to %s (median %s)", plural.Count(len(all), "change"),
-			seconds(d.shortest), seconds(d.longest), seconds(d.median))
-		values = append(values, durations(d.shortest, d.longest, d.median)...)
+			judge.FormatSeconds(d.shortest), judge.FormatSeconds(d.longest), judge.FormatSeconds(d.median))
+		values = append(values, judge.DurationValues(d.shortest, d.longest, d.median)...)
 	}
-	values = append(values, NamedCounts(map[string]int{"overtaken": overtaken, "already": already, "missed": missed})...)
+	values = append(values, judge.NamedCounts(map[string]int{"overtaken": overtaken, "already": already, "missed": missed})...)
 	return text + countSuffix(int64(overtaken), "superseded by the next change") + countSuffix(int64(already), "already at that value") +
 		countSuffix(int64(missed), "late or missing"), values
 }

@@ -1,4 +1,4 @@
-package judge
+package trafficcheck
 
 import (
 	"cmp"
@@ -8,6 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/stats"
 )
@@ -46,11 +49,11 @@ func (c TrafficShareCheck) Series() []string {
 }
 
 func (c TrafficShareCheck) Predicted() string {
-	return fmt.Sprintf("share of %s matches %s (%s confidence)", c.Version, c.WeightSeries, percent(100*c.level()))
+	return fmt.Sprintf("share of %s matches %s (%s confidence)", c.Version, c.WeightSeries, judge.FormatPercent(100*c.level()))
 }
 
 func (c TrafficShareCheck) Expected() []series.Value {
-	return append(TextValues(c.Version, c.WeightSeries), FloatValues(c.level())...)
+	return append(judge.TextValues(c.Version, c.WeightSeries), judge.FloatValues(c.level())...)
 }
 
 func (c TrafficShareCheck) level() float64 { return cmp.Or(c.ConfidenceLevel, DefaultConfidenceLevel) }
@@ -70,27 +73,27 @@ type segment struct {
 	stray *series.TrafficBin
 }
 
-func (c TrafficShareCheck) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.WeightSeries, c.Window)
+func (c TrafficShareCheck) Eval(set *series.Set) (judge.Finding, error) {
+	s, in, early, err := judge.ResolveSeries(set, c.WeightSeries, c.Window)
 	if err != nil || early != nil {
-		return deref(early), err
+		return ptr.Deref(early, judge.Finding{}), err
 	}
 	if _, early := resolveRequestWindow(set, c.Client, c.Window); early != nil {
 		return *early, nil
 	}
 	all, err := c.segments(set, s, in)
 	if err != nil {
-		return Finding{}, err
+		return judge.Finding{}, err
 	}
 	if len(all) == 0 {
-		return noSampleInWindow(c.WeightSeries), nil
+		return judge.NoSampleInWindow(c.WeightSeries), nil
 	}
 	f := c.finding(all)
-	if f.Status == StatusBroken {
+	if f.Status == judge.StatusBroken {
 		return f, nil // missing data cannot undo an observed violation
 	}
 	if need := c.requiredRequests(all); int64(f.SampleCount) < need {
-		f.Status, f.Reason = Inconclusive,
+		f.Status, f.Reason = judge.Inconclusive,
 			fmt.Sprintf("only %d requests were counted; detecting a deviation of %.6g percentage points needs %d",
 				f.SampleCount, c.resolution(), need)
 		return f, nil
@@ -205,8 +208,8 @@ func (st segment) holds() bool {
 	return low <= share && share <= high
 }
 
-func (c TrafficShareCheck) finding(all []segment) Finding {
-	f := Finding{Status: StatusHeld, Detail: c.table(all)}
+func (c TrafficShareCheck) finding(all []segment) judge.Finding {
+	f := judge.Finding{Status: judge.StatusHeld, Detail: c.table(all)}
 	var shares []string
 	var races, leftOut int64
 	off, judged := 0, 0
@@ -218,35 +221,36 @@ func (c TrafficShareCheck) finding(all []segment) Finding {
 		judged++
 		f.SampleCount += int(st.n)
 		e := st.estimate(st.level)
-		shares = append(shares, fmt.Sprintf("%s: %s", percent(st.point.Value.Num), e))
-		f.Values = slices.Concat(f.Values, FloatValues(st.point.Value.Num), int64Values(e.MatchingRequests, e.TotalRequests), FloatValues(e.Percent))
+		shares = append(shares, fmt.Sprintf("%s: %s", judge.FormatPercent(st.point.Value.Num), e))
+		f.Values = slices.Concat(f.Values, judge.FloatValues(st.point.Value.Num),
+			int64Values(e.MatchingRequests, e.TotalRequests), judge.FloatValues(e.Percent))
 		if st.holds() {
 			continue
 		}
 		off++
 		if off == 1 {
-			f.Status, f.Reason = StatusBroken, c.why(st, e)
-			f = f.at(series.Point{Time: st.from, SourceRef: st.point.SourceRef})
+			f.Status, f.Reason = judge.StatusBroken, c.why(st, e)
+			f = f.At(series.Point{Time: st.from, SourceRef: st.point.SourceRef})
 			if st.stray != nil {
 				f.DecidedAt, f.EvidenceRefs = nil, nil
-				f = f.at(series.Point{Time: st.stray.Span().From, SourceRef: st.stray.Ref()})
+				f = f.At(series.Point{Time: st.stray.Span().From, SourceRef: st.stray.Ref()})
 			}
 		}
 	}
 	f.Observed = strings.Join(shares, "; ")
 	if judged > maxInlineSegments {
 		f.Observed = fmt.Sprintf("matches the weight in %d of %d periods, %d requests", judged-off, judged, f.SampleCount)
-		f.Values, f.Unit = IntsToValues(judged-off, judged, f.SampleCount), UnitSeconds // longer runs send more requests
+		f.Values, f.Unit = judge.IntsToValues(judged-off, judged, f.SampleCount), judge.UnitSeconds // longer runs send more requests
 	}
 	if judged == 0 {
 		f.Observed = "-"
 	}
 	f.Observed += countSuffix(races, "client not ready") + countSuffix(leftOut, "requests ignored while the weight was unknown")
-	f.Values = append(f.Values, NamedCounts(map[string]int{"races": int(races), "left-out": int(leftOut)})...)
+	f.Values = append(f.Values, judge.NamedCounts(map[string]int{"races": int(races), "left-out": int(leftOut)})...)
 	return f
 }
 
-func (c TrafficShareCheck) why(st segment, e ShareEstimate) string {
+func (c TrafficShareCheck) why(st segment, e judge.ShareEstimate) string {
 	switch st.point.Value.Num {
 	case 0:
 		return fmt.Sprintf("%d of %d requests went to %s although its weight was 0 %%", st.k, st.n, c.Version)
@@ -254,8 +258,8 @@ func (c TrafficShareCheck) why(st segment, e ShareEstimate) string {
 		return fmt.Sprintf("%d of %d requests did not go to %s although its weight was 100 %%",
 			st.n-st.k-st.unknown, st.n, c.Version)
 	}
-	return fmt.Sprintf("at a weight of %s, %d of %d requests went to %s: %s (%s)", percent(st.point.Value.Num),
-		e.MatchingRequests, e.TotalRequests, c.Version, percent(e.Percent), e.formatInterval())
+	return fmt.Sprintf("at a weight of %s, %d of %d requests went to %s: %s (%s)", judge.FormatPercent(st.point.Value.Num),
+		e.MatchingRequests, e.TotalRequests, c.Version, judge.FormatPercent(e.Percent), e.FormatInterval())
 }
 
 // maxInlineSegments is the maximum number of segments listed in the one-line summary. The detail
@@ -272,9 +276,9 @@ func countSuffix(n int64, what string) string {
 // title returns the detail table's title, including which requests were ignored and why.
 func (c TrafficShareCheck) title() string {
 	text := fmt.Sprintf("share of %s in each period of constant weight, with binomial intervals at %s overall confidence",
-		c.Version, percent(100*c.level()))
+		c.Version, judge.FormatPercent(100*c.level()))
 	if c.PropagationDelay > 0 {
-		text += fmt.Sprintf("; the first %s after each change are ignored", seconds(c.PropagationDelay))
+		text += fmt.Sprintf("; the first %s after each change are ignored", judge.FormatSeconds(c.PropagationDelay))
 	}
 	if c.PropagationBasis != "" {
 		text += " (" + c.PropagationBasis + ")"
@@ -282,22 +286,23 @@ func (c TrafficShareCheck) title() string {
 	return text
 }
 
-func (c TrafficShareCheck) table(all []segment) *Table {
-	t := &Table{
+func (c TrafficShareCheck) table(all []segment) *judge.Table {
+	t := &judge.Table{
 		Title: c.title(),
 		Head: []string{"start", "duration", "weight", "requests", "to " + c.Version, "target unknown", "client not ready",
 			"share", "interval", "result"},
 	}
 	for _, st := range all {
 		e, result := st.estimate(st.level), "matches"
-		share, interval := percent(e.Percent), e.formatInterval()
+		share, interval := judge.FormatPercent(e.Percent), e.FormatInterval()
 		switch {
 		case st.n == 0:
 			share, interval, result = "-", "-", "no requests counted"
 		case !st.holds():
 			result = "does not match"
 		}
-		t.Rows = append(t.Rows, []string{seconds(st.from), seconds(st.to - st.from), percent(st.point.Value.Num), fmt.Sprint(st.n),
+		t.Rows = append(t.Rows, []string{judge.FormatSeconds(st.from), judge.FormatSeconds(st.to - st.from),
+			judge.FormatPercent(st.point.Value.Num), fmt.Sprint(st.n),
 			fmt.Sprint(st.k), fmt.Sprint(st.unknown), fmt.Sprint(st.races), share, interval, result})
 	}
 	return t

@@ -1,4 +1,4 @@
-package judge_test
+package trafficcheck_test
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
-	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/recording/series"
 )
 
@@ -32,7 +32,8 @@ func TestWeightDelays(t *testing.T) {
 		{"one proxy never gets it", "a.b.c...", "a..b.c..", "a..b....", "[1 -1]"},
 	} {
 		var got []float64
-		for _, d := range judge.MeasureWeightDelays("r", parse(c.written), []*series.Series{parse(c.first), parse(c.second)}, time.Minute) {
+		for _, d := range trafficcheck.MeasureWeightDelays("r", parse(c.written), []*series.Series{parse(c.first),
+			parse(c.second)}, time.Minute) {
 			got = append(got, ptr.Deref(d.Seconds, -1))
 		}
 		if fmt.Sprint(got) != c.want {

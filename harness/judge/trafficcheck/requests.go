@@ -1,4 +1,4 @@
-package judge
+package trafficcheck
 
 import (
 	"fmt"
@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // RequestKind selects which requests a check counts: scheduled, served or failed.
@@ -40,7 +42,7 @@ type RequestCountCheck struct {
 // WindowPart selects the periods of a window in which all WhileConditions conditions hold.
 // StartOffset and EndOffset shift the start and end of each period. Inverted inverts the selection.
 type WindowPart struct {
-	WhileConditions        []Cond
+	WhileConditions        []judge.Cond
 	StartOffset, EndOffset time.Duration
 	Inverted               bool
 }
@@ -60,8 +62,8 @@ func (c RequestCountCheck) Series() []string {
 	return seriesOf(c.Part.WhileConditions)
 }
 
-func seriesOf(conds []Cond) []string {
-	return mapSlice(conds, func(c Cond) string { return c.Series })
+func seriesOf(conds []judge.Cond) []string {
+	return lists.Map(conds, func(c judge.Cond) string { return c.Series })
 }
 
 // intervals returns the periods of in that the part selects.
@@ -101,7 +103,7 @@ func (c RequestCountCheck) Predicted() string {
 	case c.CountedKind == RequestsServed && len(c.Versions) > 0:
 		what += " by " + strings.Join(c.Versions, ", ")
 	case c.CountedKind == RequestsFailed && len(c.Causes) > 0:
-		what += " of " + strings.Join(mapSlice(c.Causes, func(c recording.Cause) string { return string(c) }), ", ")
+		what += " of " + strings.Join(lists.Map(c.Causes, func(c recording.Cause) string { return string(c) }), ", ")
 	}
 	switch {
 	case c.Min == c.Max:
@@ -115,25 +117,26 @@ func (c RequestCountCheck) Predicted() string {
 }
 
 func (c RequestCountCheck) Expected() []series.Value {
-	return slices.Concat(int64Values(c.Min, c.Max), TextValues(c.CountedKind), TextValues(c.Versions...), TextValues(c.Causes...))
+	return slices.Concat(int64Values(c.Min, c.Max), judge.TextValues(c.CountedKind), judge.TextValues(c.Versions...),
+		judge.TextValues(c.Causes...))
 }
 
-func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
+func (c RequestCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, early := resolveRequestWindow(set, c.Client, c.Window)
 	if early != nil {
 		return *early, nil
 	}
 	whole, edges, err := c.bins(set, in)
 	if err != nil {
-		return Finding{}, err
+		return judge.Finding{}, err
 	}
 	tally := series.SumBins(whole)
 	if tally.ScheduledRequests == 0 {
-		return checkTrafficGaps(set, c.Client, in, inconclusive(0, "client %s had no request scheduled in the checked period", c.Client)), nil
+		return checkTrafficGaps(set, c.Client, in, judge.Inconclusivef("client %s had no request scheduled in the checked period", c.Client)), nil
 	}
 	least := c.count(tally)
 	most := least + c.count(series.SumBins(edges))
-	f := Finding{Status: StatusHeld, SampleCount: int(tally.ScheduledRequests)}
+	f := judge.Finding{Status: judge.StatusHeld, SampleCount: int(tally.ScheduledRequests)}
 	f.Observed, f.Values = c.describe(tally, least, most)
 	switch {
 	case least > c.Max && c.Part == nil:
@@ -141,12 +144,12 @@ func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
 	case least > c.Max:
 		f = c.broken(f, whole, least)
 	case most < c.Min:
-		f.Status, f.Reason = StatusBroken, c.why(most)
+		f.Status, f.Reason = judge.StatusBroken, c.why(most)
 	case least < c.Min || most > c.Max:
-		f.Status, f.Reason = Inconclusive,
+		f.Status, f.Reason = judge.Inconclusive,
 			fmt.Sprintf("%d requests were too close to the start or end of the checked period to be counted reliably", most-least)
 	}
-	return checkTrafficGaps(set, c.Client, in, checkGaps(set, in, true, f, c.Series()...)), nil
+	return checkTrafficGaps(set, c.Client, in, judge.CheckGaps(set, in, true, f, c.Series()...)), nil
 }
 
 // bins returns the bins inside the window and those that span its start or end.
@@ -183,7 +186,7 @@ func (c RequestCountCheck) describe(t *series.RequestTally, least, most int64) (
 	var mine, others []string
 	for _, cause := range t.CausesByFrequency() {
 		count := fmt.Sprintf("%s %d", cause.Cause, cause.Count)
-		values = slices.Concat(values, TextValues(cause.Cause), int64Values(cause.Count))
+		values = slices.Concat(values, judge.TextValues(cause.Cause), int64Values(cause.Count))
 		if c.count(&series.RequestTally{Failures: map[series.FailureKind]int64{{Cause: cause.Cause}: 1}}) > 0 {
 			mine = append(mine, count)
 		} else {
@@ -208,14 +211,14 @@ func (c RequestCountCheck) why(n int64) string {
 }
 
 // broken marks f as broken at the first bin with a counted request.
-func (c RequestCountCheck) broken(f Finding, bins []series.TrafficBin, n int64) Finding {
-	f.Status, f.Reason = StatusBroken, c.why(n)
+func (c RequestCountCheck) broken(f judge.Finding, bins []series.TrafficBin, n int64) judge.Finding {
+	f.Status, f.Reason = judge.StatusBroken, c.why(n)
 	for i := range bins {
 		b := &bins[i]
 		if c.count(series.SumBins(bins[i:i+1])) == 0 {
 			continue
 		}
-		f = f.at(series.Point{Time: b.Span().From, SourceRef: b.Ref()})
+		f = f.At(series.Point{Time: b.Span().From, SourceRef: b.Ref()})
 		if text := c.firstError(b); text != "" {
 			f.Reason += "; first error: " + text
 		}
@@ -235,4 +238,9 @@ func (c RequestCountCheck) firstError(b *series.TrafficBin) string {
 		}
 	}
 	return ""
+}
+
+// int64Values converts request counts to series values.
+func int64Values(ns ...int64) []series.Value {
+	return lists.Map(ns, func(n int64) series.Value { return series.Number(float64(n)) })
 }

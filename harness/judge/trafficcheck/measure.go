@@ -1,4 +1,4 @@
-package judge
+package trafficcheck
 
 import (
 	"cmp"
@@ -8,13 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/plural"
 )
 
-// TrafficMeasure selects statistics on a load client's requests that the report shows but that cannot fail
+// Measure selects statistics on a load client's requests that the report shows but that cannot fail
 // the run.
-type TrafficMeasure struct {
+type Measure struct {
 	Title  string
 	Client string
 	// Periods are the parts of the run to report separately.
@@ -34,7 +35,7 @@ type TrafficMeasure struct {
 // hold.
 type Period struct {
 	Name            string
-	WhileConditions []Cond
+	WhileConditions []judge.Cond
 	Window          series.Window
 }
 
@@ -55,73 +56,9 @@ type PropagationDelay struct {
 	Window  series.Window
 }
 
-// TrafficMeasureResult holds the statistics of one TrafficMeasure.
-type TrafficMeasureResult struct {
-	Title   string                   `json:"title"`
-	Client  string                   `json:"client"`
-	Periods []PeriodResult           `json:"periods,omitempty"`
-	Delays  []PropagationDelayResult `json:"delays,omitempty"`
-}
-
-// PeriodResult summarizes the requests sent during a Period. It counts only the load client's
-// reporting intervals that lie entirely inside the period.
-type PeriodResult struct {
-	Name string `json:"name"`
-	// Seconds is the total length of the request intervals that the result covers.
-	Seconds           float64             `json:"seconds"`
-	ScheduledRequests int64               `json:"due"`
-	Served            int64               `json:"answered"`
-	Failed            int64               `json:"failed"`
-	Causes            []series.CauseCount `json:"causes,omitempty"`
-	Versions          []VersionResult     `json:"versions,omitempty"`
-	Latency           *LatencyResult      `json:"latency,omitempty"`
-	Pods              []PodResult         `json:"pods,omitempty"`
-	// Note explains missing data.
-	Note string `json:"note,omitempty"`
-}
-
-// VersionResult is the share of scheduled requests that one version served.
-type VersionResult struct {
-	Version string `json:"version"`
-	ShareEstimate
-}
-
-// LatencyResult holds response latencies in milliseconds. Each number is the lower bound of its
-// histogram bucket; the true value is up to ErrorPercent higher.
-type LatencyResult struct {
-	ResponseCount int64   `json:"n"`
-	P50           float64 `json:"p50"`
-	P90           float64 `json:"p90"`
-	P99           float64 `json:"p99"`
-	Max           float64 `json:"max"`
-	ErrorPercent  float64 `json:"errorPercent"`
-}
-
-// PodResult counts the requests that one pod served.
-type PodResult struct {
-	Pod            string  `json:"pod"`
-	Version        string  `json:"version"`
-	RequestsServed int64   `json:"n"`
-	PerSecond      float64 `json:"perSecond"`
-}
-
-// PropagationDelayResult summarizes the propagation delays that were measured, in seconds.
-type PropagationDelayResult struct {
-	Name string `json:"name"`
-	// WeightChanges counts the traffic weight changes. MeasuredChanges counts those whose propagation
-	// delay could be measured.
-	WeightChanges   int     `json:"changes"`
-	MeasuredChanges int     `json:"n"`
-	Min             float64 `json:"min"`
-	Median          float64 `json:"median"`
-	Max             float64 `json:"max"`
-	// MaxOverestimateSec is the maximum amount, in seconds, by which a measured delay may exceed the true delay.
-	MaxOverestimateSec float64 `json:"error"`
-	Note               string  `json:"note,omitempty"`
-}
-
-func (m TrafficMeasure) measure(set *series.Set) (TrafficMeasureResult, error) {
-	out := TrafficMeasureResult{Title: m.Title, Client: m.Client}
+// Eval computes the statistics.
+func (m Measure) Eval(set *series.Set) (judge.TrafficMeasureResult, error) {
+	out := judge.TrafficMeasureResult{Title: m.Title, Client: m.Client}
 	if len(m.Versions) == 0 {
 		m.Versions = slices.Sorted(maps.Keys(series.SumBins(reliableBins(set.Traffic[m.Client])).SuccessesByVersion))
 	}
@@ -143,19 +80,19 @@ func (m TrafficMeasure) measure(set *series.Set) (TrafficMeasureResult, error) {
 }
 
 // Series returns the names of the series that m reads.
-func (m TrafficMeasure) Series() []string {
+func (m Measure) Series() []string {
 	var out []string
 	for _, p := range m.Periods {
 		out = append(out, seriesOf(p.WhileConditions)...)
 	}
 	for _, d := range m.PropagationDelays {
-		out = append(out, nonEmpty(d.WeightSeries, d.FollowerSeries)...)
+		out = append(out, judge.NonEmpty(d.WeightSeries, d.FollowerSeries)...)
 	}
 	return out
 }
 
-func (m TrafficMeasure) period(set *series.Set, p Period) (PeriodResult, error) {
-	r := PeriodResult{Name: p.Name}
+func (m Measure) period(set *series.Set, p Period) (judge.PeriodResult, error) {
+	r := judge.PeriodResult{Name: p.Name}
 	in, ok := set.ResolveWindow(p.Window)
 	parts, err := intervalsWhere(set, p.WhileConditions, in)
 	switch {
@@ -180,10 +117,10 @@ func (m TrafficMeasure) period(set *series.Set, p Period) (PeriodResult, error) 
 }
 
 // note explains why the requests are incomplete, or returns "".
-func (m TrafficMeasure) note(set *series.Set, parts []series.Interval, tally *series.RequestTally) string {
+func (m Measure) note(set *series.Set, parts []series.Interval, tally *series.RequestTally) string {
 	for _, part := range parts {
 		for _, g := range set.GapsOf([]string{series.TrafficResource(m.Client)}, part) {
-			return describeGap(g)
+			return judge.DescribeGap(g)
 		}
 	}
 	if tally.BinCount == 0 {
@@ -193,7 +130,7 @@ func (m TrafficMeasure) note(set *series.Set, parts []series.Interval, tally *se
 }
 
 // intervalsWhere returns the parts of the interval in which all conditions hold.
-func intervalsWhere(set *series.Set, conds []Cond, in series.Interval) ([]series.Interval, error) {
+func intervalsWhere(set *series.Set, conds []judge.Cond, in series.Interval) ([]series.Interval, error) {
 	if len(conds) == 0 {
 		return []series.Interval{in}, nil
 	}
@@ -218,49 +155,50 @@ func intervalsWhere(set *series.Set, conds []Cond, in series.Interval) ([]series
 	return out, nil
 }
 
-func (m TrafficMeasure) fill(r *PeriodResult, t *series.RequestTally) {
-	r.Seconds, r.ScheduledRequests, r.Served = round(t.Duration), t.ScheduledRequests, t.Succeeded()
+func (m Measure) fill(r *judge.PeriodResult, t *series.RequestTally) {
+	r.Seconds, r.ScheduledRequests, r.Served = judge.RoundSeconds(t.Duration), t.ScheduledRequests, t.Succeeded()
 	r.Failed, r.Causes = t.ScheduledRequests-t.Succeeded(), t.CausesByFrequency()
 	for _, version := range m.Versions {
 		if t.ScheduledRequests > 0 {
 			answered := targetCounts{n: t.ScheduledRequests, k: t.Succeeded(version)}
-			r.Versions = append(r.Versions, VersionResult{version, answered.estimate(cmp.Or(m.ConfidenceLevel, 0.95))})
+			r.Versions = append(r.Versions, judge.VersionResult{Version: version,
+				ShareEstimate: answered.estimate(cmp.Or(m.ConfidenceLevel, 0.95))})
 		}
 	}
 	r.Latency = latencies(&t.Latency)
 	r.Pods = busiestPods(t, m.BusiestPodCount)
 }
 
-func latencies(h *series.Histogram) *LatencyResult {
+func latencies(h *series.Histogram) *judge.LatencyResult {
 	if h.TotalCount() <= 0 {
 		return nil
 	}
-	r := &LatencyResult{ResponseCount: h.TotalCount()}
+	r := &judge.LatencyResult{ResponseCount: h.TotalCount()}
 	for q, into := range map[float64]*float64{0.5: &r.P50, 0.9: &r.P90, 0.99: &r.P99, 1: &r.Max} {
 		at, _ := h.Quantile(q)
 		*into = float64(at.LowMicroseconds) / 1000
 		if at.LowMicroseconds > 0 {
-			r.ErrorPercent = max(r.ErrorPercent, hundredths(100*float64(at.WidthMicroseconds-1)/float64(at.LowMicroseconds)))
+			r.ErrorPercent = max(r.ErrorPercent, judge.Hundredths(100*float64(at.WidthMicroseconds-1)/float64(at.LowMicroseconds)))
 		}
 	}
 	return r
 }
 
 // busiestPods returns the n pods that served the most requests.
-func busiestPods(t *series.RequestTally, n int) []PodResult {
-	var out []PodResult
+func busiestPods(t *series.RequestTally, n int) []judge.PodResult {
+	var out []judge.PodResult
 	for pod, count := range t.SuccessesByPod {
-		out = append(out, PodResult{Pod: pod.Name, Version: pod.Version, RequestsServed: count,
-			PerSecond: hundredths(float64(count) / t.Duration.Seconds())})
+		out = append(out, judge.PodResult{Pod: pod.Name, Version: pod.Version, RequestsServed: count,
+			PerSecond: judge.Hundredths(float64(count) / t.Duration.Seconds())})
 	}
-	slices.SortFunc(out, func(a, b PodResult) int {
+	slices.SortFunc(out, func(a, b judge.PodResult) int {
 		return cmp.Or(cmp.Compare(b.RequestsServed, a.RequestsServed), strings.Compare(a.Pod, b.Pod), strings.Compare(a.Version, b.Version))
 	})
 	return out[:min(max(n, 0), len(out))]
 }
 
-func (d PropagationDelay) measure(set *series.Set) (PropagationDelayResult, error) {
-	r := PropagationDelayResult{Name: d.Name}
+func (d PropagationDelay) measure(set *series.Set) (judge.PropagationDelayResult, error) {
+	r := judge.PropagationDelayResult{Name: d.Name}
 	from, err := set.Get(d.WeightSeries)
 	if err != nil {
 		return r, err
@@ -287,21 +225,21 @@ func (d PropagationDelay) measure(set *series.Set) (PropagationDelayResult, erro
 			took = append(took, f.took())
 		}
 	}
-	r.put(len(all), took)
+	putDelays(&r, len(all), took)
 	return r, nil
 }
 
-func (r *PropagationDelayResult) put(changes int, took []time.Duration) {
+func putDelays(r *judge.PropagationDelayResult, changes int, took []time.Duration) {
 	r.WeightChanges, r.MeasuredChanges = changes, len(took)
 	d, ok := summarizeDurations(took)
 	if !ok {
 		r.Note = joinNotes(r.Note, "nothing to measure")
 		return
 	}
-	r.Min, r.Median, r.Max = round(d.shortest), round(d.median), round(d.longest)
+	r.Min, r.Median, r.Max = judge.RoundSeconds(d.shortest), judge.RoundSeconds(d.median), judge.RoundSeconds(d.longest)
 }
 
-func joinNotes(notes ...string) string { return strings.Join(nonEmpty(notes...), "; ") }
+func joinNotes(notes ...string) string { return strings.Join(judge.NonEmpty(notes...), "; ") }
 
 // maxDetectionDelay is the longest acceptable expected wait for the first request on a new route.
 // Beyond it, the measured delay reflects the request rate more than the change.
@@ -309,7 +247,7 @@ const maxDetectionDelay = time.Second
 
 // measureResponses measures the time from each traffic weight change to the end of the first
 // reporting interval with a response that the old weight could not have produced.
-func (d PropagationDelay) measureResponses(set *series.Set, from *series.Series, in series.Interval, r *PropagationDelayResult) {
+func (d PropagationDelay) measureResponses(set *series.Set, from *series.Series, in series.Interval, r *judge.PropagationDelayResult) {
 	var took []time.Duration
 	var worst time.Duration
 	changes, few, unseen := changesOf(from, in), 0, 0
@@ -336,8 +274,8 @@ func (d PropagationDelay) measureResponses(set *series.Set, from *series.Series,
 	if few > 0 {
 		r.Note = joinNotes(r.Note, fmt.Sprintf("%s with too few requests", plural.Count(few, "change")))
 	}
-	r.put(len(changes), took)
-	r.MaxOverestimateSec = round(worst)
+	putDelays(r, len(changes), took)
+	r.MaxOverestimateSec = judge.RoundSeconds(worst)
 }
 
 // detectionDelay returns how long it may take to observe a weight change in the responses, and

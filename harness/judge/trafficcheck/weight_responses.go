@@ -1,10 +1,11 @@
-package judge
+package trafficcheck
 
 import (
 	"cmp"
 	"fmt"
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/stats"
@@ -228,7 +229,7 @@ func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.Tra
 	}
 	before, ok := w.previousWeight(at)
 	if !ok || !w.matchesWeight(bins, before, level) {
-		return CauseUnexplained
+		return judge.CauseUnexplained
 	}
 	return w.lagCause(at)
 }
@@ -333,5 +334,5 @@ func (w *agreementEvaluator) lagCause(at series.Interval) string {
 			return waits
 		}
 	}
-	return CauseUnexplained
+	return judge.CauseUnexplained
 }

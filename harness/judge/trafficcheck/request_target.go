@@ -1,10 +1,9 @@
-package judge
+package trafficcheck
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/stats"
@@ -71,43 +70,14 @@ func (a targetCounts) interval(level float64) (low, high float64) {
 	return low, high
 }
 
-// ShareEstimate is a measured share of requests (MatchingRequests of TotalRequests) with its
-// binomial confidence interval in percent.
-type ShareEstimate struct {
-	TotalRequests    int64   `json:"n"`
-	MatchingRequests int64   `json:"k"`
-	Percent          float64 `json:"percent"`
-	LowerPercent     float64 `json:"low"`
-	UpperPercent     float64 `json:"high"`
-}
-
-func (a targetCounts) estimate(level float64) ShareEstimate {
+func (a targetCounts) estimate(level float64) judge.ShareEstimate {
 	low, high := a.interval(level)
-	e := ShareEstimate{TotalRequests: a.n, MatchingRequests: a.k, LowerPercent: hundredths(100 * low), UpperPercent: hundredths(100 * high)}
+	e := judge.ShareEstimate{TotalRequests: a.n, MatchingRequests: a.k, LowerPercent: judge.Hundredths(100 * low),
+		UpperPercent: judge.Hundredths(100 * high)}
 	if a.n > 0 {
-		e.Percent = hundredths(100 * float64(a.k) / float64(a.n))
+		e.Percent = judge.Hundredths(100 * float64(a.k) / float64(a.n))
 	}
 	return e
-}
-
-// hundredths rounds to two decimals, the precision of a share of a few thousand requests.
-func hundredths(v float64) float64 {
-	out, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'f', 2, 64), 64)
-	return out
-}
-
-// percent formats a percentage without trailing zeros: "20.03 %".
-func percent(v float64) string {
-	return strconv.FormatFloat(hundredths(v), 'f', -1, 64) + " %"
-}
-
-// formatInterval formats the confidence interval: "17.2 to 23.1 %".
-func (e ShareEstimate) formatInterval() string {
-	return strconv.FormatFloat(e.LowerPercent, 'f', -1, 64) + " to " + percent(e.UpperPercent)
-}
-
-func (e ShareEstimate) String() string {
-	return fmt.Sprintf("%d of %d, %s (%s)", e.MatchingRequests, e.TotalRequests, percent(e.Percent), e.formatInterval())
 }
 
 // reliableBins drops the load client's reporting intervals that are duplicates or whose counts do
@@ -124,22 +94,22 @@ func reliableBins(bins []series.TrafficBin) []series.TrafficBin {
 
 // resolveRequestWindow resolves the window of a claim on a client's requests. It returns an
 // inconclusive finding if the window was not reached or no request was recorded.
-func resolveRequestWindow(set *series.Set, client string, w series.Window) (series.Interval, *Finding) {
+func resolveRequestWindow(set *series.Set, client string, w series.Window) (series.Interval, *judge.Finding) {
 	in, ok := set.ResolveWindow(w)
 	if !ok {
-		return in, new(windowNotReached(w))
+		return in, new(judge.WindowNotReached(w))
 	}
 	if len(set.Traffic[client]) == 0 {
-		return in, new(inconclusive(0, "no request of client %s was recorded", client))
+		return in, new(judge.Inconclusivef("no request of client %s was recorded", client))
 	}
 	return in, nil
 }
 
 // checkTrafficGaps makes f inconclusive if the client's records have a gap in the interval, so that
 // a run with a crashed client cannot pass.
-func checkTrafficGaps(set *series.Set, client string, in series.Interval, f Finding) Finding {
+func checkTrafficGaps(set *series.Set, client string, in series.Interval, f judge.Finding) judge.Finding {
 	for _, g := range set.GapsOf([]string{series.TrafficResource(client)}, in) {
-		f.Status, f.Reason = Inconclusive, describeGap(g)+", so requests may be missing"
+		f.Status, f.Reason = judge.Inconclusive, judge.DescribeGap(g)+", so requests may be missing"
 		break
 	}
 	return f

@@ -1,4 +1,4 @@
-package judge
+package trafficcheck
 
 import (
 	"cmp"
@@ -6,6 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/plural"
 )
@@ -37,44 +40,13 @@ type WeightAgreementCheck struct {
 	ConfidenceLevel float64
 	// TargetsResolvableWhen is an optional condition that holds while the client can resolve every target of
 	// its route, for example while the DestinationRule has the subset.
-	TargetsResolvableWhen *Cond
+	TargetsResolvableWhen *judge.Cond
 	Window                series.Window
 }
 
 // LagLimits holds the maximum time that a traffic weight change may take from the Rollout status to
 // the VirtualService, from there to istiod's clients, and from there to the responses.
 type LagLimits struct{ StatusToVirtualService, VirtualServiceToClient, ClientToResponses time.Duration }
-
-// Disagreement is a period in which a traffic weight differed for too long between two consecutive
-// stages: the Rollout status, the VirtualService, istiod's routes and the responses. The weights
-// are those at its start; ServedShare covers the whole period.
-type Disagreement struct {
-	// ClaimID is the id of the claim that found it.
-	ClaimID     string  `json:"claim"`
-	FromSec     float64 `json:"fromSeconds"`
-	DurationSec float64 `json:"forSeconds"`
-	// Ongoing reports that the disagreement lasted until the end of the window.
-	Ongoing bool `json:"ongoing,omitempty"`
-	// DisagreeingSources names the two adjacent sources of the traffic weight that disagreed, such as "status
-	// and VirtualService".
-	DisagreeingSources string `json:"between"`
-	// The weights are in percent, or nil if unknown.
-	RolloutStatusWeight  *float64 `json:"status,omitempty"`
-	VirtualServiceWeight *float64 `json:"stored,omitempty"`
-	DeliveredWeight      *float64 `json:"delivered,omitempty"`
-	// IntendedWeight is the percentage of requests that the version should get. It is set only if that is
-	// not the weight that istiod delivered.
-	IntendedWeight *float64       `json:"meant,omitempty"`
-	ServedShare    *ShareEstimate `json:"answered,omitempty"`
-	Cause          string         `json:"cause"`
-	// Explained reports whether the recording shows the cause.
-	Explained bool `json:"explained"`
-
-	at series.Interval
-}
-
-// CauseUnexplained is the Cause of a disagreement that the recording does not explain.
-const CauseUnexplained = "unexplained"
 
 // Names of the pairs of stages between which a traffic weight can differ, for Disagreement.DisagreeingSources.
 const (
@@ -84,16 +56,12 @@ const (
 )
 
 func (c WeightAgreementCheck) Series() []string {
-	out := nonEmpty(c.RolloutStatusSeries, c.VirtualServiceSeries, c.DeliveredSeries, c.IntendedSeries)
+	out := judge.NonEmpty(c.RolloutStatusSeries, c.VirtualServiceSeries, c.DeliveredSeries, c.IntendedSeries)
 	out = append(out, c.TargetSeries...)
 	if c.TargetsResolvableWhen != nil {
 		out = append(out, c.TargetsResolvableWhen.Series)
 	}
 	return out
-}
-
-func nonEmpty(names ...string) []string {
-	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
 func (c WeightAgreementCheck) intendedSeries() string {
@@ -102,17 +70,18 @@ func (c WeightAgreementCheck) intendedSeries() string {
 
 func (c WeightAgreementCheck) Predicted() string {
 	return fmt.Sprintf("no unexplained mismatch longer than %s (VirtualService), %s (istiod) or %s (responses)",
-		seconds(c.Limits.StatusToVirtualService), seconds(c.Limits.VirtualServiceToClient), seconds(c.Limits.ClientToResponses))
+		judge.FormatSeconds(c.Limits.StatusToVirtualService), judge.FormatSeconds(c.Limits.VirtualServiceToClient),
+		judge.FormatSeconds(c.Limits.ClientToResponses))
 }
 
 func (c WeightAgreementCheck) Expected() []series.Value {
-	return durations(c.Limits.StatusToVirtualService, c.Limits.VirtualServiceToClient, c.Limits.ClientToResponses)
+	return judge.DurationValues(c.Limits.StatusToVirtualService, c.Limits.VirtualServiceToClient, c.Limits.ClientToResponses)
 }
 
-func (c WeightAgreementCheck) Eval(set *series.Set) (Finding, error) {
+func (c WeightAgreementCheck) Eval(set *series.Set) (judge.Finding, error) {
 	for _, name := range c.Series() {
-		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
-			return deref(early), err
+		if _, _, early, err := judge.ResolveSeries(set, name, c.Window); err != nil || early != nil {
+			return ptr.Deref(early, judge.Finding{}), err
 		}
 	}
 	in, early := resolveRequestWindow(set, c.Client, c.Window)
@@ -122,15 +91,15 @@ func (c WeightAgreementCheck) Eval(set *series.Set) (Finding, error) {
 	w := &agreementEvaluator{WeightAgreementCheck: c, set: set, in: in}
 	if err := w.comparePair(c.RolloutStatusSeries, c.VirtualServiceSeries, betweenStatusAndStored,
 		c.Limits.StatusToVirtualService, w.unwrittenCause); err != nil {
-		return Finding{}, err
+		return judge.Finding{}, err
 	}
 	if err := w.comparePair(c.VirtualServiceSeries, c.DeliveredSeries, betweenStoredAndDelivered,
 		c.Limits.VirtualServiceToClient, w.undeliveredCause); err != nil {
-		return Finding{}, err
+		return judge.Finding{}, err
 	}
 	if c.intendedSeries() != "" {
 		if err := w.compareResponses(); err != nil {
-			return Finding{}, err
+			return judge.Finding{}, err
 		}
 	}
 	return w.finding(), nil
@@ -142,16 +111,16 @@ type agreementEvaluator struct {
 	WeightAgreementCheck
 	set *series.Set
 	in  series.Interval
-	out []Disagreement
+	out []judge.Disagreement
 	// windows counts the sliding windows that were compared, and due counts their requests.
 	windows int
 	due     int64
 }
 
-func (w *agreementEvaluator) finding() Finding {
-	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("no mismatch in %d requests", w.due),
+func (w *agreementEvaluator) finding() judge.Finding {
+	f := judge.Finding{Status: judge.StatusHeld, Observed: fmt.Sprintf("no mismatch in %d requests", w.due),
 		Values: int64Values(w.due), SampleCount: int(w.due)}
-	slices.SortStableFunc(w.out, func(a, b Disagreement) int { return cmp.Compare(a.at.From, b.at.From) })
+	slices.SortStableFunc(w.out, func(a, b judge.Disagreement) int { return cmp.Compare(a.Interval.From, b.Interval.From) })
 	f.Disagreements = w.out
 	unexplained := 0
 	for i, d := range w.out {
@@ -160,13 +129,14 @@ func (w *agreementEvaluator) finding() Finding {
 		}
 		unexplained++
 		if unexplained == 1 {
-			f.Status, f.DecidedAt = StatusBroken, &w.out[i].at.From
-			f.Reason = fmt.Sprintf("%s disagreed for %s, and the recording shows no cause", d.DisagreeingSources, seconds(d.at.To-d.at.From))
+			f.Status, f.DecidedAt = judge.StatusBroken, &w.out[i].Interval.From
+			f.Reason = fmt.Sprintf("%s disagreed for %s, and the recording shows no cause", d.DisagreeingSources,
+				judge.FormatSeconds(d.Interval.To-d.Interval.From))
 		}
 	}
 	if n := len(w.out); n > 0 {
 		f.Observed = fmt.Sprintf("%s, %d unexplained", plural.Count(n, "disagreement"), unexplained)
-		f.Values = IntsToValues(n, unexplained)
+		f.Values = judge.IntsToValues(n, unexplained)
 		if n == 1 { // an isolated disagreement is a category of its own in comparisons
 			f.Values[0] = series.Text("isolated")
 		}
@@ -175,11 +145,13 @@ func (w *agreementEvaluator) finding() Finding {
 		return f // a watch gap would have been reported as the cause, so none overlaps
 	}
 	if w.windows == 0 && w.intendedSeries() != "" {
-		return inconclusive(int(w.due), "client %s sent no requests while the weight was known", w.Client)
+		f = judge.Inconclusivef("client %s sent no requests while the weight was known", w.Client)
+		f.SampleCount = int(w.due)
+		return f
 	}
 	// A gap in the watch of the Rollout or the VirtualService can hide a disagreement. An outage of the
 	// stream from istiod causes a disagreement and hides none.
-	f = checkGaps(w.set, w.in, false, f, nonEmpty(w.RolloutStatusSeries, w.VirtualServiceSeries)...)
+	f = judge.CheckGaps(w.set, w.in, false, f, judge.NonEmpty(w.RolloutStatusSeries, w.VirtualServiceSeries)...)
 	return checkTrafficGaps(w.set, w.Client, w.in, f)
 }
 
@@ -210,13 +182,14 @@ func (w *agreementEvaluator) comparePair(a, b, between string, limit time.Durati
 	return nil
 }
 
-func (w *agreementEvaluator) add(between string, at series.Interval, cause string, answered *ShareEstimate) {
-	w.out = append(w.out, Disagreement{
-		DisagreeingSources: between, FromSec: round(at.From), DurationSec: round(at.To - at.From), Ongoing: at.To >= w.in.To,
+func (w *agreementEvaluator) add(between string, at series.Interval, cause string, answered *judge.ShareEstimate) {
+	w.out = append(w.out, judge.Disagreement{
+		DisagreeingSources: between, FromSec: judge.RoundSeconds(at.From), DurationSec: judge.RoundSeconds(at.To - at.From),
+		Ongoing:             at.To >= w.in.To,
 		RolloutStatusWeight: w.weightAt(w.RolloutStatusSeries, at.From), VirtualServiceWeight: w.weightAt(w.VirtualServiceSeries, at.From),
 		DeliveredWeight: w.weightAt(w.DeliveredSeries, at.From),
 		IntendedWeight:  w.weightAt(w.IntendedSeries, at.From),
-		ServedShare:     answered, Cause: cause, Explained: cause != CauseUnexplained, at: at,
+		ServedShare:     answered, Cause: cause, Explained: cause != judge.CauseUnexplained, Interval: at,
 	})
 }
 
@@ -253,7 +226,7 @@ func (w *agreementEvaluator) firstGap(name string, at series.Interval) *series.G
 func (w *agreementEvaluator) watchGapCause(at series.Interval, names ...string) string {
 	for _, name := range names {
 		if g := w.firstGap(name, at); g != nil {
-			return fmt.Sprintf("unknown: the %s was interrupted for %s", g.Source(), seconds(g.To-g.From))
+			return fmt.Sprintf("unknown: the %s was interrupted for %s", g.Source(), judge.FormatSeconds(g.To-g.From))
 		}
 	}
 	return ""
@@ -285,10 +258,10 @@ func (w *agreementEvaluator) undeliveredCause(at series.Interval, states []serie
 		return why
 	}
 	if g := w.firstGap(w.DeliveredSeries, at); g != nil {
-		return fmt.Sprintf("not delivered: xDS stream from istiod was down for %s", seconds(g.To-g.From))
+		return fmt.Sprintf("not delivered: xDS stream from istiod was down for %s", judge.FormatSeconds(g.To-g.From))
 	}
 	if newer(states[0].Points[1], states[0].Points[0]) {
-		return CauseUnexplained // istiod delivered a weight that was never stored
+		return judge.CauseUnexplained // istiod delivered a weight that was never stored
 	}
 	delivered := states[0].Points[1].Value
 	for _, st := range states[1:] {
@@ -296,11 +269,11 @@ func (w *agreementEvaluator) undeliveredCause(at series.Interval, states []serie
 			continue
 		}
 		if !w.wasStored(st.Points[1].Value, st.Since) {
-			return CauseUnexplained
+			return judge.CauseUnexplained
 		}
-		return fmt.Sprintf("not delivered: istiod was behind and delivered older weights for %s", seconds(at.To-at.From))
+		return fmt.Sprintf("not delivered: istiod was behind and delivered older weights for %s", judge.FormatSeconds(at.To-at.From))
 	}
-	return fmt.Sprintf("not delivered: istiod delivered nothing for %s", seconds(at.To-at.From))
+	return fmt.Sprintf("not delivered: istiod delivered nothing for %s", judge.FormatSeconds(at.To-at.From))
 }
 
 // wasStored reports whether the VirtualService had weight v at or before the given time.
