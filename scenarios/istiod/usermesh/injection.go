@@ -16,6 +16,19 @@ func (w *workload) proxyArgs() (args []string, found bool) {
 	return nil, false
 }
 
+// isInjectable reports whether the webhook could still add a sidecar to the workload, given the labels
+// of its namespace: it is not running yet, and nothing excludes it.
+func (w *workload) isInjectable(namespace map[string]string) bool {
+	inject := cmp.Or(w.variants[0][injectKey], w.annotations[injectKey])
+	return !w.isRunning && !w.spec.HostNetwork && inject != "false" && namespace["istio-injection"] != "disabled"
+}
+
+// isAmbientProxy reports whether the arguments of a proxy or the labels of its pod are those of a
+// waypoint or a ztunnel.
+func isAmbientProxy(args []string, labels map[string]string) bool {
+	return slices.Contains(args, "waypoint") || slices.Contains(args, "ztunnel") || labels[managedLabel] == "istio.io-mesh-controller"
+}
+
 // injectSidecars decides which workloads have a proxy, as Istio's injection webhook does. Manifests
 // often leave out the labels of namespaces, so it assumes a sidecar where they are unknown.
 func (l *loader) injectSidecars() {
@@ -25,11 +38,12 @@ func (l *loader) injectSidecars() {
 	for _, w := range l.workloads {
 		labels, namespace := w.variants[0], l.namespaceLabels(w.namespace)
 		args, hasProxy := w.proxyArgs()
-		templates, inject := w.annotations["inject.istio.io/templates"], cmp.Or(labels[injectKey], w.annotations[injectKey])
+		templates := w.annotations["inject.istio.io/templates"]
+		isInjectable := w.isInjectable(namespace)
 		isEnabled := namespace["istio-injection"] == "enabled" || namespace[revisionLabel] != ""
 		usesLabels = usesLabels || isEnabled || namespace[dataplaneLabel] == "ambient"
 		switch {
-		case slices.Contains(args, "waypoint") || slices.Contains(args, "ztunnel") || labels[managedLabel] == "istio.io-mesh-controller":
+		case isAmbientProxy(args, labels):
 			l.omit(w.source, reasonAmbient)
 		case slices.Contains(args, "router") || strings.Contains(templates, "gateway"):
 			w.proxy = Gateway
@@ -37,13 +51,12 @@ func (l *loader) injectSidecars() {
 			l.omit(w.source, "proxyless gRPC clients are not simulated; only the workload's endpoints are loaded")
 		case hasProxy && (w.isRunning || len(args) > 0):
 			w.proxy = Sidecar
-		case !w.isRunning && !w.spec.HostNetwork && inject != "false" && namespace["istio-injection"] != "disabled" &&
-			(isEnabled || labels[injectKey] == "true" || labels[revisionLabel] != ""):
+		case isInjectable && (isEnabled || labels[injectKey] == "true" || labels[revisionLabel] != ""):
 			w.proxy = Sidecar
 		case cmp.Or(labels[dataplaneLabel], namespace[dataplaneLabel]) == "ambient":
 			l.omit(w.source, reasonAmbient)
 		case w.namespace == l.Settings.RootNamespace || strings.HasPrefix(w.namespace, "kube-"):
-		case w.isRunning || w.spec.HostNetwork || inject == "false" || namespace["istio-injection"] == "disabled":
+		case !isInjectable:
 			outside = append(outside, w.key())
 		case l.injectsByDefault:
 			w.proxy = Sidecar
@@ -55,7 +68,8 @@ func (l *loader) injectSidecars() {
 		if _, isKnown := l.byID[objectID{kindNamespace, "", w.namespace}]; isKnown && usesLabels {
 			outside = append(outside, w.key())
 		} else {
-			w.proxy, assumed = Sidecar, append(assumed, w.namespace)
+			w.proxy = Sidecar
+			assumed = append(assumed, w.namespace)
 		}
 	}
 	l.note("The manifests do not show whether sidecars are injected; they are assumed in the namespaces", assumed)
