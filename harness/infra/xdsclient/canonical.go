@@ -119,3 +119,9 @@ func find(fields []protofield.Field, number protowire.Number) protofield.Field {
 	}
 	return protofield.Field{}
 }
+
+// bytesAt is like protofield.BytesAt, but treats an invalid message as empty.
+func bytesAt(message []byte, path ...protowire.Number) []byte {
+	value, _ := protofield.BytesAt(message, path...)
+	return value
+}

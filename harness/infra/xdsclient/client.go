@@ -2,15 +2,16 @@
 // receive. It uses delta xDS, Istio's default, and accepts every response.
 //
 // Package xdsfleet simulates thousands of connections in a program of its own, and discards the
-// resources. This package keeps them, and runs in Reckon's process, which does not link gRPC.
+// resources. This package keeps them, and runs in Reckon's process.
 package xdsclient
 
 import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"net/http"
 	"sync"
+
+	"google.golang.org/grpc"
 
 	"reckon.dev/reckon/harness/recording"
 )
@@ -30,11 +31,12 @@ type Config struct {
 
 // Client holds the proxies that are connected to one istiod.
 type Client struct {
-	cfg       Config
-	transport *http.Transport
-	ctx       context.Context // ends with Close
-	stop      context.CancelFunc
-	streams   sync.WaitGroup
+	cfg     Config
+	conn    *grpc.ClientConn // shared by all streams
+	connErr error            // why conn is nil; Connect returns it
+	ctx     context.Context  // ends with Close
+	stop    context.CancelFunc
+	streams sync.WaitGroup
 
 	mu sync.Mutex
 	// known holds the recorded resources, by the digests of their received and canonical forms.
@@ -56,9 +58,8 @@ type resource struct {
 
 // New returns a client without proxies. The caller must call Close.
 func New(cfg Config) *Client {
-	protocols := &http.Protocols{}
-	protocols.SetUnencryptedHTTP2(true)
-	c := &Client{cfg: cfg, known: map[digest]*resource{}, transport: &http.Transport{Protocols: protocols, DisableCompression: true}}
+	c := &Client{cfg: cfg, known: map[digest]*resource{}}
+	c.conn, c.connErr = newConnection(cfg.Address)
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c
 }
@@ -67,7 +68,9 @@ func New(cfg Config) *Client {
 func (c *Client) Close() {
 	c.stop()
 	c.streams.Wait()
-	c.transport.CloseIdleConnections()
+	if c.conn != nil {
+		_ = c.conn.Close() // fails only if it is closed already
+	}
 }
 
 // intern records a resource unless an equal one has been recorded.
@@ -84,7 +87,11 @@ func (c *Client) intern(typ recording.XDSType, name string, body []byte) (*resou
 			typ, name, len(body)>>20, maxResourceBytes>>20)
 	}
 	refs := map[recording.XDSType][]string{}
-	body, err := canonicalize(typ, body, func(typ recording.XDSType, name string) { refs[typ] = append(refs[typ], name) })
+	body, err := canonicalize(typ, body, func(typ recording.XDSType, name string) {
+		if name != "" { // an empty name cannot be subscribed to
+			refs[typ] = append(refs[typ], name)
+		}
+	})
 	if err != nil {
 		return nil, fmt.Errorf("%s %q: %w", typ, name, err)
 	}

@@ -115,6 +115,20 @@ func TestWaitingEndsWithTheStream(t *testing.T) {
 	}
 }
 
+// gRPC's default limit for a message is 4 MiB, which the clusters of a large mesh exceed.
+func TestLargeResponsesArrive(t *testing.T) {
+	t.Parallel()
+	var services xdstest.ServiceNames
+	for i := range 50 {
+		services = append(services, fmt.Sprint(i, strings.Repeat("x", 100<<10)))
+	}
+	r := newRig(t, xdstest.NewIstiod("istiod", services))
+	clusters := r.current(r.connect("large", recording.XDSCluster))[recording.XDSCluster]
+	if want := len(services) + 1; len(clusters) != want { // and BlackHoleCluster
+		t.Errorf("the proxy has %d clusters, want %d", len(clusters), want)
+	}
+}
+
 func TestCanonicalFormIgnoresMapOrder(t *testing.T) {
 	t.Parallel()
 	pack := func(m proto.Message) *anypb.Any {

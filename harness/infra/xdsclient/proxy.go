@@ -10,6 +10,7 @@ import (
 	"time"
 
 	core "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	discovery "github.com/envoyproxy/go-control-plane/envoy/service/discovery/v3"
 	"google.golang.org/protobuf/proto"
 
 	"reckon.dev/reckon/harness/infra/poll"
@@ -46,8 +47,10 @@ var dependentTypes = map[recording.XDSType][]recording.XDSType{
 
 // Connect records a proxy and opens its stream, without waiting for a response.
 func (c *Client) Connect(spec recording.XDSProxy, node *core.Node) (*Proxy, error) {
-	identity, err := proto.Marshal(node)
-	if err != nil {
+	if c.connErr != nil {
+		return nil, fmt.Errorf("proxy %s: %w", spec.Name, c.connErr)
+	}
+	if _, err := proto.Marshal(node); err != nil { // would otherwise end the stream, and with it the run
 		return nil, fmt.Errorf("proxy %s: %w", spec.Name, err)
 	}
 	ctx, end := context.WithCancelCause(c.ctx)
@@ -57,10 +60,11 @@ func (c *Client) Connect(spec recording.XDSProxy, node *core.Node) (*Proxy, erro
 		p.types = recording.XDSTypes()
 	}
 	c.cfg.Record(recording.XDS{Proxy: &spec})
+	identity := proto.CloneOf(node)
 	for _, typ := range p.types {
 		p.config[typ] = map[string]*resource{}
 		if dependentTypes[typ] != nil {
-			p.out.send(request{node: identity, typeURL: typeURL(typ)})
+			p.out.send(&discovery.DeltaDiscoveryRequest{Node: identity, TypeUrl: typeURL(typ)})
 			identity = nil // only the first request carries it
 		}
 	}
@@ -76,15 +80,15 @@ func (c *Client) Connect(spec recording.XDSProxy, node *core.Node) (*Proxy, erro
 
 // handle acknowledges a response, records it, and updates the subscriptions that depend on it.
 func (p *Proxy) handle(r response) error {
-	p.out.send(request{typeURL: r.typeURL, nonce: r.nonce})
+	p.out.send(&discovery.DeltaDiscoveryRequest{TypeUrl: r.TypeUrl, ResponseNonce: r.Nonce})
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	close(p.changed)
 	p.changed = make(chan struct{})
-	if r.typeURL == typeURL(recording.XDSEndpoints) && !p.removeProbes(&r) {
+	if r.TypeUrl == typeURL(recording.XDSEndpoints) && !p.removeProbes(&r) {
 		return nil
 	}
-	i := slices.IndexFunc(p.types, func(typ recording.XDSType) bool { return typeURL(typ) == r.typeURL })
+	i := slices.IndexFunc(p.types, func(typ recording.XDSType) bool { return typeURL(typ) == r.TypeUrl })
 	if i < 0 {
 		return nil
 	}
@@ -109,7 +113,7 @@ func (p *Proxy) handle(r response) error {
 func (p *Proxy) apply(typ recording.XDSType, r response) (*recording.XDSResponse, error) {
 	update := &recording.XDSResponse{Proxy: p.name, Type: typ, Bytes: r.bytes}
 	config, isWildcard := p.config[typ], dependentTypes[typ] != nil
-	for _, name := range r.removed {
+	for _, name := range r.RemovedResources {
 		if config[name] != nil {
 			update.Removed = append(update.Removed, name)
 			config[name] = nil
@@ -118,17 +122,17 @@ func (p *Proxy) apply(typ recording.XDSType, r response) (*recording.XDSResponse
 			}
 		}
 	}
-	for _, received := range r.resources {
-		old, isSubscribed := config[received.name]
+	for _, received := range r.Resources {
+		old, isSubscribed := config[received.Name]
 		if !isSubscribed && !isWildcard { // sent before istiod saw the unsubscription
 			continue
 		}
-		now, err := p.client.intern(typ, received.name, received.body)
+		now, err := p.client.intern(typ, received.Name, received.GetResource().GetValue())
 		if err != nil {
 			return nil, err
 		}
 		if now != old {
-			config[received.name], update.Changed = now, append(update.Changed, now.id)
+			config[received.Name], update.Changed = now, append(update.Changed, now.id)
 		}
 	}
 	return update, nil
@@ -137,12 +141,13 @@ func (p *Proxy) apply(typ recording.XDSType, r response) (*recording.XDSResponse
 // resubscribe subscribes to exactly those resources of a type that the resources of parent refer to.
 func (p *Proxy) resubscribe(typ, parent recording.XDSType) {
 	config, unused := p.config[typ], maps.Clone(p.config[typ])
-	r := request{typeURL: typeURL(typ)}
+	r := &discovery.DeltaDiscoveryRequest{TypeUrl: typeURL(typ)}
 	for _, from := range p.config[parent] {
 		for _, name := range from.refs[typ] {
 			delete(unused, name)
 			if _, ok := config[name]; !ok {
-				config[name], r.subscribe = nil, append(r.subscribe, name)
+				config[name] = nil
+				r.ResourceNamesSubscribe = append(r.ResourceNamesSubscribe, name)
 			}
 		}
 	}
@@ -152,12 +157,12 @@ func (p *Proxy) resubscribe(typ, parent recording.XDSType) {
 			dropped.Removed = append(dropped.Removed, name)
 		}
 		delete(config, name)
-		r.unsubscribe = append(r.unsubscribe, name)
+		r.ResourceNamesUnsubscribe = append(r.ResourceNamesUnsubscribe, name)
 	}
 	if len(dropped.Removed) > 0 {
 		p.client.cfg.Record(recording.XDS{Response: dropped})
 	}
-	if len(r.subscribe)+len(r.unsubscribe) > 0 {
+	if len(r.ResourceNamesSubscribe)+len(r.ResourceNamesUnsubscribe) > 0 {
 		p.subscriptions++
 		p.out.send(r)
 	}
@@ -181,9 +186,9 @@ func (p *Proxy) removeProbes(r *response) bool {
 		}
 		return strings.HasSuffix(name, probeSuffix)
 	}
-	r.resources = slices.DeleteFunc(r.resources, func(b namedBody) bool { return isProbe(b.name) })
-	r.removed = slices.DeleteFunc(r.removed, isProbe)
-	return len(r.resources)+len(r.removed) > 0
+	r.Resources = slices.DeleteFunc(r.Resources, func(received *discovery.Resource) bool { return isProbe(received.Name) })
+	r.RemovedResources = slices.DeleteFunc(r.RemovedResources, isProbe)
+	return len(r.Resources)+len(r.RemovedResources) > 0
 }
 
 func (p *Proxy) probeName() string { return fmt.Sprintf("outbound|1||n%d%s", p.probes, probeSuffix) }
@@ -196,8 +201,8 @@ func (p *Proxy) AwaitCurrent(ctx context.Context, version PushVersion) error {
 		p.probes++
 		probe, subscriptions := []string{p.probeName()}, p.subscriptions
 		p.mu.Unlock()
-		p.out.send(request{typeURL: typeURL(recording.XDSEndpoints), subscribe: probe})
-		defer p.out.send(request{typeURL: typeURL(recording.XDSEndpoints), unsubscribe: probe})
+		p.out.send(&discovery.DeltaDiscoveryRequest{TypeUrl: typeURL(recording.XDSEndpoints), ResourceNamesSubscribe: probe})
+		defer p.out.send(&discovery.DeltaDiscoveryRequest{TypeUrl: typeURL(recording.XDSEndpoints), ResourceNamesUnsubscribe: probe})
 		err = p.await(ctx, func() bool {
 			isCurrent = p.subscriptions == subscriptions && p.probedVersion >= version
 			return p.probed == probe[0]
