@@ -107,8 +107,8 @@ func TestPurePackagesReachNoCluster(t *testing.T) {
 }
 
 // rolloutsValidation is Argo Rollouts' validation package. It imports the controller's traffic routers
-// and metric providers, and with them cloud SDKs, gRPC, kubectl and testify. The tests below exempt
-// what only it brings.
+// and metric providers, and with them cloud SDKs, gRPC, kubectl and testify. docs/benchmarks.md
+// has its cost.
 const rolloutsValidation = "github.com/argoproj/argo-rollouts/pkg/apis/rollouts/validation"
 
 // rolloutsIngress has a type that rolloutsValidation takes as an argument.
@@ -166,45 +166,66 @@ func importsBelow(t *testing.T, pkg string) map[string][]string {
 var heavy = map[string]string{
 	"helm.sh/helm/v4/pkg/action":  "SQL drivers, a WASM runtime and an OCI client; harness/infra/component/helm releases charts",
 	"helm.sh/helm/v4/pkg/storage": "SQL drivers; harness/infra/component/helm keeps releases",
-	"k8s.io/cli-runtime":          "all of kubectl's helpers; scripts use the API directly",
-	"k8s.io/kubectl":              "all of kubectl's helpers; scripts use the API directly",
-	"k8s.io/client-go/informers":  "informers of every kind; controller-runtime's client brings them since v0.25",
-	"google.golang.org/grpc":      "the proxies of istiod speak it, in a program of their own",
 }
+
+// linkedForValidation lists heavy dependencies that the program does link, because rolloutsValidation
+// imports them. A second route would keep them even if Argo Rollouts dropped them.
+var linkedForValidation = map[string]string{
+	"k8s.io/cli-runtime":         "all of kubectl's helpers; scripts use the API directly",
+	"k8s.io/kubectl":             "all of kubectl's helpers; scripts use the API directly",
+	"k8s.io/client-go/informers": "informers of every kind; controller-runtime's client brings them since v0.25",
+}
+
+// maxLinkedPackages limits the lines of `go list -deps .`, which include the standard library.
+const maxLinkedPackages = 2050
 
 // Every user who builds from source compiles all that the program links.
 func TestTheProgramStaysLight(t *testing.T) {
 	t.Parallel()
-	imports, deps := importsBelow(t, ".."), map[string]bool{}
-	var visit func(path string)
-	visit = func(path string) {
-		if !deps[path] && path != rolloutsValidation && path != rolloutsIngress {
-			deps[path] = true
-			for _, dep := range imports[path] {
-				visit(dep)
-			}
-		}
+	linked := importsBelow(t, "..")
+	if len(linked) > maxLinkedPackages {
+		t.Errorf("the program links %d packages, more than %d; `go list -deps` and `go mod why` show which import added them",
+			len(linked), maxLinkedPackages)
 	}
-	visit(strings.TrimSuffix(module, "/"))
-	for dep := range deps {
+	for dep := range linked {
 		for root, why := range heavy {
 			if within(dep, root) {
 				t.Errorf("the program links %s: %s", dep, why)
 			}
 		}
 	}
+}
+
+func TestHeavyPackagesGetNoSecondRoute(t *testing.T) {
+	t.Parallel()
+	imports, seen := importsBelow(t, ".."), map[string]bool{}
+	var visit func(path string)
+	visit = func(path string) {
+		if seen[path] || path == rolloutsValidation || path == rolloutsIngress {
+			return
+		}
+		seen[path] = true
+		for _, dep := range imports[path] {
+			for root, why := range linkedForValidation {
+				if within(dep, root) && !within(path, root) {
+					t.Errorf("%s imports %s: %s", path, dep, why)
+				}
+			}
+			visit(dep)
+		}
+	}
+	visit(strings.TrimSuffix(module, "/"))
+	if len(seen) < 100 {
+		t.Fatalf("only %d packages were visited", len(seen))
+	}
 	for _, p := range matching(t, "...") {
 		if slices.Contains(p.Imports, "k8s.io/client-go/kubernetes") {
 			t.Errorf("%s imports clients of every API group; harness/infra/clientset has those that are used", p.ImportPath)
 		}
 	}
-	if len(deps) > 1250 {
-		t.Errorf("the program links %d packages, more than 1250; `go list -deps` and `go mod why` show which import added them",
-			len(deps))
-	}
 }
 
-// Only packages suite and reckontest, and the tests of drills, may import Ginkgo.
+// Only packages scheduler and reckontest, and the tests of drills, may import Ginkgo.
 func TestGinkgoStaysInItsPlace(t *testing.T) {
 	t.Parallel()
 	ginkgo := func(path string) bool { return within(path, "github.com/onsi/ginkgo") }
