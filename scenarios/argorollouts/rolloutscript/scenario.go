@@ -4,6 +4,7 @@ package rolloutscript
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -69,6 +70,26 @@ type Script []ScriptMove
 // immediately.
 func (s Script) endsAnalyses() bool {
 	return slices.ContainsFunc(s, ScriptMove.EndsAnalysis)
+}
+
+var _ runner.TimerUser = (*Params)(nil)
+
+// TimerNeeds implements runner.TimerUser.
+func (p *Params) TimerNeeds() runner.TimerNeeds {
+	return runner.TimerNeeds{
+		MinPause:        time.Duration(p.MinPauseSeconds) * time.Second,
+		ChangesStrategy: slices.ContainsFunc(p.Script, ScriptMove.mayChangeStrategy),
+		EndsAnalyses:    slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.EndsAnalysis() && m.AnalysisPosition == "" }),
+	}
+}
+
+// mayChangeStrategy reports whether the move's arguments name a Rollout field that decides how the
+// controller treats scale-down delays. A patch is free-form, so a mention at any depth counts.
+func (m ScriptMove) mayChangeStrategy() bool {
+	arguments, _ := json.Marshal(m.MoveArguments) // they were decoded from JSON
+	return slices.ContainsFunc([]string{"dynamicStableScale", "trafficRouting"}, func(field string) bool {
+		return strings.Contains(string(arguments), field) || strings.Contains(m.Operand, field)
+	})
 }
 
 // Scenario defines the scenario named "rollout", which runs a user-written script against a Rollout.
@@ -155,15 +176,15 @@ func (p *Params) Remarks() []string {
 	} else if p.LoadsOwnHPA {
 		notes = append(notes, p.autoscaler().Notes()...)
 	}
-	isUntrue := func(note string) bool { // unlike other scenarios, a script simulates these fields
-		field, _, _ := strings.Cut(note, " ")
-		return p.UserRollout.IsPaused() && field == "spec.paused" ||
-			p.analyses() != nil && (field == "spec.strategy.canary.analysis" || strings.HasSuffix(field, "PromotionAnalysis"))
-	}
-	notes = slices.DeleteFunc(slices.Concat(notes, p.Manifest.Remarks(), p.ReplacementNotes()), isUntrue)
-	for i, note := range notes {
-		if start, ok := strings.CutSuffix(note, rolloutspec.AutoscalerNotSimulated); ok && p.LoadsOwnHPA {
-			notes[i] = start + "; set replicas to a lower count to see it scale up"
+	for _, note := range slices.Concat(p.Manifest.Remarks(), p.ReplacementNotes()) {
+		stored := rolloutspec.ParseStoredNote(note)
+		switch {
+		case stored.IsAboutPause && p.UserRollout.IsPaused(), stored.IsAboutAnalysis && p.analyses() != nil:
+			// unlike other scenarios, a script simulates these fields
+		case stored.AutoscaledReplicas != "" && p.LoadsOwnHPA:
+			notes = append(notes, stored.AutoscaledReplicas+"; set replicas to a lower count to see it scale up")
+		default:
+			notes = append(notes, note)
 		}
 	}
 	return notes

@@ -51,7 +51,7 @@ const historyLimit = 10
 // the field's path and the optional reason.
 func dropField[T any](r *manifestReader, path string, field *T, why string) {
 	if value := reflect.ValueOf(field).Elem(); !value.IsZero() {
-		r.noteReplaced("%s", strings.TrimSuffix(path+" is not simulated: "+why, ": "))
+		r.noteField(path, strings.TrimSuffix("is not simulated: "+why, ": "))
 		value.SetZero()
 	}
 }
@@ -162,7 +162,7 @@ func (r *manifestReader) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	const at = "spec.strategy.blueGreen."
 	r.HasPrePromotionAnalysis = b.PrePromotionAnalysis != nil
 	if r.HasPrePromotionAnalysis {
-		r.noteReplaced(at + "prePromotionAnalysis takes no measurements: it succeeds unless the script has \"analysis fails\"")
+		r.noteField(at+"prePromotionAnalysis", "takes no measurements: it succeeds unless the script has \"analysis fails\"")
 		b.PrePromotionAnalysis = nil
 	}
 	dropField(r, at+"postPromotionAnalysis", &b.PostPromotionAnalysis, "the analysis is assumed to succeed")

@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
@@ -80,7 +78,7 @@ func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
 	workload := recording.Workload{Kind: recording.KindRollout, Name: plan.names().rollout}
 	return &Executor{RolloutPlan: plan, Driver: st, controllerVersion: on.Version, mode: start,
 		Target:       &moves.Target{Driver: st, Workload: workload, Manifests: plan.Manifests, Initial: plan.ObjectsToApply()},
-		skipsBackoff: slices.ContainsFunc(scenario.ShortenedTimes(params), func(s judge.Substitution) bool { return s.Reason == wakeReason })}
+		skipsBackoff: maySkipBackoff(params)}
 }
 
 // ScriptStep is a named action that appears as a step in the recording.

@@ -1,9 +1,7 @@
 package runner
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"path"
 	"slices"
@@ -61,13 +59,23 @@ func shortenTimes[P DrillParams](params P, defaults func() P, in scenario.Shorte
 	changes := slices.Concat(scenario.ShortenedTimes(out), ramp)
 	if len(changes) > 0 && slices.ContainsFunc(real, (*RolloutPlan).hasFailingReconciles) {
 		changes = append(changes, judge.Substitution{Object: "Rollout " + path.Base(user.Name),
-			Field: "metadata.annotations." + wakeAnnotation, Reason: wakeReason})
+			Field: wakeField, Reason: wakeReason})
 	}
 	out.Shortening().ShortenedTimes = changes
 	return out
 }
 
-const wakeReason = "time is shortened, so an annotation may trigger a reconcile that the controller's retry backoff would delay"
+// Stored format: these describe the substitution that allows skipBackoff. Plans hold both, so they are part
+// of a plan's hash. Only wakeField identifies the substitution.
+const (
+	wakeField  = "metadata.annotations." + wakeAnnotation
+	wakeReason = "time is shortened, so an annotation may trigger a reconcile that the controller's retry backoff would delay"
+)
+
+// maySkipBackoff reports whether shortenTimes allowed a run with params to use skipBackoff.
+func maySkipBackoff(params DrillParams) bool {
+	return slices.ContainsFunc(scenario.ShortenedTimes(params), func(s judge.Substitution) bool { return s.Field == wakeField })
+}
 
 func (p *RolloutPlan) hasFailingReconciles() bool {
 	return slices.ContainsFunc(slices.Collect(p.allStops), func(stop *rollouts.MoveResult) bool { return stop.FinalRow.Err != "" })
@@ -112,21 +120,29 @@ func shortenRamp[P DrillParams](params P, in scenario.ShorteningInput) (P, []jud
 		Reason: scenario.ShortenedReason}}
 }
 
+// TimerNeeds holds what a user's script requires of the Rollout's timers.
+type TimerNeeds struct {
+	// MinPause is the shortest duration that a timed pause may have.
+	MinPause time.Duration
+	// ChangesStrategy reports whether a move may switch to a strategy that treats a delay that is set
+	// differently from the default.
+	ChangesStrategy bool
+	// EndsAnalyses reports whether a move must find an analysis or experiment still running.
+	EndsAnalyses bool
+}
+
+// A TimerUser is a set of parameters that limits how far timers are shortened.
+type TimerUser interface{ TimerNeeds() TimerNeeds }
+
 // timerPolicy holds what limits the shortening of a Rollout's timers, apart from the simulation.
 type timerPolicy struct {
+	TimerNeeds
 	// longestWait is the longest time for which the simulated script waits at once.
 	longestWait time.Duration
 	// minDeadline covers the time without progress that the simulation does not count.
 	minDeadline time.Duration
-	// minPause is the parameter minPauseSeconds.
-	minPause time.Duration
 	// hasDefaultDelays reports whether the Rollout's strategy uses scale-down delays without setting them.
 	hasDefaultDelays bool
-	// changesStrategy reports whether a move may switch to a strategy that treats a delay that is set
-	// differently from the default.
-	changesStrategy bool
-	// endsAnalyses reports whether a move must find an analysis or experiment still running.
-	endsAnalyses bool
 	// hasGap reports whether the model does not cover all moves, so that it cannot verify a mapping.
 	hasGap bool
 	// interruption is how long a timer must last if a move may be made while it runs. It is 0 if each move
@@ -183,14 +199,8 @@ func (p *RolloutPlan) safeDeadline() time.Duration {
 func newTimerPolicy(params DrillParams, real []*RolloutPlan, on cluster.Capabilities) timerPolicy {
 	spec := real[0].Spec
 	out := timerPolicy{hasDefaultDelays: spec.BlueGreen != nil || spec.Routing != rollouts.RoutingNone && !spec.DynamicStableScale}
-	names := scenario.ParamNames(params)
-	if slices.Contains(names, "minPauseSeconds") {
-		out.minPause = time.Duration(scenario.ParamValue(params, "minPauseSeconds").(int)) * time.Second
-	}
-	if slices.Contains(names, "script") {
-		script, _ := json.Marshal(scenario.ParamValue(params, "script")) // the parameters were decoded from JSON
-		mentions := func(word string) bool { return bytes.Contains(script, []byte(word)) }
-		out.changesStrategy, out.endsAnalyses = mentions("dynamicStableScale") || mentions("trafficRouting"), mentions(`"analysis `)
+	if user, ok := params.(TimerUser); ok {
+		out.TimerNeeds = user.TimerNeeds()
 	}
 	for _, plan := range real {
 		for stop := range plan.allStops {
@@ -216,18 +226,18 @@ func (p timerPolicy) rule(t timescale.Timer) timescale.Rule {
 	out := timescale.DefaultRule(t)
 	switch t.Kind {
 	case timescale.Pause:
-		out.Min = p.minPause
+		out.Min = p.MinPause
 	case timescale.ProgressDeadline:
 		out.Min, out.Passive = p.minDeadline, t.Duration > p.longestWait
 	case timescale.ScaleDownDelay:
-		if t.IsDefault && p.changesStrategy {
+		if t.IsDefault && p.ChangesStrategy {
 			out.Min = t.Duration
 		}
 		out.Passive = t.Duration > p.longestWait
-		out.Ignore = t.Param == "scaleDownDelaySeconds" && !p.hasDefaultDelays && !p.changesStrategy
+		out.Ignore = t.Param == "scaleDownDelaySeconds" && !p.hasDefaultDelays && !p.ChangesStrategy
 	case timescale.Experiment:
 		out.Min = p.interruption
-		if p.endsAnalyses {
+		if p.EndsAnalyses {
 			out.Min = max(out.Min, timescale.Background)
 		}
 	}
