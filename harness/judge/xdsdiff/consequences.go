@@ -10,9 +10,9 @@ import (
 
 // references returns the clusters and route configurations that the values send traffic to. It omits
 // istiod's fallback clusters, which every proxy has.
-func references(values ...any) (clusters, routeConfigs []string) {
+func references(values ...expandedValue) (clusters, routeConfigs []string) {
 	for _, v := range values {
-		visit(v, func(field string, value any) {
+		visit(v, func(field string, value expandedValue) {
 			switch field {
 			case "cluster":
 				clusters = append(clusters, text(value))

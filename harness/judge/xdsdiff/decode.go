@@ -22,8 +22,14 @@ import (
 	"reckon.dev/reckon/harness/util/protofield"
 )
 
-// A decoded value is nil, a bool, a string, a json.Number, a []any, an object or a *message. It has
+// A decodedValue is nil, a bool, a string, a json.Number, a []any, an object or a *message. It has
 // the shape of protobuf's JSON mapping with the original field names.
+type decodedValue = any
+
+// An expandedValue is a decodedValue without a *message at any depth: a scalar, or a result of expand.
+// Only such a value can be printed. Both names are aliases, because encoding/json and structpb
+// produce []any and map[string]any, so the compiler does not tell them apart.
+type expandedValue = any
 
 // object is a protobuf map, a Struct, or the fields of a message.
 type object = map[string]any
@@ -122,7 +128,7 @@ func (m *message) setUnknown(w protofield.Field) {
 
 // guessValue decodes a field without its definition, for which the wire format does not distinguish
 // strings, messages and bytes.
-func guessValue(w protofield.Field) any {
+func guessValue(w protofield.Field) decodedValue {
 	if w.Type != protowire.BytesType {
 		return json.Number(strconv.FormatUint(w.Integer, 10))
 	}
@@ -137,7 +143,7 @@ func guessValue(w protofield.Field) any {
 	return base64.StdEncoding.EncodeToString(w.Bytes)
 }
 
-func decodeValue(field protoreflect.FieldDescriptor, w protofield.Field) any {
+func decodeValue(field protoreflect.FieldDescriptor, w protofield.Field) decodedValue {
 	switch field.Kind() {
 	case protoreflect.MessageKind:
 		return decodeMessage(field.Message(), w.Bytes)
@@ -163,7 +169,7 @@ func decodeValue(field protoreflect.FieldDescriptor, w protofield.Field) any {
 	return json.Number(strconv.FormatInt(int64(w.Integer), 10))
 }
 
-func floatValue(f float64, bits int) any {
+func floatValue(f float64, bits int) decodedValue {
 	s := strconv.FormatFloat(f, 'f', -1, bits)
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return s
@@ -172,7 +178,7 @@ func floatValue(f float64, bits int) any {
 }
 
 // decodeMessage converts protobuf's well-known types to plain values, and defers all others.
-func decodeMessage(desc protoreflect.MessageDescriptor, raw []byte) any {
+func decodeMessage(desc protoreflect.MessageDescriptor, raw []byte) decodedValue {
 	m := &message{desc: desc, raw: raw}
 	switch desc.ParentFile().Path() {
 	case "google/protobuf/wrappers.proto":
@@ -218,7 +224,7 @@ func structValue(v any) any {
 }
 
 // unpack returns the content of an Any.
-func unpack(typeURL string, raw []byte) any {
+func unpack(typeURL string, raw []byte) decodedValue {
 	if name := typeName(typeURL); name == "udpa.type.v1.TypedStruct" || name == "xds.type.v3.TypedStruct" {
 		if v, ok := unpackTypedStruct(raw); ok {
 			return v
@@ -233,7 +239,7 @@ func unpack(typeURL string, raw []byte) any {
 
 // unpackTypedStruct converts a TypedStruct to its real type, as Envoy does. If that is not possible,
 // it returns the struct, which has its own field names.
-func unpackTypedStruct(raw []byte) (any, bool) {
+func unpackTypedStruct(raw []byte) (decodedValue, bool) {
 	// A TypedStruct has the same wire format as an Any whose value is a Struct.
 	outer, content := new(anypb.Any), new(structpb.Struct)
 	if proto.Unmarshal(raw, outer) != nil || proto.Unmarshal(outer.Value, content) != nil {

@@ -11,7 +11,7 @@ import (
 // This file recognizes differences that have no effect, or that only repeat another difference.
 
 // isContainer reports whether v only holds entries, so that it equals an unset value when empty.
-func isContainer(p position, v any) bool {
+func isContainer(p position, v decodedValue) bool {
 	if p.field == "metadata" {
 		return fieldsOf(v) != nil
 	}
@@ -22,7 +22,7 @@ func isContainer(p position, v any) bool {
 // apiVersion matches the version in istiod's reference to an object, which differs between releases.
 var apiVersion = regexp.MustCompile(`^(/apis/[^/]+)/[^/]+`)
 
-func equalScalars(p position, before, after any) bool {
+func equalScalars(p position, before, after decodedValue) bool {
 	if itemsOf(before) != nil || itemsOf(after) != nil {
 		return false
 	}
@@ -67,6 +67,6 @@ func followsStatusCodes(a, b object) bool {
 }
 
 // conditions splits the value of retry_on.
-func conditions(v any) []any {
-	return lists.Map(strings.FieldsFunc(text(v), func(r rune) bool { return r == ',' }), func(s string) any { return s })
+func conditions(v decodedValue) []decodedValue {
+	return lists.Map(strings.FieldsFunc(text(v), func(r rune) bool { return r == ',' }), func(s string) decodedValue { return s })
 }

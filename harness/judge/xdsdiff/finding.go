@@ -20,7 +20,7 @@ type position struct {
 type scope struct {
 	outer         *scope
 	field         string // empty for a resource
-	before, after any
+	before, after decodedValue
 }
 
 // child returns the position of a field or map entry.
@@ -40,7 +40,7 @@ func (p position) child(name string) position {
 }
 
 // item returns the position of an item of the list at p.
-func (p position) item(rule listRule, key string, before, after any) position {
+func (p position) item(rule listRule, key string, before, after decodedValue) position {
 	p.location += "[" + key + "]"
 	if rule.isFilter {
 		p.path += "[" + key + "]"

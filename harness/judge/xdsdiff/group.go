@@ -17,7 +17,7 @@ var serviceIdentifiers = regexp.MustCompile(`(in|out)bound(\||_\.)[^"\s;]*|spiff
 	`ns\[[^"]*|\b\d+\.\d+\.\d+\.\d+\b`)
 
 // signature returns a key that is equal for findings that differ only in hosts and names.
-func signature(f *finding, before, after any) string {
+func signature(f *finding, before, after expandedValue) string {
 	key := []string{string(f.kind), f.path, string(f.op), string(f.wording.topic), f.noun, f.unknownType}
 	if f.isWhole() || f.wording.ignoresValues || f.op == Reordered && f.field == "routes" {
 		return strings.Join(key, "\x00")

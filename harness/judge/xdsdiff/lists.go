@@ -20,11 +20,11 @@ type listRule struct {
 	isFilter bool
 }
 
-type keyFunc func(item any) string
+type keyFunc func(item decodedValue) string
 
-func byName(item any) string { return byField("name")(item) }
+func byName(item decodedValue) string { return byField("name")(item) }
 
-func byUntranslatedName(item any) string { return untranslatedName(byName(item)) }
+func byUntranslatedName(item decodedValue) string { return untranslatedName(byName(item)) }
 
 // The items that summaries count, in addition to whole resources.
 const (
@@ -77,16 +77,16 @@ func listRuleFor(parent, field string) listRule {
 }
 
 func byField(path ...string) keyFunc {
-	return func(item any) string { return inline(expand("", path[len(path)-1], get(item, path...))) }
+	return func(item decodedValue) string { return inline(expand("", path[len(path)-1], get(item, path...))) }
 }
 
 // byNameAnd identifies an item by its name and a field, then by the field, then by the name.
 func byNameAnd(field string) []keyFunc {
 	other := byField(field)
-	return []keyFunc{func(item any) string { return strings.TrimSpace(byName(item) + " " + other(item)) }, other, byName}
+	return []keyFunc{func(item decodedValue) string { return strings.TrimSpace(byName(item) + " " + other(item)) }, other, byName}
 }
 
-func localityKey(item any) string {
+func localityKey(item decodedValue) string {
 	key := byField("locality")(item)
 	if priority := get(item, "priority"); priority != nil {
 		key += " priority=" + text(priority)
@@ -94,21 +94,21 @@ func localityKey(item any) string {
 	return strings.TrimSpace(key)
 }
 
-func addressKey(endpoint any) string {
+func addressKey(endpoint decodedValue) string {
 	if socket := get(endpoint, "endpoint", "address", "socket_address"); socket != nil {
 		return text(get(socket, "address")) + ":" + text(get(socket, "port_value"))
 	}
 	return byField("endpoint", "address")(endpoint)
 }
 
-func addressesKey(locality any) string {
+func addressesKey(locality decodedValue) string {
 	addresses := lists.Map(itemsOf(get(locality, "lb_endpoints")), addressKey)
 	slices.Sort(addresses)
 	return strings.Join(addresses, " ")
 }
 
 // pairItems returns, for each item of before, the index of its counterpart in after, or -1.
-func pairItems(field string, rule listRule, before, after []any) []int {
+func pairItems(field string, rule listRule, before, after []decodedValue) []int {
 	partners, taken := slices.Repeat([]int{-1}, len(before)), make([]bool, len(after))
 	for pass, key := range rule.keys {
 		candidates := map[string][]int{}

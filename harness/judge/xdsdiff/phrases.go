@@ -19,13 +19,15 @@ func nowOrNoLonger(now bool) string {
 }
 
 // phrase describes a finding from its expanded values.
-type phrase func(f *finding, before, after any) string
+type phrase func(f *finding, before, after expandedValue) string
 
-func fixed(predicate string) phrase { return func(*finding, any, any) string { return predicate } }
+func fixed(predicate string) phrase {
+	return func(*finding, expandedValue, expandedValue) string { return predicate }
+}
 
 // toggle describes a setting that was added or removed.
 func toggle(action string) phrase {
-	return func(f *finding, _, _ any) string {
+	return func(f *finding, _, _ expandedValue) string {
 		if f.op != Added && f.op != Removed {
 			return ""
 		}
@@ -35,7 +37,7 @@ func toggle(action string) phrase {
 
 // flag describes a boolean whose default is false.
 func flag(action string) phrase {
-	return func(_ *finding, before, after any) string {
+	return func(_ *finding, before, after expandedValue) string {
 		if before != true && after != true {
 			return ""
 		}
@@ -45,14 +47,14 @@ func flag(action string) phrase {
 
 // enum describes a value whose default the wire format omits. The format takes after, then before.
 func enum(zero, format string) phrase {
-	return func(_ *finding, before, after any) string {
+	return func(_ *finding, before, after expandedValue) string {
 		return fmt.Sprintf(format, cmp.Or(text(after), zero), cmp.Or(text(before), zero))
 	}
 }
 
 // members describes the items that a list gained and lost.
 func members(action string) phrase {
-	return func(_ *finding, before, after any) string {
+	return func(_ *finding, before, after expandedValue) string {
 		lost, gained := difference(itemsOf(before), itemsOf(after)), difference(itemsOf(after), itemsOf(before))
 		switch {
 		case lost != nil && gained != nil:
@@ -66,21 +68,21 @@ func members(action string) phrase {
 	}
 }
 
-func filterPhrase(f *finding, before, after any) string {
+func filterPhrase(f *finding, before, after expandedValue) string {
 	if f.op == Reordered {
 		return "now run filters in a different order"
 	}
 	return toggle("run the filter "+byName(firstSet(after, before)))(f, before, after)
 }
 
-func transportPhrase(f *finding, before, after any) string {
+func transportPhrase(f *finding, before, after expandedValue) string {
 	if name := byName(firstSet(after, before)); !strings.HasSuffix(name, "tls") {
 		return toggle("use the transport socket "+name)(f, before, after)
 	}
 	return toggle("use TLS")(f, before, after)
 }
 
-func socketMatchPhrase(f *finding, before, after any) string {
+func socketMatchPhrase(f *finding, before, after expandedValue) string {
 	v := firstSet(after, before)
 	if slices.Contains(lists.Map(append([]any{v}, itemsOf(v)...), byName), "tlsMode-istio") {
 		return toggle("use automatic mutual TLS")(f, before, after)
@@ -89,9 +91,9 @@ func socketMatchPhrase(f *finding, before, after any) string {
 }
 
 // ownerPhrase describes a host that now resolves to a service in another namespace.
-func ownerPhrase(_ *finding, before, after any) string {
-	namespaces := func(v any) string {
-		return inline(lists.Map(itemsOf(v), func(s any) any { return get(s, "namespace") }))
+func ownerPhrase(_ *finding, before, after expandedValue) string {
+	namespaces := func(v expandedValue) string {
+		return inline(lists.Map(itemsOf(v), func(s expandedValue) expandedValue { return get(s, "namespace") }))
 	}
 	if len(itemsOf(before)) != 1 || len(itemsOf(after)) != 1 || namespaces(before) == namespaces(after) {
 		return ""
@@ -99,7 +101,7 @@ func ownerPhrase(_ *finding, before, after any) string {
 	return "now belong to the service in namespace " + namespaces(after) + " instead of " + namespaces(before)
 }
 
-func retryPolicyPhrase(f *finding, _, after any) string {
+func retryPolicyPhrase(f *finding, _, after expandedValue) string {
 	if f.op == Removed {
 		return "no longer retry"
 	}
@@ -111,7 +113,7 @@ func retryPolicyPhrase(f *finding, _, after any) string {
 	return "now retry " + times + " on " + brief(on)
 }
 
-func timeoutPhrase(_ *finding, before, after any) string {
+func timeoutPhrase(_ *finding, before, after expandedValue) string {
 	// An unset timeout is 15s in Envoy, and 0s disables it.
 	was, now := cmp.Or(text(before), "15s"), cmp.Or(text(after), "15s")
 	switch {
@@ -125,8 +127,8 @@ func timeoutPhrase(_ *finding, before, after any) string {
 	return "now time out after " + now + " instead of " + was
 }
 
-func panicPhrase(_ *finding, before, after any) string {
-	percent := func(v any) string {
+func panicPhrase(_ *finding, before, after expandedValue) string {
+	percent := func(v expandedValue) string {
 		if v == nil {
 			return "50" // Envoy's default
 		}
@@ -135,7 +137,7 @@ func panicPhrase(_ *finding, before, after any) string {
 	return "now have a panic threshold of " + percent(after) + " % instead of " + percent(before) + " %"
 }
 
-func destinationPhrase(_ *finding, before, after any) string {
+func destinationPhrase(_ *finding, before, after expandedValue) string {
 	if before == nil || after == nil {
 		return ""
 	}
@@ -143,23 +145,26 @@ func destinationPhrase(_ *finding, before, after any) string {
 }
 
 // destination formats a cluster, a traffic split, or an object with one of them.
-func destination(v any) string {
+func destination(v expandedValue) string {
 	v = firstSet(firstSet(get(v, "cluster"), get(v, "weighted_clusters", "clusters")), v)
 	if itemsOf(v) == nil {
 		return shortClusterName(v)
 	}
-	weightOf := func(c any) float64 { weight, _ := strconv.ParseFloat(text(get(c, "weight")), 64); return weight }
+	weightOf := func(c expandedValue) float64 {
+		weight, _ := strconv.ParseFloat(text(get(c, "weight")), 64)
+		return weight
+	}
 	total := 0.0
 	for _, c := range itemsOf(v) {
 		total += weightOf(c)
 	}
-	return strings.Join(lists.Map(itemsOf(v), func(c any) string {
+	return strings.Join(lists.Map(itemsOf(v), func(c expandedValue) string {
 		return fmt.Sprintf("%s (%.4g %%)", shortClusterName(get(c, "name")), 100*weightOf(c)/max(total, 1))
 	}), " and ")
 }
 
 // shortClusterName shortens "outbound|80|v1|reviews.shop.svc.cluster.local" to "reviews.shop:80 v1".
-func shortClusterName(v any) string {
+func shortClusterName(v expandedValue) string {
 	name, _ := recording.ParseClusterName(text(v))
 	if name.Direction != "outbound" {
 		return brief(v)

@@ -150,7 +150,7 @@ func fieldLabel(path string) string {
 const briefLength = 72
 
 // brief formats a value on one short line.
-func brief(v any) string {
+func brief(v expandedValue) string {
 	s := []rune(strings.Join(strings.Fields(inline(v)), " "))
 	switch {
 	case len(s) > briefLength:

@@ -9,7 +9,7 @@ import (
 )
 
 // fieldsOf returns the fields of a message or object, and nil for any other value.
-func fieldsOf(v any) object {
+func fieldsOf(v decodedValue) object {
 	if m, ok := v.(*message); ok {
 		return m.fields()
 	}
@@ -18,20 +18,20 @@ func fieldsOf(v any) object {
 }
 
 // get returns a nested field, or nil.
-func get(v any, path ...string) any {
+func get(v decodedValue, path ...string) decodedValue {
 	for _, name := range path {
 		v = fieldsOf(v)[name]
 	}
 	return v
 }
 
-func itemsOf(v any) []any {
+func itemsOf(v decodedValue) []decodedValue {
 	items, _ := v.([]any)
 	return items
 }
 
 // expand decodes the value of a field completely, and sorts the lists whose order does not matter.
-func expand(parent, field string, v any) any {
+func expand(parent, field string, v decodedValue) expandedValue {
 	if fields := fieldsOf(v); fields != nil {
 		out := make(object, len(fields))
 		for name, child := range fields {
@@ -48,13 +48,13 @@ func expand(parent, field string, v any) any {
 		out[i] = expand(parent, field, item)
 	}
 	if listRuleFor(parent, field).unordered {
-		slices.SortFunc(out, func(a, b any) int { return strings.Compare(text(a), text(b)) })
+		slices.SortFunc(out, func(a, b expandedValue) int { return strings.Compare(text(a), text(b)) })
 	}
 	return out
 }
 
 // toJSON encodes an expanded value. It returns nil for an unset value.
-func toJSON(v any) json.RawMessage {
+func toJSON(v expandedValue) json.RawMessage {
 	if v == nil {
 		return nil
 	}
@@ -68,7 +68,7 @@ func toJSON(v any) json.RawMessage {
 }
 
 // text returns a string as it is, an unset value as "", and any other expanded value as JSON.
-func text(v any) string {
+func text(v expandedValue) string {
 	switch v := v.(type) {
 	case string:
 		return v
@@ -79,7 +79,7 @@ func text(v any) string {
 }
 
 // visit calls do for each field at any depth of v, and for each item of a field that is a list.
-func visit(v any, do func(field string, value any)) {
+func visit(v decodedValue, do func(field string, value decodedValue)) {
 	fields := fieldsOf(v)
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		values, isList := fields[name].([]any)
@@ -94,7 +94,7 @@ func visit(v any, do func(field string, value any)) {
 }
 
 // inline formats an expanded value for a sentence or a location, as in "prefix=/ headers=(name=x)".
-func inline(v any) string {
+func inline(v expandedValue) string {
 	var parts []string
 	switch v := v.(type) {
 	case []any:
@@ -118,7 +118,7 @@ func inline(v any) string {
 }
 
 // difference returns the items of a that b does not have.
-func difference(a, b []any) []any {
+func difference(a, b []expandedValue) []expandedValue {
 	counts := map[string]int{}
 	for _, item := range b {
 		counts[text(item)]++
@@ -135,7 +135,7 @@ func difference(a, b []any) []any {
 }
 
 // parseJSON returns an expanded value, or nil if data is not valid.
-func parseJSON(data []byte) any {
+func parseJSON(data []byte) expandedValue {
 	var v any
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()
@@ -146,7 +146,7 @@ func parseJSON(data []byte) any {
 }
 
 // firstSet returns a, or b if a is unset.
-func firstSet(a, b any) any {
+func firstSet(a, b decodedValue) decodedValue {
 	if a != nil {
 		return a
 	}

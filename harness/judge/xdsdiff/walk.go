@@ -29,7 +29,7 @@ type hostPair struct {
 }
 
 // report records a difference between two values.
-func (w *walker) report(p position, op Op, before, after any) {
+func (w *walker) report(p position, op Op, before, after decodedValue) {
 	before, after = expand(p.parent, p.field, before), expand(p.parent, p.field, after)
 	f := &finding{position: p, op: op, before: toJSON(before), after: toJSON(after)}
 	if p.isWhole() {
@@ -43,7 +43,7 @@ func (w *walker) report(p position, op Op, before, after any) {
 	w.findings = append(w.findings, f)
 }
 
-func opFor(before, after any) Op {
+func opFor(before, after decodedValue) Op {
 	switch {
 	case before == nil:
 		return Added
@@ -53,14 +53,14 @@ func opFor(before, after any) Op {
 	return Modified
 }
 
-func sameBytes(before, after any) bool {
+func sameBytes(before, after decodedValue) bool {
 	a, _ := before.(*message)
 	b, _ := after.(*message)
 	return a != nil && b != nil && a.typeURL == b.typeURL && bytes.Equal(a.raw, b.raw)
 }
 
 // compare reports the differences between two values, either of which may be unset.
-func (w *walker) compare(p position, before, after any) {
+func (w *walker) compare(p position, before, after decodedValue) {
 	if before == nil && after == nil || sameBytes(before, after) {
 		return
 	}
@@ -76,7 +76,7 @@ func (w *walker) compare(p position, before, after any) {
 	}
 }
 
-func (w *walker) compareFields(p position, before, after any) {
+func (w *walker) compareFields(p position, before, after decodedValue) {
 	a, b := fieldsOf(before), fieldsOf(after)
 	skip := map[string]bool{wasmVersion: true}
 	var desc protoreflect.MessageDescriptor
@@ -136,7 +136,7 @@ func replacement(desc protoreflect.MessageDescriptor, name string, a, b object) 
 	return ""
 }
 
-func (w *walker) compareLists(p position, before, after []any) {
+func (w *walker) compareLists(p position, before, after []decodedValue) {
 	rule := listRuleFor(p.parent, p.field)
 	// Automatic mutual TLS adds or removes all transport socket matches at once.
 	if rule.keys != nil && (p.field != "transport_socket_matches" || before != nil && after != nil) {
@@ -149,7 +149,7 @@ func (w *walker) compareLists(p position, before, after []any) {
 		}
 		return
 	}
-	if slices.EqualFunc(before, after, func(a, b any) bool { s, ok := a.(string); return ok && s == b || sameBytes(a, b) }) {
+	if slices.EqualFunc(before, after, func(a, b decodedValue) bool { s, ok := a.(string); return ok && s == b || sameBytes(a, b) }) {
 		return
 	}
 	var a, b any
@@ -164,7 +164,7 @@ func (w *walker) compareLists(p position, before, after []any) {
 	}
 }
 
-func (w *walker) compareKeyed(p position, rule listRule, before, after []any) {
+func (w *walker) compareKeyed(p position, rule listRule, before, after []decodedValue) {
 	if slices.EqualFunc(before, after, sameBytes) {
 		return
 	}
@@ -191,15 +191,15 @@ func (w *walker) compareKeyed(p position, rule listRule, before, after []any) {
 	}
 	order := lists.Filter(partners, func(j int) bool { return j >= 0 })
 	if !rule.unordered && !slices.IsSorted(order) {
-		keyAt := func(j int) any { return key(after[j]) }
+		keyAt := func(j int) decodedValue { return key(after[j]) }
 		w.report(p, Reordered, lists.Map(order, keyAt), lists.Map(slices.Sorted(slices.Values(order)), keyAt))
 	}
 }
 
 // compareWeights reports all names and weights of a traffic split as one difference.
-func (w *walker) compareWeights(p position, before, after []any) {
-	weights := func(clusters []any) any {
-		return expand(p.parent, p.field, lists.Map(clusters, func(c any) any {
+func (w *walker) compareWeights(p position, before, after []decodedValue) {
+	weights := func(clusters []decodedValue) decodedValue {
+		return expand(p.parent, p.field, lists.Map(clusters, func(c decodedValue) decodedValue {
 			return object{"name": get(c, "name"), "weight": get(c, "weight")}
 		}))
 	}
@@ -208,7 +208,7 @@ func (w *walker) compareWeights(p position, before, after []any) {
 	}
 }
 
-func (w *walker) compareItems(p position, before, after any) {
+func (w *walker) compareItems(p position, before, after decodedValue) {
 	a, _ := before.(*message)
 	b, _ := after.(*message)
 	switch {

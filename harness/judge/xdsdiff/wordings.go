@@ -33,7 +33,7 @@ const destinationLabel = "the destination"
 var wordings = []wording{
 	{pattern: `filters` + authFilter + `$`, topic: TopicAuthorization, ignoresValues: true, phrase: filterPhrase},
 	{pattern: anyFilter + `$`, topic: TopicFilters, ignoresValues: true, phrase: filterPhrase},
-	{pattern: anyFilter + `\.name$`, topic: TopicFilters, phrase: func(_ *finding, before, after any) string {
+	{pattern: anyFilter + `\.name$`, topic: TopicFilters, phrase: func(_ *finding, before, after expandedValue) string {
 		return fmt.Sprintf("now name the filter %s instead of %s", text(after), text(before))
 	}},
 	{pattern: authFilter + `.*stat_prefix$`, topic: TopicTelemetry},
@@ -69,7 +69,7 @@ var wordings = []wording{
 
 	{pattern: `retry_policy$`, topic: TopicRetries, phrase: retryPolicyPhrase},
 	{pattern: `\.retriable_status_codes$`, topic: TopicRetries, phrase: members("retry on")},
-	{pattern: `\.retry_on$`, topic: TopicRetries, phrase: func(f *finding, before, after any) string {
+	{pattern: `\.retry_on$`, topic: TopicRetries, phrase: func(f *finding, before, after expandedValue) string {
 		return members("retry on")(f, conditions(before), conditions(after))
 	}},
 	{pattern: `\.num_retries$`, topic: TopicRetries, label: "the number of retries"},
@@ -77,10 +77,10 @@ var wordings = []wording{
 	{pattern: `\.budget_percent\.value$`, topic: TopicRetries, phrase: enum("0", "now have a retry budget of %s %% instead of %s %%")},
 	{pattern: `retry_policy|retry_budget`, topic: TopicRetries},
 
-	{pattern: `request_mirror_policies$`, topic: TopicMirrors, phrase: func(f *finding, before, after any) string {
+	{pattern: `request_mirror_policies$`, topic: TopicMirrors, phrase: func(f *finding, before, after expandedValue) string {
 		return toggle("mirror requests to "+shortClusterName(get(firstSet(after, before), "cluster")))(f, before, after)
 	}},
-	{pattern: `\.disable_shadow_host_suffix_append$`, topic: TopicMirrors, phrase: func(_ *finding, _, after any) string {
+	{pattern: `\.disable_shadow_host_suffix_append$`, topic: TopicMirrors, phrase: func(_ *finding, _, after expandedValue) string {
 		return nowOrNoLonger(after != true) + `append "-shadow" to the host of mirrored requests`
 	}},
 	{pattern: `request_mirror_policies\.runtime_fraction\.default_value\.numerator$`, topic: TopicMirrors,
@@ -128,14 +128,14 @@ var wordingPatterns = lists.Map(wordings, func(w wording) *regexp.Regexp { retur
 
 // The wordings for subjects that were added or removed.
 var (
-	presence = wording{topic: TopicPresence, phrase: func(f *finding, _, _ any) string { return "are " + string(f.op) }}
+	presence = wording{topic: TopicPresence, phrase: func(f *finding, _, _ expandedValue) string { return "are " + string(f.op) }}
 	// An unhealthy endpoint gets no traffic unless its cluster is in panic mode.
-	unhealthyPresence = wording{topic: TopicEndpointHealth, phrase: func(f *finding, _, _ any) string {
+	unhealthyPresence = wording{topic: TopicEndpointHealth, phrase: func(f *finding, _, _ expandedValue) string {
 		return "are " + nowOrNoLonger(f.op == Added) + "sent to proxies"
 	}}
 )
 
-func (w *walker) wordingFor(f *finding, before, after any) *wording {
+func (w *walker) wordingFor(f *finding, before, after expandedValue) *wording {
 	if f.isWhole() {
 		if f.noun == nounEndpoint && get(firstSet(after, before), "health_status") == "UNHEALTHY" {
 			return &unhealthyPresence
@@ -150,7 +150,7 @@ func (w *walker) wordingFor(f *finding, before, after any) *wording {
 	return w.wordings[f.path]
 }
 
-func (w *wording) predicate(f *finding, before, after any) string {
+func (w *wording) predicate(f *finding, before, after expandedValue) string {
 	if w.phrase == nil {
 		return ""
 	}
