@@ -16,7 +16,6 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
@@ -75,7 +74,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 }
 
 func (s *upgradeScript) run(ctx context.Context) error {
-	err := runner.RunSteps(ctx, s.st, []runner.ScriptStep{
+	err := s.st.Steps(ctx, []driver.Step{
 		{Name: upgrades.StepDeploy, Do: s.deploy}, {Name: stepUpdate, Do: s.update},
 		{Name: stepPrepare, Do: s.prepare}, {Name: stepIdle, Do: s.waitUntilIdle},
 	})
@@ -90,7 +89,7 @@ func (s *upgradeScript) run(ctx context.Context) error {
 	if s.st.Controller.CheckRunning() != nil { // a claim reports the exit, and the remaining steps need a controller
 		return nil
 	}
-	return runner.RunSteps(ctx, s.st, []runner.ScriptStep{
+	return s.st.Steps(ctx, []driver.Step{
 		{Name: stepReapply, Do: s.reapply}, {Name: stepScale, Do: s.scale}, {Name: stepPromote, Do: s.promote},
 	})
 }
@@ -103,7 +102,7 @@ func (s *upgradeScript) limit() time.Duration {
 // runUpgrade replaces the CRDs and the controller, and then watches the Rollouts.
 func (s *upgradeScript) runUpgrade(ctx context.Context, l upgrade) error {
 	before := s.storedSpecs()
-	return runner.RunSteps(ctx, s.st, []runner.ScriptStep{
+	return s.st.Steps(ctx, []driver.Step{
 		{Name: l.step(stepStop), Do: s.st.Controller.Stop},
 		{Name: l.step(stepCRDs), Do: func(ctx context.Context) error { return s.st.InstallCRDs(ctx, l.to) }},
 		{Name: l.step(stepAccept), Do: func(ctx context.Context) error { s.logPrunedFields(l, before); return s.dryRunManifests(ctx) }},

@@ -66,8 +66,14 @@ func (s *upgradeScript) await(ctx context.Context, what string, members []Invent
 	if err := s.st.Recorder.Sync(ctx, rolloutResource); err != nil {
 		return err
 	}
-	for {
-		missing := ""
+	missing := ""
+	return s.st.Poll(ctx, driver.Polling{
+		Interval: pollInterval, Deadline: begin.Add(s.limit()),
+		Timeout: func() error {
+			return fmt.Errorf("%s: %w within %s: %s", what, driver.ErrNotReached, s.limit(), missing)
+		},
+	}, func() (bool, error) {
+		missing = ""
 		now := s.states.all(s.st.Recorder)
 		for _, m := range members {
 			v, there := now[m.Key()]
@@ -79,19 +85,11 @@ func (s *upgradeScript) await(ctx context.Context, what string, members []Invent
 				break
 			}
 			if err := help(m, &v); err != nil {
-				return err
+				return false, err
 			}
 		}
-		if missing == "" {
-			return nil
-		}
-		if s.st.Clock.Since(begin) > s.limit() {
-			return fmt.Errorf("%s: %w within %s: %s", what, driver.ErrNotReached, s.limit(), missing)
-		}
-		if err := s.st.Sleep(ctx, pollInterval); err != nil {
-			return err
-		}
-	}
+		return missing == "", nil
+	})
 }
 
 // waitUntilIdle waits until every Rollout has settled and no Rollout, ReplicaSet or pod has changed
@@ -102,7 +100,12 @@ func (s *upgradeScript) waitUntilIdle(ctx context.Context) error {
 	if err := s.st.Recorder.Sync(ctx); err != nil {
 		return err
 	}
-	for s.st.Clock.Now().Before(end) {
+	return s.st.Poll(ctx, driver.Polling{
+		Interval: pollInterval, Deadline: end, NoLateCheck: true,
+		Timeout: func() error {
+			return fmt.Errorf("waiting for all Rollouts to be idle: %w within %s", driver.ErrNotReached, s.limit())
+		},
+	}, func() (bool, error) {
 		now := uint64(0)
 		for _, resource := range []string{rolloutResource, setResource, podResource} {
 			for _, o := range s.st.Recorder.Objects(resource, "") {
@@ -114,14 +117,8 @@ func (s *upgradeScript) waitUntilIdle(ctx context.Context) error {
 		if now != newest || !s.isIdle(end) || patient && (s.hasPendingScaleDown() || s.hasPauseEndingBefore(begin.Add(s.limit()/2))) {
 			newest, since = now, s.st.Clock.Now()
 		}
-		if s.st.Clock.Since(since) >= s.IdlePeriod.AsTimeDuration() {
-			return nil
-		}
-		if err := s.st.Sleep(ctx, pollInterval); err != nil {
-			return err
-		}
-	}
-	return fmt.Errorf("waiting for all Rollouts to be idle: %w within %s", driver.ErrNotReached, s.limit())
+		return s.st.Clock.Since(since) >= s.IdlePeriod.AsTimeDuration(), nil
+	})
 }
 
 // isIdle reports whether every Rollout has settled and no ReplicaSet is due to scale down before

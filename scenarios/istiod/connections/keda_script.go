@@ -26,12 +26,13 @@ const (
 // From then on, the number of istiod processes follows the Deployment that KEDA's HPA scales.
 func (p *KEDAParams) runScript(ctx context.Context, st *driver.Driver) error {
 	f := p.fleet()
-	if err := st.RunStep(ctx, StepCreateMesh, func(ctx context.Context) error { return p.meshAfter(0).Create(ctx, st.Client) }); err != nil {
-		return err
-	}
-	if err := st.RunStep(ctx, StepAutoscale, func(ctx context.Context) error {
-		return f.createAutoscaler(ctx, st, p.scaledObject(st.Namespace, st.Prometheus.URL()))
-	}); err != nil {
+	err := st.Steps(ctx, []driver.Step{
+		{Name: StepCreateMesh, Do: func(ctx context.Context) error { return p.meshAfter(0).Create(ctx, st.Client) }},
+		{Name: StepAutoscale, Do: func(ctx context.Context) error {
+			return f.createAutoscaler(ctx, st, p.scaledObject(st.Namespace, st.Prometheus.URL()))
+		}},
+	})
+	if err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancelCause(ctx)

@@ -41,25 +41,21 @@ const StepWaitForReplicasReady = "replicas get ready"
 func (f MeshParams) runWithChange(ctx context.Context, st *driver.Driver, s istiodChange) error {
 	cp := st.ControlPlane
 	watch := f.watchTime(s.SettleTime)
-	for _, step := range []struct {
-		name string
-		do   func(ctx context.Context) error
-	}{
-		{StepDeploy, func(ctx context.Context) error { return cp.Deploy(ctx, f.IstiodSpec()) }},
-		{StepConnectProxies, func(ctx context.Context) error { return cp.Connect(ctx, f.ProxyConfig()) }},
-		{StepObserveSteadyState, func(ctx context.Context) error { return st.Sleep(ctx, f.BaselineDuration.AsTimeDuration()) }},
-		{s.StepName, func(ctx context.Context) error { return s.Do(ctx, st) }},
-		{StepWaitForReplicasReady, func(ctx context.Context) error {
+	err := st.Steps(ctx, []driver.Step{
+		{Name: StepDeploy, Do: func(ctx context.Context) error { return cp.Deploy(ctx, f.IstiodSpec()) }},
+		{Name: StepConnectProxies, Do: func(ctx context.Context) error { return cp.Connect(ctx, f.ProxyConfig()) }},
+		{Name: StepObserveSteadyState, Do: func(ctx context.Context) error { return st.Sleep(ctx, f.BaselineDuration.AsTimeDuration()) }},
+		{Name: s.StepName, Do: func(ctx context.Context) error { return s.Do(ctx, st) }},
+		{Name: StepWaitForReplicasReady, Do: func(ctx context.Context) error {
 			if s.AwaitReady != nil {
 				return s.AwaitReady(ctx)
 			}
 			return cp.AwaitReady(ctx, s.ReplicasAfter, st.AdjustTimeout(readyLimit))
 		}},
-		{StepObserveAfterChange, func(ctx context.Context) error { return st.Sleep(ctx, watch) }},
-	} {
-		if err := st.RunStep(ctx, step.name, step.do); err != nil {
-			return err
-		}
+		{Name: StepObserveAfterChange, Do: func(ctx context.Context) error { return st.Sleep(ctx, watch) }},
+	})
+	if err != nil {
+		return err
 	}
 	return cp.Disconnect(ctx)
 }

@@ -59,36 +59,32 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	cp := st.ControlPlane
 	limit := st.AdjustTimeout(quietLimit)
 	settle := func(ctx context.Context) error { return cp.AwaitQuiet(ctx, quietPeriod, limit) }
-	for _, step := range []struct {
-		name string
-		do   func(ctx context.Context) error
-	}{
-		{StepCreateMesh, func(ctx context.Context) error { return p.mesh().Create(ctx, st.Client) }},
-		{StepStartIstiod, func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
-		{StepIdle, settle},
-		{StepMeasureIdleHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapIdle) }},
-		{StepConnectOneByOne, then(func(ctx context.Context) error {
+	err := st.Steps(ctx, []driver.Step{
+		{Name: StepCreateMesh, Do: func(ctx context.Context) error { return p.mesh().Create(ctx, st.Client) }},
+		{Name: StepStartIstiod, Do: func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
+		{Name: StepIdle, Do: settle},
+		{Name: StepMeasureIdleHeap, Do: func(ctx context.Context) error { return forceGC(ctx, st, first, heapIdle) }},
+		{Name: StepConnectOneByOne, Do: then(func(ctx context.Context) error {
 			return cp.Connect(ctx, driver.ProxyConfig{Proxies: p.Connections, StartTogether: true, RampUp: p.rampTime()})
 		}, settle)},
-		{StepMeasureRampHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapRamp) }},
-		{StepFullPush, then(func(ctx context.Context) error { return st.Client.Create(ctx, syntheticmesh.FullPushFilter()) }, settle)},
-		{StepStartSecondIstiod, then(func(ctx context.Context) error {
+		{Name: StepMeasureRampHeap, Do: func(ctx context.Context) error { return forceGC(ctx, st, first, heapRamp) }},
+		{Name: StepFullPush, Do: then(func(ctx context.Context) error { return st.Client.Create(ctx, syntheticmesh.FullPushFilter()) }, settle)},
+		{Name: StepStartSecondIstiod, Do: then(func(ctx context.Context) error {
 			if err := cp.Scale(ctx, both); err != nil {
 				return err
 			}
 			return cp.AwaitReady(ctx, both, readyLimit)
 		}, settle)},
-		{StepReconnectAllAtOnce, then(func(ctx context.Context) error {
+		{Name: StepReconnectAllAtOnce, Do: then(func(ctx context.Context) error {
 			if _, err := cp.Evict(ctx, []string{first}, component.Eviction{Method: "SIGKILL", ReplacementDelay: -1}); err != nil {
 				return err
 			}
 			return cp.AwaitConnected(ctx, limit)
 		}, settle)},
-		{StepMeasureBurstHeap, func(ctx context.Context) error { return forceGC(ctx, st, second, heapBurst) }},
-	} {
-		if err := st.RunStep(ctx, step.name, step.do); err != nil {
-			return err
-		}
+		{Name: StepMeasureBurstHeap, Do: func(ctx context.Context) error { return forceGC(ctx, st, second, heapBurst) }},
+	})
+	if err != nil {
+		return err
 	}
 	return cp.Disconnect(ctx)
 }

@@ -23,22 +23,18 @@ const finalWait = 2 * time.Second
 // changes a ServiceEntry repeatedly.
 func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	cp := st.ControlPlane
-	for _, step := range []struct {
-		name string
-		do   func(ctx context.Context) error
-	}{
-		{connections.StepDeploy, func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
-		{StepCreateServices, func(ctx context.Context) error { return p.write(ctx, st) }},
-		{connections.StepConnectProxies, func(ctx context.Context) error {
+	err := st.Steps(ctx, []driver.Step{
+		{Name: connections.StepDeploy, Do: func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
+		{Name: StepCreateServices, Do: func(ctx context.Context) error { return p.write(ctx, st) }},
+		{Name: connections.StepConnectProxies, Do: func(ctx context.Context) error {
 			return cp.Connect(ctx, driver.ProxyConfig{Proxies: p.Connections, StartTogether: true})
 		}},
-		{StepQuietPeriod, func(ctx context.Context) error { return st.Sleep(ctx, p.QuietPeriod.AsTimeDuration()) }},
-		{StepPush, func(ctx context.Context) error { return p.push(ctx, st) }},
-		{StepIdleAfterPushes, func(ctx context.Context) error { return st.Sleep(ctx, finalWait) }},
-	} {
-		if err := st.RunStep(ctx, step.name, step.do); err != nil {
-			return err
-		}
+		{Name: StepQuietPeriod, Do: func(ctx context.Context) error { return st.Sleep(ctx, p.QuietPeriod.AsTimeDuration()) }},
+		{Name: StepPush, Do: func(ctx context.Context) error { return p.push(ctx, st) }},
+		{Name: StepIdleAfterPushes, Do: func(ctx context.Context) error { return st.Sleep(ctx, finalWait) }},
+	})
+	if err != nil {
+		return err
 	}
 	return cp.Disconnect(ctx)
 }

@@ -77,7 +77,12 @@ func (p *Params) waitIdle(ctx context.Context, st *driver.Driver) error {
 	if err := st.Recorder.Sync(ctx); err != nil {
 		return err
 	}
-	for st.Clock.Since(begin) < limit {
+	return st.Poll(ctx, driver.Polling{
+		Interval: pollInterval, Deadline: begin.Add(limit), NoLateCheck: true,
+		Timeout: func() error {
+			return fmt.Errorf("waiting for all workloads to stop changing: %w within %s", driver.ErrNotReached, limit)
+		},
+	}, func() (bool, error) {
 		now := uint64(0)
 		for _, resource := range watchedResources() {
 			for _, o := range st.Recorder.Objects(resource, "") {
@@ -87,14 +92,8 @@ func (p *Params) waitIdle(ctx context.Context, st *driver.Driver) error {
 		if now != newest || hasUnsyncedAutoscaler(st) {
 			newest, since = now, st.Clock.Now()
 		}
-		if st.Clock.Since(since) >= p.SettleTime.AsTimeDuration() {
-			return nil
-		}
-		if err := st.Sleep(ctx, pollInterval); err != nil {
-			return err
-		}
-	}
-	return fmt.Errorf("waiting for all workloads to stop changing: %w within %s", driver.ErrNotReached, limit)
+		return st.Clock.Since(since) >= p.SettleTime.AsTimeDuration(), nil
+	})
 }
 
 // hasUnsyncedAutoscaler reports whether an HPA has not had its first sync. That sync occurs one

@@ -67,7 +67,7 @@ type Script struct {
 	resources []string
 	newObject func() client.Object
 	origin    *Origin
-	actions   []Action
+	steps     []driver.Step
 	// lastGeneration is the generation that the script's last write produced. The recorder may
 	// still hold an older, complete status, which must not be mistaken for the result of that write
 	// (Shopify/krane#325, argo-rollouts#1526).
@@ -78,15 +78,17 @@ type Script struct {
 func ScriptTimeout(d time.Duration) time.Duration { return 2*d + ControllerTimeout }
 
 // AddActions appends actions to the script without recording them as a named step.
-func (s *Script) AddActions(actions ...Action) { s.actions = append(s.actions, actions...) }
+func (s *Script) AddActions(actions ...Action) {
+	s.steps = append(s.steps, driver.Step{Do: ChainActions(actions...)})
+}
 
 // AddStep appends a named, recorded step that consists of the actions.
 func (s *Script) AddStep(name string, actions ...Action) {
-	s.AddActions(func(ctx context.Context) error { return s.RunStep(ctx, name, ChainActions(actions...)) })
+	s.steps = append(s.steps, driver.Step{Name: name, Do: ChainActions(actions...)})
 }
 
 // Run runs the script and stops at the first error.
-func (s *Script) Run(ctx context.Context) error { return ChainActions(s.actions...)(ctx) }
+func (s *Script) Run(ctx context.Context) error { return s.Steps(ctx, s.steps) }
 
 // AddFinalSteps appends the quiet period and a step that verifies that the controller is still alive. That
 // step makes a spec change that affects no pod and waits until the controller has observed it.

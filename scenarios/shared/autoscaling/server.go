@@ -95,12 +95,11 @@ func awaitMetricsAPIs(ctx context.Context, d *driver.Driver, apis []schema.Group
 
 // retry calls check until it succeeds. After DiscoveryTimeout, it returns the last error.
 func retry(ctx context.Context, d *driver.Driver, check func() error) error {
-	for begin := d.Clock.Now(); ; {
-		if err := check(); err == nil || d.Clock.Since(begin) > DiscoveryTimeout {
-			return err
-		}
-		if err := d.Sleep(ctx, pollInterval); err != nil {
-			return err
-		}
-	}
+	var last error
+	return d.Poll(ctx, driver.Polling{
+		Interval: pollInterval, Deadline: d.Clock.Now().Add(DiscoveryTimeout), Timeout: func() error { return last },
+	}, func() (bool, error) {
+		last = check()
+		return last == nil, nil
+	})
 }

@@ -86,20 +86,17 @@ func (t *Target) breakPods(ctx context.Context, _ Move) error {
 
 // awaitUnready waits until the pod is unready or deleted.
 func (t *Target) awaitUnready(ctx context.Context, pod corev1.Pod) error {
-	for begin := t.Driver.Clock.Now(); t.Driver.Clock.Since(begin) < readinessTimeout; {
+	return t.Driver.Poll(ctx, driver.Polling{
+		Interval: readinessPollInterval, Deadline: t.Driver.Clock.Now().Add(readinessTimeout), NoLateCheck: true,
+		Timeout: func() error { return fmt.Errorf("pod %s did not become unready within %s", pod.Name, readinessTimeout) },
+	}, func() (bool, error) {
 		var now corev1.Pod
 		err := t.Driver.Client.Get(ctx, client.ObjectKeyFromObject(&pod), &now)
 		if err != nil && !apierrors.IsNotFound(err) {
-			return fmt.Errorf("getting pod %s: %w", pod.Name, err)
+			return false, fmt.Errorf("getting pod %s: %w", pod.Name, err)
 		}
-		if now.UID != pod.UID || now.DeletionTimestamp != nil || !cluster.IsPodReady(now) {
-			return nil
-		}
-		if err := t.Driver.Sleep(ctx, readinessPollInterval); err != nil {
-			return err
-		}
-	}
-	return fmt.Errorf("pod %s did not become unready within %s", pod.Name, readinessTimeout)
+		return now.UID != pod.UID || now.DeletionTimestamp != nil || !cluster.IsPodReady(now), nil
+	})
 }
 
 // PodsInRole returns the workload's stable or canary pods that are not terminating, by name. For a

@@ -143,13 +143,8 @@ func (o *Outage) AwaitRetry(ctx context.Context) error {
 }
 
 func (o *Outage) poll(ctx context.Context, limit time.Duration, done func() bool) error {
-	for begin := o.driver.Clock.Now(); !done(); {
-		if o.driver.Clock.Since(begin) > limit {
-			return fmt.Errorf("%w within %s", driver.ErrNotReached, limit)
-		}
-		if err := o.driver.Sleep(ctx, pollInterval); err != nil {
-			return err
-		}
-	}
-	return nil
+	return o.driver.Poll(ctx, driver.Polling{
+		Interval: pollInterval, Deadline: o.driver.Clock.Now().Add(limit),
+		Timeout: func() error { return fmt.Errorf("%w within %s", driver.ErrNotReached, limit) },
+	}, func() (bool, error) { return done(), nil })
 }
