@@ -37,11 +37,11 @@ type covBandCheck struct {
 	bounds   func(*series.Set) ([]covBound, error)
 }
 
-func (b covBandCheck) Predicted() string        { return b.predicted }
-func (b covBandCheck) Expected() []series.Value { return b.settings }
-func (b covBandCheck) Series() []string         { return []string{series.ConnectionCoVSeries} }
+func (b covBandCheck) check() judge.Custom {
+	return judge.Custom{Text: b.predicted, Values: b.settings, Reads: []string{series.ConnectionCoVSeries}, Judge: b.judge}
+}
 
-func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
+func (b covBandCheck) judge(set *series.Set, _ series.Interval) (judge.Finding, error) {
 	cov, err := set.Get(series.ConnectionCoVSeries)
 	if err != nil {
 		return judge.Finding{}, err

@@ -81,11 +81,12 @@ func (f *GaugeData) predict(in scenario.PredictionInput) (judge.Prediction, erro
 	settings := judge.FloatValues(f.ConnectionAge.AsTimeDuration().Seconds(), f.settings().EffectiveRequestLimit())
 	addClaim("spread", "Connection imbalance",
 		"the imbalance of connections across istiod replicas follows the simulation over time",
-		connmodel.RuleImbalancePlateau, covBandCheck{"within the simulated range", settings, f.simulatedBounds}, f.spreadSkipReason())
+		connmodel.RuleImbalancePlateau, covBandCheck{"within the simulated range", settings, f.simulatedBounds}.check(),
+		f.spreadSkipReason())
 	addClaim("even-again", "Time to rebalance",
 		"connections are balanced again one connection lifetime after a replica starts or stops",
 		connmodel.RuleRebalanceDeadline, covBandCheck{fmt.Sprintf("after %s", f.settleTime()),
-			judge.FloatValues(f.settleTime().Seconds()), f.steadyStateBounds}, f.evenSkipReason())
+			judge.FloatValues(f.settleTime().Seconds()), f.steadyStateBounds}.check(), f.evenSkipReason())
 	if f.PeakBusiestToMeanRatio > connections.DefaultBusiestReplicaLimit {
 		out.Guards = []judge.Guard{connections.NewBusiestReplicaGuard(connections.DefaultBusiestReplicaLimit)}
 	} else {

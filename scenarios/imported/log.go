@@ -144,7 +144,7 @@ func (u *RolloutUpdate) addWeightsClaim(out *judge.Prediction, version string) {
 		ID: "weights", Title: "Canary weights",
 		Sentence: "the canary weight takes only these values, in this order; fast pods or a promotion can skip some",
 		Basis:    []string{rules.Basis(rollouts.RuleWeightOfPreviousStep).String(), rules.Basis(rollouts.RuleWeightOfCurrentStep).String()},
-		Check:    subsequenceCheck(u.simulate(rules)),
+		Check:    subsequenceCheck(u.simulate(rules)).check(),
 	}}
 }
 
@@ -175,11 +175,13 @@ func (u *RolloutUpdate) simulate(rules rollouts.ReleaseRules) []int {
 // subsequenceCheck checks that the observed weights are a subsequence of the predicted ones.
 type subsequenceCheck []int
 
-func (a subsequenceCheck) Predicted() string        { return workload.FormatSequence(a) }
-func (a subsequenceCheck) Expected() []series.Value { return judge.IntsToValues(a...) }
-func (a subsequenceCheck) Series() []string         { return []string{CanaryWeightSeries} }
+func (a subsequenceCheck) check() judge.Custom {
+	return judge.Custom{
+		Text: workload.FormatSequence(a), Values: judge.IntsToValues(a...), Reads: []string{CanaryWeightSeries}, Judge: a.judge,
+	}
+}
 
-func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
+func (a subsequenceCheck) judge(set *series.Set, _ series.Interval) (judge.Finding, error) {
 	s, err := set.Get(CanaryWeightSeries)
 	if err != nil {
 		return judge.Finding{}, err

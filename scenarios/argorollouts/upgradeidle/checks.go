@@ -46,36 +46,29 @@ func describeLossyGap(set *series.Set, in series.Interval) string {
 	return ""
 }
 
-func (i *Inventory) loadedCheck() upgrades.ObjectsAcceptedCheck {
-	c := upgrades.ObjectsAcceptedCheck{Problems: i.Problems, Objects: len(i.Rollouts), Detailed: true}
+func (i *Inventory) loadedCheck() judge.Custom {
+	c := upgrades.Loading{Problems: i.Problems, Objects: len(i.Rollouts), Detailed: true}
 	for _, m := range i.Rollouts {
 		if m.Rejected {
 			c.Invalid++
 		}
 	}
-	return c
+	return c.Check()
 }
 
 // idleCheck checks that each Rollout is in its expected phase when the old controller stops.
-type idleCheck struct{ *predictor }
-
-func (c idleCheck) Predicted() string {
-	return fmt.Sprintf("%d of %d", c.tested(), len(c.predictions))
-}
-
-func (c idleCheck) Expected() []series.Value {
-	return judge.IntsToValues(c.tested(), len(c.predictions))
-}
-
-func (idleCheck) Series() []string { return []string{seriesPhase} }
-
-func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(runner.StepWindow(c.upgrades[0].step(stepStop)))
-	if !ok {
-		return judge.Inconclusivef("the run ended before the old controller was stopped"), nil
+func (k *predictor) idleCheck() judge.Custom {
+	return judge.Custom{
+		Text: fmt.Sprintf("%d of %d", k.tested(), len(k.predictions)), Values: judge.IntsToValues(k.tested(), len(k.predictions)),
+		Reads: []string{seriesPhase}, Window: runner.StepWindow(k.upgrades[0].step(stepStop)),
+		IncompleteReason: "the run ended before the old controller was stopped",
+		Judge:            k.judgeIdle,
 	}
+}
+
+func (k *predictor) judgeIdle(set *series.Set, in series.Interval) (judge.Finding, error) {
 	r, t := newRecordingIndex(set), &tally{}
-	for _, m := range c.predictions {
+	for _, m := range k.predictions {
 		phase, _ := r.of(seriesPhase, m.Key()).At(in.From)
 		switch got := phase.Value.Text; {
 		case got == expectedPhase(m.InventoryEntry):
@@ -95,7 +88,7 @@ func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
 				fmt.Sprintf("%s (%s) is %s, expected %s", m.Key(), m.Location, got, expectedPhase(m.InventoryEntry)))
 		}
 	}
-	return t.finding(len(c.predictions)), nil
+	return t.finding(len(k.predictions)), nil
 }
 
 func expectedPhase(m InventoryEntry) string {
@@ -106,28 +99,19 @@ func expectedPhase(m InventoryEntry) string {
 }
 
 // crdAcceptanceCheck checks that the new CRDs accept every manifest that the old ones accepted.
-type crdAcceptanceCheck struct {
-	*predictor
-	upgrade
-}
-
-func (c crdAcceptanceCheck) Predicted() string {
-	if len(c.untested()) > 0 {
-		return "all that can be tested"
+func (k *predictor) crdAcceptanceCheck(l upgrade) judge.Custom {
+	text := "all"
+	if len(k.untested()) > 0 {
+		text = "all that can be tested"
 	}
-	return "all"
-}
-
-func (c crdAcceptanceCheck) Expected() []series.Value {
-	return judge.IntsToValues(min(1, len(c.untested())))
-}
-func (crdAcceptanceCheck) Series() []string { return []string{upgrades.SeriesRejected} }
-
-func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepCRDs), LastStep: c.step(stepAccept)})
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", c.step(stepAccept)), nil
+	return judge.Custom{
+		Text: text, Values: judge.IntsToValues(min(1, len(k.untested()))),
+		Reads: []string{upgrades.SeriesRejected}, Window: series.Window{FirstStep: l.step(stepCRDs), LastStep: l.step(stepAccept)},
+		Judge: judgeRejections,
 	}
+}
+
+func judgeRejections(set *series.Set, in series.Interval) (judge.Finding, error) {
 	s, err := set.Get(upgrades.SeriesRejected)
 	if err != nil {
 		return judge.Finding{}, err
@@ -144,27 +128,30 @@ func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 		Reason: upgrades.FormatNameList(lines), SampleCount: len(lines)}, nil
 }
 
-// effectCheck checks that an upgrade has the predicted effect on each of the given Rollouts.
-type effectCheck struct {
+// upgradeEffects judges what one upgrade did to some of the Rollouts.
+type upgradeEffects struct {
 	*predictor
 	of           []rolloutPrediction
 	upgradeIndex int
 }
 
-func (c effectCheck) Predicted() string {
-	if len(c.of) == 1 {
-		return c.of[0].predicted(c.upgradeIndex)
-	}
-	return formatCounts(countPredictions(c.of, c.upgradeIndex))
-}
-
-func (c effectCheck) Expected() []series.Value {
-	return judge.NamedCounts(countPredictions(c.of, c.upgradeIndex))
-}
-
-func (effectCheck) Series() []string {
+// effectSeries returns the series that show an effect on a Rollout.
+func effectSeries() []string {
 	return append([]string{seriesSet, seriesSetSpec, seriesSetSize, seriesDeadline, seriesPod, seriesRuns,
 		seriesSelector, seriesRoutes, seriesSubsets}, invariantSeries...)
+}
+
+// effectCheck checks that the upgrade has the predicted effect on each Rollout.
+func (c upgradeEffects) effectCheck() judge.Custom {
+	counts := countPredictions(c.of, c.upgradeIndex)
+	text := formatCounts(counts)
+	if len(c.of) == 1 {
+		text = c.of[0].predicted(c.upgradeIndex)
+	}
+	return judge.Custom{
+		Text: text, Values: judge.NamedCounts(counts),
+		Reads: effectSeries(), Window: c.window(c.upgrades[c.upgradeIndex]), Judge: c.judgeEffects,
+	}
 }
 
 // Results for a Rollout that could not be tested, or on which the upgrade had an effect that was not
@@ -198,11 +185,7 @@ func formatCounts(n map[string]int) string {
 	return strings.Replace(text, unexpectedEffect, "not as predicted", 1)
 }
 
-func (c effectCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
-	}
+func (c upgradeEffects) judgeEffects(set *series.Set, in series.Interval) (judge.Finding, error) {
 	r, t := newRecordingIndex(set), &tally{}
 	last := ""
 	for _, m := range c.of {
@@ -217,7 +200,7 @@ func (c effectCheck) Eval(set *series.Set) (judge.Finding, error) {
 
 // judge compares one Rollout with its prediction and adds the result to t. It returns the result
 // and a description of what was observed.
-func (c effectCheck) judge(set *series.Set, r *recordingIndex, m rolloutPrediction, in series.Interval, t *tally) (found, observed string) {
+func (c upgradeEffects) judge(set *series.Set, r *recordingIndex, m rolloutPrediction, in series.Interval, t *tally) (found, observed string) {
 	want := m.effects[c.upgradeIndex]
 	got := r.observe(m.InventoryEntry, in)
 	gap := describeLossyGap(set, in)
@@ -245,15 +228,15 @@ func (c effectCheck) judge(set *series.Set, r *recordingIndex, m rolloutPredicti
 
 // summaryCheck checks all Rollouts together. Its finding has a table of those that were affected or
 // could not be tested.
-type summaryCheck struct{ effectCheck }
-
-func (c summaryCheck) Predicted() string { return formatCounts(countPredictions(c.of, c.upgradeIndex)) }
-
-func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
+func (c upgradeEffects) summaryCheck() judge.Custom {
+	counts := countPredictions(c.of, c.upgradeIndex)
+	return judge.Custom{
+		Text: formatCounts(counts), Values: judge.NamedCounts(counts),
+		Reads: effectSeries(), Window: c.window(c.upgrades[c.upgradeIndex]), Judge: c.judgeSummary,
 	}
+}
+
+func (c upgradeEffects) judgeSummary(set *series.Set, in series.Interval) (judge.Finding, error) {
 	r, t, n := newRecordingIndex(set), &tally{}, map[string]int{}
 	detail := &judge.Table{Head: []string{"rollout", "features", "predicted", "observed", "reason", "what to do"}}
 	var unclear [][]string // listed after the affected Rollouts
@@ -279,23 +262,17 @@ func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 // writeCountCheck checks that the controller does not repeatedly write unaffected Rollouts.
-type writeCountCheck struct {
-	*predictor
-	upgradeIndex int
+func (k *predictor) writeCountCheck(l upgrade) judge.Custom {
+	return judge.Custom{
+		Text: fmt.Sprintf("at most %d", maxIdleWrites), Values: judge.IntsToValues(maxIdleWrites),
+		Reads: []string{seriesWrites}, Window: k.window(l), Judge: k.judgeWriteCounts,
+	}
 }
 
-func (writeCountCheck) Predicted() string        { return fmt.Sprintf("at most %d", maxIdleWrites) }
-func (writeCountCheck) Expected() []series.Value { return judge.IntsToValues(maxIdleWrites) }
-func (writeCountCheck) Series() []string         { return []string{seriesWrites} }
-
-func (c writeCountCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
-	}
+func (k *predictor) judgeWriteCounts(set *series.Set, in series.Interval) (judge.Finding, error) {
 	r, t := newRecordingIndex(set), &tally{}
 	maxWrites, total := 0, 0
-	for _, m := range c.predictions {
+	for _, m := range k.predictions {
 		got := r.observe(m.InventoryEntry, in)
 		if m.isUntestable() || !got.existed || got.touched() {
 			continue

@@ -199,7 +199,7 @@ func (k *predictor) claims() []judge.Claim {
 			"every manifest is readable and accepted by the API server", k.Inventory.loadedCheck(),
 			"formula: no manifest is unreadable or rejected"),
 		claim("calm", "Rollouts idle before the change",
-			"all Rollouts are idle under the old controller", idleCheck{k},
+			"all Rollouts are idle under the old controller", k.idleCheck(),
 			"formula: every Rollout is Healthy, or Paused as intended, before the controller is replaced"),
 	}
 	for i, l := range k.upgrades {
@@ -207,7 +207,7 @@ func (k *predictor) claims() []judge.Claim {
 		program := "cmd/rollouts-controller/main.go" + tag
 		out = append(out,
 			claim(l.step("accepted by"), l.step("Manifests accepted by the CRDs of"),
-				"the new version's CRDs accept every manifest", crdAcceptanceCheck{k, l},
+				"the new version's CRDs accept every manifest", k.crdAcceptanceCheck(l),
 				"manifests/crds/rollout-crd.yaml"+tag),
 			claim(l.step("starts"), l.step("Startup of controller"),
 				"the new controller starts", judge.StepSucceededCheck{Step: l.step(stepStart)}, program),
@@ -216,14 +216,14 @@ func (k *predictor) claims() []judge.Claim {
 				judge.StepSucceededCheck{Step: l.step(stepWatch)}, program),
 			claim(l.step("fleet under"), l.step("Rollouts affected by"),
 				"the new controller changes only the Rollouts that are predicted to change",
-				summaryCheck{effectCheck{k, k.predictions, i}},
+				upgradeEffects{k, k.predictions, i}.summaryCheck(),
 				k.basis(k.predictions, i)...),
 		)
 		out = append(out, k.memberClaims(i, l)...)
 		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.effects[i].Effect == rollouts.EffectUntouched }) {
 			out = append(out, claim(l.step("status writes under"), l.step("Status writes per Rollout under"),
 				fmt.Sprintf("the controller updates the status of an unaffected Rollout at most %d times",
-					maxIdleWrites), writeCountCheck{k, i},
+					maxIdleWrites), k.writeCountCheck(l),
 				"formula: one status update for each reconcile that finds a difference"))
 		}
 	}
@@ -259,7 +259,8 @@ func (k *predictor) memberClaims(i int, l upgrade) []judge.Claim {
 		if c := of[name][0]; len(of[name]) == 1 {
 			sentence = cmp.Or(c.UntestableReason, c.effects[i].Reason, sentence)
 		}
-		out = append(out, claim(name+suffix, l.step("Effect of")+" on "+name, sentence, effectCheck{k, of[name], i}, k.basis(of[name], i)...))
+		out = append(out, claim(name+suffix, l.step("Effect of")+" on "+name, sentence,
+			upgradeEffects{k, of[name], i}.effectCheck(), k.basis(of[name], i)...))
 	}
 	return out
 }

@@ -9,32 +9,28 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
+// A probeResponse describes what happened to one Rollout in a script step, and reports whether it was
+// predicted.
+type probeResponse func(m rolloutPrediction, r *recordingIndex, in series.Interval) (observed string, ok bool)
+
 // probeCheck checks how every testable Rollout responds to one script step after the last upgrade.
-type probeCheck struct {
-	*predictor
-	step, predicted string
-	expected        []series.Value
-	seriesNames     []string
-	// holds describes what happened to one Rollout in the step, and reports whether it was predicted.
-	holds func(m rolloutPrediction, r *recordingIndex, in series.Interval) (observed string, ok bool)
+func (k *predictor) probeCheck(step, text string, values []series.Value, reads []string, holds probeResponse) judge.Custom {
+	return judge.Custom{
+		Text: text, Values: values, Reads: reads, Window: runner.StepWindow(step),
+		Judge: func(set *series.Set, in series.Interval) (judge.Finding, error) {
+			return k.judgeProbe(set, in, holds), nil
+		},
+	}
 }
 
-func (k probeCheck) Predicted() string        { return k.predicted }
-func (k probeCheck) Expected() []series.Value { return k.expected }
-func (k probeCheck) Series() []string         { return k.seriesNames }
-
-func (k probeCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(runner.StepWindow(k.step))
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", k.step), nil
-	}
+func (k *predictor) judgeProbe(set *series.Set, in series.Interval, holds probeResponse) judge.Finding {
 	r, t := newRecordingIndex(set), &tally{}
 	if gap := describeLossyGap(set, in); gap != "" {
-		return judge.Inconclusivef("%s", gap), nil
+		return judge.Inconclusivef("%s", gap)
 	}
 	for _, c := range k.predictions {
 		known := r.observe(c.InventoryEntry, in).existed
-		observed, ok := k.holds(c, r, in)
+		observed, ok := holds(c, r, in)
 		switch {
 		case c.isUntestable() || !known:
 			t.unclear = append(t.unclear, c.Key()+" could not be tested")
@@ -44,7 +40,7 @@ func (k probeCheck) Eval(set *series.Set) (judge.Finding, error) {
 			t.broken = append(t.broken, c.Key()+": "+observed)
 		}
 	}
-	return t.finding(len(k.predictions)), nil
+	return t.finding(len(k.predictions))
 }
 
 // probeClaims claims that reapplying, scaling and promoting still work after the last upgrade.
@@ -58,12 +54,12 @@ func (k *predictor) probeClaims() []judge.Claim {
 			degraded, except = degraded+1, ", except Degraded Rollouts"
 		}
 	}
-	untouched, all := k.tested()-restarted, effectCheck{}.Series()
-	reapply := probeCheck{k, stepReapply, fmt.Sprintf("%d untouched, %d restarted", untouched, restarted),
-		judge.IntsToValues(untouched, restarted), all, rolloutPrediction.wasReapplied}
-	scale := probeCheck{k, stepScale, "1 more pod each" + except, judge.IntsToValues(degraded), all, rolloutPrediction.wasScaledUp}
-	promote := probeCheck{k, stepPromote, "all Healthy" + except, judge.IntsToValues(degraded),
-		[]string{seriesPhase, seriesHash, seriesStable}, rolloutPrediction.wasPromoted}
+	untouched, all := k.tested()-restarted, effectSeries()
+	reapply := k.probeCheck(stepReapply, fmt.Sprintf("%d untouched, %d restarted", untouched, restarted),
+		judge.IntsToValues(untouched, restarted), all, rolloutPrediction.wasReapplied)
+	scale := k.probeCheck(stepScale, "1 more pod each"+except, judge.IntsToValues(degraded), all, rolloutPrediction.wasScaledUp)
+	promote := k.probeCheck(stepPromote, "all Healthy"+except, judge.IntsToValues(degraded),
+		[]string{seriesPhase, seriesHash, seriesStable}, rolloutPrediction.wasPromoted)
 	last := groupOf(k.upgrades[len(k.upgrades)-1].to)
 	unchanged := runner.AppendSourceRefs(nil, last.NoEffectSourceRefs()...)
 	return []judge.Claim{

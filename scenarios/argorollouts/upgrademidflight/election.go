@@ -69,15 +69,15 @@ func (k upgradePredictor) electionClaims() []judge.Claim {
 	return []judge.Claim{
 		{ID: "leaders", Title: "Order of leaders",
 			Sentence: "the old controller (1) holds the leader election Lease first, then the new controller (2)",
-			Basis:    basis, Check: leaderOrderCheck{in}},
+			Basis:    basis, Check: leaderOrderCheck(in)},
 		{
 			ID: "without-a-leader", Title: "Time without a leader", Unit: "s",
 			Sentence: "the old controller does not release its Lease, so there is no leader until the Lease expires",
-			Basis:    basis, Check: leaderGapCheck{end: k.p.stepEnd()},
+			Basis:    basis, Check: k.leaderGapCheck(),
 		},
 		{ID: "writers", Title: "Writes by the leader only",
 			Sentence: "a controller writes only while it is the leader", Basis: k.SourceRefs(rollouts.RuleLeaderStart),
-			Check: leaderWritesCheck{in: in, end: k.p.stepEnd()}},
+			Check: k.leaderWritesCheck()},
 	}
 }
 
@@ -92,19 +92,16 @@ func markBroken(f judge.Finding, p series.Point, format string, args ...any) jud
 }
 
 // leaderOrderCheck checks that the old controller holds the Lease first and the new one second.
-type leaderOrderCheck struct{ in series.Window }
-
-func (leaderOrderCheck) Predicted() string        { return "1 → 2" }
-func (leaderOrderCheck) Expected() []series.Value { return judge.TextValues("1", "2") }
-func (leaderOrderCheck) Series() []string {
-	return []string{seriesHolder, seriesIdentity(1), seriesIdentity(2)}
+func leaderOrderCheck(w series.Window) judge.Custom {
+	return judge.Custom{
+		Text: "1 → 2", Values: leaderOrder(), Reads: []string{seriesHolder, seriesIdentity(1), seriesIdentity(2)},
+		Window: w, IncompleteReason: judge.IncompleteStepsReason(w), Judge: judgeLeaderOrder,
+	}
 }
 
-func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(c.in)
-	if !ok {
-		return judge.Inconclusivef("the run did not complete the steps from %q to %q", c.in.FirstStep, c.in.LastStep), nil
-	}
+func leaderOrder() []series.Value { return judge.TextValues("1", "2") }
+
+func judgeLeaderOrder(set *series.Set, in series.Interval) (judge.Finding, error) {
 	holder, err := set.Get(seriesHolder)
 	if err != nil {
 		return judge.Finding{}, err
@@ -136,16 +133,12 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 				g.Source(), g.From, g.To), nil
 		}
 	}
-	if !slices.Equal(f.Values, c.Expected()) {
+	if !slices.Equal(f.Values, leaderOrder()) {
 		return markBroken(f, changes[len(changes)-1], "the Lease was held in the order %s (1 is the old controller, 2 the new one)",
 			f.Observed), nil
 	}
 	return f, nil
 }
-
-// leaderGapCheck checks the time from the shutdown of the old controller until the new one becomes the
-// leader.
-type leaderGapCheck struct{ end string }
 
 // Bounds of the time without a leader. It is shortest if the old controller stops just before renewing
 // its Lease. It is longest if the old controller has just renewed, and the new one both observes that
@@ -155,24 +148,24 @@ const (
 	maxLeaderGap = leaseDuration + 2*maxRetryInterval + requestSlack
 )
 
-func (leaderGapCheck) Predicted() string {
-	return fmt.Sprintf("%.1f s to %.1f s", minLeaderGap.Seconds(), maxLeaderGap.Seconds())
+// leaderGapCheck checks the time from the shutdown of the old controller until the new one becomes the
+// leader.
+func (k upgradePredictor) leaderGapCheck() judge.Custom {
+	return judge.Custom{
+		Text:   fmt.Sprintf("%.1f s to %.1f s", minLeaderGap.Seconds(), maxLeaderGap.Seconds()),
+		Values: judge.RoundToDecimals(1, minLeaderGap.Seconds(), maxLeaderGap.Seconds()),
+		Reads:  []string{seriesLeads(2)}, Judge: k.judgeLeaderGap,
+	}
 }
 
-func (leaderGapCheck) Expected() []series.Value {
-	return judge.RoundToDecimals(1, minLeaderGap.Seconds(), maxLeaderGap.Seconds())
-}
-
-func (leaderGapCheck) Series() []string { return []string{seriesLeads(2)} }
-
-func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
+func (k upgradePredictor) judgeLeaderGap(set *series.Set, _ series.Interval) (judge.Finding, error) {
 	leads, err := set.Get(seriesLeads(2))
 	if err != nil {
 		return judge.Finding{}, err
 	}
-	step := set.Step(c.end)
+	step := set.Step(k.p.stepEnd())
 	if step == nil || !step.Ended {
-		return judge.Inconclusivef("the run ended before step %q finished", c.end), nil
+		return judge.Inconclusivef("the run ended before step %q finished", k.p.stepEnd()), nil
 	}
 	if len(leads.Points) == 0 {
 		if quiet := set.Step(stepQuiet); quiet == nil || !quiet.Ended {
@@ -193,23 +186,19 @@ func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 // leaderWritesCheck checks that each controller writes only while it is the leader.
-type leaderWritesCheck struct {
-	in  series.Window
-	end string
+func (k upgradePredictor) leaderWritesCheck() judge.Custom {
+	w := k.DrillWindow()
+	return judge.Custom{
+		Text: "all by the leader", Reads: []string{seriesWrote(1), seriesWrote(2), seriesLeads(1), seriesLeads(2)},
+		Window: w, IncompleteReason: judge.IncompleteStepsReason(w), Judge: k.judgeLeaderWrites,
+	}
 }
 
-func (leaderWritesCheck) Predicted() string        { return "all by the leader" }
-func (leaderWritesCheck) Expected() []series.Value { return nil }
-func (leaderWritesCheck) Series() []string {
-	return []string{seriesWrote(1), seriesWrote(2), seriesLeads(1), seriesLeads(2)}
-}
-
-func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
+func (k upgradePredictor) judgeLeaderWrites(set *series.Set, in series.Interval) (judge.Finding, error) {
 	var writes []series.Value
-	in, ok := set.ResolveWindow(c.in)
-	end := set.Step(c.end)
-	if !ok || end == nil || !end.Ended {
-		return judge.Inconclusivef("the run did not complete the steps from %q to %q", c.in.FirstStep, c.in.LastStep), nil
+	end := set.Step(k.p.stepEnd())
+	if end == nil || !end.Ended {
+		return judge.Inconclusivef("%s", judge.IncompleteStepsReason(k.DrillWindow())), nil
 	}
 	total, texts := 0, []string{}
 	for _, n := range processes {

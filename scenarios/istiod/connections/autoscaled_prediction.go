@@ -46,7 +46,7 @@ func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Predictio
 			ID: "unused", Title: "Added replicas that stayed unused", Unit: "replicas",
 			Sentence: "the number of added replicas that never get a connection is within the predicted range",
 			Basis:    basis(connmodel.RuleSteadyReconnectRate, connmodel.RuleScaleOut),
-			Check:    unusedReplicasCheck{fleet: p.MeshParams, nominal: p.unusedProbabilities()},
+			Check:    p.unusedReplicasCheck(storm),
 		},
 		k.ImbalanceClaim(StepPushStorm, connmodel.RuleScaleOut, connmodel.RuleImbalancePlateau),
 		k.ReconnectsClaim(StepPushStorm, expectSteadyRate(k.nominal.FinalState(), ", plus the proxies of removed replicas"),
@@ -81,31 +81,20 @@ func replicasPanel() judge.Panel {
 // unusedReplicasCheck checks how many replicas were added and removed without ever getting a
 // connection. A proxy picks a random Ready replica only when its connection expires, so a replica's
 // connection count is Poisson distributed.
-type unusedReplicasCheck struct {
-	fleet MeshParams
-	// nominal holds each new replica's probability of getting no connection, with assumed startup
-	// times.
-	nominal []float64
-}
-
-func (u unusedReplicasCheck) Predicted() string {
-	sum := 0.0
-	for _, chance := range u.nominal {
+func (p *AutoscaledParams) unusedReplicasCheck(storm series.Window) judge.Custom {
+	chances, sum := p.unusedProbabilities(), 0.0
+	for _, chance := range chances {
 		sum += chance
 	}
-	return fmt.Sprintf("%.1f of %d on average", sum, len(u.nominal))
+	return judge.Custom{
+		Text: fmt.Sprintf("%.1f of %d on average", sum, len(chances)), Values: judge.FloatValues(chances...),
+		Window: storm, Judge: p.judgeUnusedReplicas,
+	}
 }
 
-func (u unusedReplicasCheck) Expected() []series.Value { return judge.FloatValues(u.nominal...) }
-
-func (unusedReplicasCheck) Series() []string { return nil }
-
-// Eval checks the replicas that became Ready after the storm began and were removed before the end.
-func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(series.Window{FirstStep: StepPushStorm, LastStep: StepObserveAfterChange})
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", StepObserveAfterChange), nil
-	}
+// judgeUnusedReplicas judges the replicas that became Ready after the storm began and were removed
+// before the end.
+func (p *AutoscaledParams) judgeUnusedReplicas(set *series.Set, in series.Interval) (judge.Finding, error) {
 	if set.ConnectionHistory == nil {
 		return judge.Inconclusivef("the recording has no proxy connections"), nil
 	}
@@ -120,7 +109,7 @@ func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
 		if n == 0 || r.ReadyIntervals[0].From <= in.From || r.ReadyIntervals[n-1].To >= in.To {
 			continue
 		}
-		chances = append(chances, noConnectionBetween(u.fleet, set.ConnectionHistory, r.ReadyIntervals[0].From, r.ReadyIntervals[n-1].To))
+		chances = append(chances, noConnectionBetween(p.MeshParams, set.ConnectionHistory, r.ReadyIntervals[0].From, r.ReadyIntervals[n-1].To))
 		total += landed[r.Name]
 		if landed[r.Name] == 0 {
 			empty++

@@ -87,7 +87,7 @@ func (p *KEDAParams) scalingClaims(in scenario.PredictionInput, growth series.Wi
 		{ID: "trigger", Title: "Trigger value at the end",
 			Sentence: "the value that KEDA reports to the HPA is the result of " + p.query() + " for the grown mesh",
 			Basis:    []string{"pilot/pkg/xds/monitoring.go (1.31): pilot_xds is the number of proxies connected to a replica"},
-			Check:    triggerCheck{p.triggerValue(p.GrowthDuration.AsTimeDuration())}},
+			Check:    triggerCheck(p.triggerValue(p.GrowthDuration.AsTimeDuration()))},
 		active,
 	}
 }
@@ -121,20 +121,22 @@ func triggerDefinition() series.Definition {
 }
 
 // triggerCheck checks the total value that the HPA last read from KEDA.
-type triggerCheck struct{ want float64 }
-
-func (c triggerCheck) Predicted() string {
-	return fmt.Sprintf("%.0f ± %.0f %%", c.want, 100*triggerTolerance)
-}
-func (c triggerCheck) Expected() []series.Value { return judge.RoundToDecimals(0, c.want) }
-func (triggerCheck) Series() []string           { return []string{seriesTrigger, seriesDesired} }
-
-func (c triggerCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(series.Window{FirstStep: StepObserveAfterChange, LastStep: StepObserveAfterChange})
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", StepObserveAfterChange), nil
+func triggerCheck(want float64) judge.Custom {
+	return judge.Custom{
+		Text: formatTrigger(want), Values: judge.RoundToDecimals(0, want), Reads: []string{seriesTrigger, seriesDesired},
+		Window: series.Window{FirstStep: StepObserveAfterChange, LastStep: StepObserveAfterChange},
+		Judge: func(set *series.Set, in series.Interval) (judge.Finding, error) {
+			return judgeTrigger(set, in, want)
+		},
 	}
-	states, err := set.Join(in, c.Series()...)
+}
+
+func formatTrigger(want float64) string {
+	return fmt.Sprintf("%.0f ± %.0f %%", want, 100*triggerTolerance)
+}
+
+func judgeTrigger(set *series.Set, in series.Interval, want float64) (judge.Finding, error) {
+	states, err := set.Join(in, seriesTrigger, seriesDesired)
 	if err != nil {
 		return judge.Finding{}, err
 	}
@@ -145,8 +147,8 @@ func (c triggerCheck) Eval(set *series.Set) (judge.Finding, error) {
 	total := last.Points[0].Value.Num * last.Points[1].Value.Num
 	f := judge.Finding{Status: judge.StatusHeld, Observed: fmt.Sprintf("%.0f", total), Values: judge.RoundToDecimals(0, total),
 		Unit: judge.UnitSeconds, DecidedAt: &last.Since, SampleCount: len(states)} // the value depends on timing
-	if math.Abs(total/c.want-1) > triggerTolerance {
-		f.Status, f.Reason = judge.StatusBroken, fmt.Sprintf("KEDA last reported %.0f; expected %s", total, c.Predicted())
+	if math.Abs(total/want-1) > triggerTolerance {
+		f.Status, f.Reason = judge.StatusBroken, fmt.Sprintf("KEDA last reported %.0f; expected %s", total, formatTrigger(want))
 	}
 	return judge.InconclusiveIfHostSlow(f, set, in), nil
 }

@@ -68,13 +68,16 @@ func (p *Params) claims() []judge.Claim {
 	return []judge.Claim{
 		{ID: "loaded", Title: "Objects loaded", Sentence: "istiod sees every object of the manifests that can affect the mesh",
 			Basis: []string{"the inventory of the manifests, and the API server's responses"},
-			Check: listCheck{predicted: "all", noun: "not loaded", status: judge.Inconclusive, step: upgrades.StepDeploy, list: p.notLoaded}},
+			Check: listCheck{predicted: "all", noun: "not loaded", status: judge.Inconclusive, step: upgrades.StepDeploy,
+				list: p.notLoaded}.check()},
 		{ID: "configured", Title: "Proxies configured", Sentence: "every proxy receives clusters, and every sidecar also receives listeners",
 			Basis: []string{"pilot/pkg/networking/core/cluster.go and listener.go (Istio 1.31)"},
-			Check: listCheck{predicted: "all", noun: "without configuration", status: judge.StatusBroken, step: stepConnect, list: p.unconfigured}},
+			Check: listCheck{predicted: "all", noun: "without configuration", status: judge.StatusBroken, step: stepConnect,
+				list: p.unconfigured}.check()},
 		{ID: "unchanged", Title: "Configuration after unrelated changes",
 			Sentence: "a new namespace, a ConfigMap or an annotation does not change any proxy's configuration", Basis: []string{basisPush},
-			Check: listCheck{predicted: "unchanged", noun: "changed", status: judge.StatusBroken, step: stepConnect, list: p.changedProxies}},
+			Check: listCheck{predicted: "unchanged", noun: "changed", status: judge.StatusBroken, step: stepConnect,
+				list: p.changedProxies}.check()},
 	}
 }
 
@@ -90,11 +93,11 @@ type listCheck struct {
 	list func(*series.Set) (problems []string, examined int)
 }
 
-func (c listCheck) Predicted() string      { return c.predicted }
-func (listCheck) Expected() []series.Value { return judge.IntsToValues(0) }
-func (listCheck) Series() []string         { return nil }
+func (c listCheck) check() judge.Custom {
+	return judge.Custom{Text: c.predicted, Values: judge.IntsToValues(0), Judge: c.judge}
+}
 
-func (c listCheck) Eval(set *series.Set) (judge.Finding, error) {
+func (c listCheck) judge(set *series.Set, _ series.Interval) (judge.Finding, error) {
 	if !hasSucceeded(set, c.step) {
 		return judge.Inconclusivef("the run did not complete step %q", c.step), nil
 	}

@@ -20,27 +20,6 @@ type claimBuilder struct {
 	pods bool
 }
 
-// windowCheck checks a claim by calling eval on the part of a recording between two script steps.
-type windowCheck struct {
-	predicted string
-	want      float64 // the number behind predicted
-	window    series.Window
-	of        []string
-	eval      func(set *series.Set, in series.Interval) (judge.Finding, error)
-}
-
-func (c windowCheck) Predicted() string        { return c.predicted }
-func (c windowCheck) Expected() []series.Value { return judge.FloatValues(c.want) }
-func (c windowCheck) Series() []string         { return c.of }
-
-func (c windowCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(c.window)
-	if !ok {
-		return judge.Inconclusivef("the run did not complete the steps from %q to %q", c.window.FirstStep, c.window.LastStep), nil
-	}
-	return c.eval(set, in)
-}
-
 // checkProcs checks that GOMAXPROCS has the expected value throughout.
 func (k claimBuilder) checkProcs(set *series.Set, in series.Interval) (judge.Finding, error) {
 	s, err := set.Get(procs)

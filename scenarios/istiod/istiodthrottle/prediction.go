@@ -54,7 +54,8 @@ func (k claimBuilder) claims() []judge.Claim {
 	claim := func(id, title, unit, sentence string, basis []string, predicted string, want float64,
 		eval func(set *series.Set, in series.Interval) (judge.Finding, error), w series.Window, of ...string) judge.Claim {
 		return judge.Claim{ID: id, Title: title, Unit: unit, Sentence: sentence, Basis: basis,
-			Check: windowCheck{predicted: predicted, want: want, window: w, of: of, eval: eval}}
+			Check: judge.Custom{Text: predicted, Values: judge.FloatValues(want), Reads: of,
+				Window: w, IncompleteReason: judge.IncompleteStepsReason(w), Judge: eval}}
 	}
 	step := func(name string) series.Window { return series.Window{FirstStep: name, LastStep: name} }
 	all := []string{cpuUse, cpuPeriods, cpuThrottled, cpuLost, cpus}

@@ -17,9 +17,9 @@ const (
 	effectUnknown    = "not told"
 )
 
-// effectsCheck checks that upgrading one control plane component had the predicted effect, such as
+// upgradeEffects judges whether upgrading one control plane component had the predicted effect, such as
 // restarted pods, on each workload of one kind.
-type effectsCheck struct {
+type upgradeEffects struct {
 	componentUpgrade
 	members []InventoryObject
 	// minWatchTime is how long every control plane component must keep running after the upgrade.
@@ -27,10 +27,7 @@ type effectsCheck struct {
 	minWatchTime time.Duration
 }
 
-func (c effectsCheck) Predicted() string        { return formatCounts(c.predictedCounts()) }
-func (c effectsCheck) Expected() []series.Value { return judge.NamedCounts(c.predictedCounts()) }
-
-func (c effectsCheck) predictedCounts() map[string]int {
+func (c upgradeEffects) predictedCounts() map[string]int {
 	n := map[string]int{}
 	for _, m := range c.members {
 		n[string(c.predictEffect(m).Effect)]++
@@ -38,15 +35,16 @@ func (c effectsCheck) predictedCounts() map[string]int {
 	return n
 }
 
-func (c effectsCheck) Series() []string {
-	return []string{seriesPod, seriesSet, seriesRevision, seriesGeneration + " " + c.members[0].Kind}
+func (c upgradeEffects) check() judge.Custom {
+	counts := c.predictedCounts()
+	return judge.Custom{
+		Text: formatCounts(counts), Values: judge.NamedCounts(counts),
+		Reads:  []string{seriesPod, seriesSet, seriesRevision, seriesGeneration + " " + c.members[0].Kind},
+		Window: series.Window{FirstStep: c.step(stepStart), LastStep: c.step(stepWatch)}, Judge: c.judge,
+	}
 }
 
-func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepStart), LastStep: c.step(stepWatch)})
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", c.step(stepWatch)), nil
-	}
+func (c upgradeEffects) judge(set *series.Set, in series.Interval) (judge.Finding, error) {
 	if after, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepWatch), LastStep: c.step(stepWatch)}); ok {
 		if why := judge.LivenessProblem(set, after, c.minWatchTime, ""); why != "" {
 			return judge.Inconclusivef("%s", why), nil

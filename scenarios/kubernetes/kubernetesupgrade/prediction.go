@@ -84,7 +84,7 @@ func (k claimBuilder) claims() []judge.Claim {
 		ID: "loaded", Title: "Manifests accepted",
 		Sentence: "all manifests are readable, and the API server accepts every object",
 		Basis:    []string{"the manifest read errors and the API server's rejections"},
-		Check:    upgrades.ObjectsAcceptedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
+		Check:    upgrades.Loading{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)}.Check(),
 	}}
 	for _, c := range k.changes {
 		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
@@ -98,7 +98,7 @@ func (k claimBuilder) claims() []judge.Claim {
 			out = append(out, judge.Claim{
 				ID: c.step(kind + "s under"), Title: c.step(kind + "s after the upgrade to"),
 				Sentence: "the upgrade has the predicted effect on each object of this kind", Basis: c.basis(members, program),
-				Check: effectsCheck{c, members, k.WatchDuration.AsTimeDuration()},
+				Check: upgradeEffects{c, members, k.WatchDuration.AsTimeDuration()}.check(),
 			})
 		}
 	}
@@ -179,7 +179,7 @@ func (k claimBuilder) notes() []string {
 	for _, c := range k.changes {
 		if c.component == cluster.ControllerManager {
 			out = append(out, fmt.Sprintf("predicted effect of the upgrade to %s on the objects: %s", c.to,
-				effectsCheck{componentUpgrade: c, members: k.Inventory.Objects}.Predicted()))
+				formatCounts(upgradeEffects{componentUpgrade: c, members: k.Inventory.Objects}.predictedCounts())))
 		}
 	}
 	if n := len(k.Inventory.Problems); n > 0 {

@@ -35,8 +35,8 @@ func FormatCounts[Effect ~string](counts map[string]int, order ...Effect) string
 	return strings.Join(out, ", ")
 }
 
-// ObjectsAcceptedCheck checks that every manifest was read and that the API server accepted every object.
-type ObjectsAcceptedCheck struct {
+// Loading is what is known, before a run, about loading the user's manifests.
+type Loading struct {
 	// Problems lists the documents that could not be read.
 	Problems []manifest.Remark
 	// Objects counts the objects under test, and Invalid those that are predicted to be rejected.
@@ -45,24 +45,19 @@ type ObjectsAcceptedCheck struct {
 	Detailed bool
 }
 
-func (c ObjectsAcceptedCheck) Predicted() string {
-	if n := len(c.Problems) + c.Invalid; n > 0 {
-		return fmt.Sprintf("all objects except %d", n)
+// Check checks that every manifest was read and that the API server accepted every object.
+func (c Loading) Check() judge.Custom {
+	text, n := "all objects", len(c.Problems)+c.Invalid
+	if n > 0 {
+		text = fmt.Sprintf("all objects except %d", n)
 	}
-	return "all objects"
+	return judge.Custom{
+		Text: text, Values: judge.IntsToValues(n),
+		Reads: []string{SeriesRejected}, Window: series.Window{FirstStep: StepDeploy, LastStep: StepDeploy}, Judge: c.judge,
+	}
 }
 
-func (c ObjectsAcceptedCheck) Expected() []series.Value {
-	return judge.IntsToValues(len(c.Problems) + c.Invalid)
-}
-
-func (ObjectsAcceptedCheck) Series() []string { return []string{SeriesRejected} }
-
-func (c ObjectsAcceptedCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(series.Window{FirstStep: StepDeploy, LastStep: StepDeploy})
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", StepDeploy), nil
-	}
+func (c Loading) judge(set *series.Set, in series.Interval) (judge.Finding, error) {
 	rejected, err := set.Get(SeriesRejected)
 	if err != nil {
 		return judge.Finding{}, err
