@@ -2,7 +2,10 @@ package findings
 
 import (
 	"cmp"
+	_ "embed"
+	"fmt"
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
 )
@@ -34,18 +37,30 @@ type Rule struct {
 	Explanation, Remedy string
 }
 
+//go:embed rules.md
+var rulesMarkdown string
+
 // Rules lists every rule of "reckon check".
-var Rules = slices.Concat(rolloutRules, manifestRules, []Rule{upgradeRule})
+var Rules = mustParseRules(rulesMarkdown)
 
 // RuleIDUpgrade is the rule ID under which reports show an UpgradeEffect.
 const RuleIDUpgrade = "upgrade"
 
-var upgradeRule = Rule{
-	ID: RuleIDUpgrade, Title: "Upgrading the controller disrupts a Rollout",
-	Explanation: "With --from and --to, Reckon predicts what the new controller does to Rollouts whose manifests are unchanged. " +
-		"The rule reports pods that are replaced and traffic that shifts.",
-	Remedy: "Plan the upgrade as an update of these Rollouts, and test it first with reckon gate. The annotation " +
-		AcceptAnnotation + " does not apply to this rule.",
+// mustParseRules reads the format that rules.md describes. It panics if a rule is malformed, because the
+// text is part of the program.
+func mustParseRules(markdown string) []Rule {
+	sections := strings.Split(strings.ReplaceAll(markdown, "\r\n", "\n"), "\n## ")
+	return lists.Map(sections[1:], func(section string) Rule {
+		paragraphs := lists.Map(strings.Split(strings.TrimSpace(section), "\n\n"), func(paragraph string) string {
+			return strings.ReplaceAll(paragraph, "\n", " ")
+		})
+		id, title, hasTitle := strings.Cut(paragraphs[0], ": ")
+		remedy, hasRemedy := strings.CutPrefix(paragraphs[len(paragraphs)-1], "Remedy: ")
+		if len(paragraphs) != 3 || !hasTitle || !hasRemedy {
+			panic(fmt.Sprintf(`rules.md, %q: expected "## ID: TITLE", an explanation and "Remedy: TEXT", one paragraph each`, id))
+		}
+		return Rule{ID: id, Title: title, Explanation: paragraphs[1], Remedy: remedy}
+	})
 }
 
 // RuleIDs returns the IDs of all rules.
