@@ -1,6 +1,7 @@
 package hpa
 
 import (
+	_ "embed"
 	"maps"
 	"slices"
 
@@ -40,11 +41,6 @@ const (
 	RuleOutsideBounds               Rule = "outside"  // a size outside the bounds is corrected without reading metrics
 )
 
-const (
-	calculatorGo = "pkg/controller/podautoscaler/replica_calculator.go"
-	horizontalGo = "pkg/controller/podautoscaler/horizontal.go"
-)
-
 // tags holds the Kubernetes releases that the line numbers in ruleSources refer to. groupStarts
 // holds the first release of every group but the oldest.
 var (
@@ -52,34 +48,11 @@ var (
 	groupStarts = []string{"v1.33.0", "v1.34.0", "v1.35.0", "v1.36.0", "v1.37.0"}
 )
 
-// ruleSources holds each rule's upstream file, and its line number in each release in tags.
-var ruleSources = map[Rule]sourceref.Locations{
-	RuleStartFromSpecReplicas:   sourceref.NewLocations(horizontalGo, "", 307, 310, 311, 321, 321, 386),
-	RuleScalingActive:           sourceref.NewLocations(horizontalGo, "", 344, 347, 348, 358, 358, 423),
-	RuleIgnoreDeletedPods:       sourceref.NewLocations(calculatorGo, "", 383, 395, 414, 427, 427, 427),
-	RuleUnreadyPodsCount:        sourceref.NewLocations(calculatorGo, "", 419, 431, 450, 463, 463, 463),
-	RuleTolerance:               sourceref.NewLocations(calculatorGo, "", 204, 216, 219, 219, 219, 219),
-	RuleUsageRatioTimesPodCount: sourceref.NewLocations(calculatorGo, "", 208, 220, 223, 223, 223, 223),
-	RuleMissingMetrics:          sourceref.NewLocations(calculatorGo, "", 213, 225, 228, 228, 228, 228),
-	RuleKeepScaleDirection:      sourceref.NewLocations(calculatorGo, "", 242, 254, 257, 257, 257, 257),
-	RuleStabilizationWindow:     sourceref.NewLocations(horizontalGo, "", 931, 929, 972, 989, 1044, 1095),
-	RuleReplicaLimits:           sourceref.NewLocations(horizontalGo, "", 1236, 1234, 1277, 1294, 1349, 1400),
-	RuleWriteStatusOnChange:     sourceref.NewLocations(horizontalGo, "", 1380, 1378, 1421, 1438, 1493, 1548),
-	RuleSyncPeriod:              sourceref.NewLocations(horizontalGo, "", 287, 290, 291, 301, 301, 366),
-	RuleStartFromStatusReplicas: sourceref.NewLocations(calculatorGo, "", 368, 380, 388, 401, 401, 401),
-	RuleExternalMetricReplicas:  sourceref.NewLocations(calculatorGo, "", 372, 384, 392, 405, 405, 405),
-	RuleHighestMetricWins:       sourceref.NewLocations(horizontalGo, "", 326, 329, 330, 340, 340, 405),
+//go:embed sources.tsv
+var sourcesTSV string
 
-	RuleValueTimesReadyPods:         sourceref.NewLocations(calculatorGo, "", 278, 290, 293, 294, 294, 294),
-	RuleObjectMetricReplicas:        sourceref.NewLocations(calculatorGo, "", 299, 311, 314, 321, 321, 321),
-	RuleCPUOfUnreadyPods:            sourceref.NewLocations(calculatorGo, "", 399, 411, 430, 443, 443, 443),
-	RuleUtilizationNeedsRequests:    sourceref.NewLocations(calculatorGo, "", 440, 452, 517, 529, 529, 529),
-	RuleFailedMetricBlocksScaleDown: sourceref.NewLocations(horizontalGo, "", 340, 343, 344, 354, 354, 419),
-	RuleBehaviorWindow:              sourceref.NewLocations(horizontalGo, "", 1093, 1091, 1134, 1151, 1206, 1257),
-	RuleBehaviorPolicies:            sourceref.NewLocations(horizontalGo, "", 1153, 1151, 1194, 1211, 1266, 1317),
-	RuleDisabledAtZero:              sourceref.NewLocations(horizontalGo, "", 821, 818, 835, 845, 869, 920),
-	RuleOutsideBounds:               sourceref.NewLocations(horizontalGo, "", 822, 819, 836, 846, 874, 925),
-}
+// ruleSources holds each rule's upstream file, and its line number in each release in tags.
+var ruleSources = sourceref.MustParse[Rule](sourcesTSV)
 
 // AllRules lists the rules.
 func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
@@ -99,5 +72,5 @@ func (r ReleaseRules) ReleaseTag() string { return tags[r.at] }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r ReleaseRules) Basis(rule Rule) string {
-	return ruleSources[rule].ForRelease(r.at, r.ReleaseTag()).String()
+	return ruleSources[rule][r.ReleaseTag()].String()
 }

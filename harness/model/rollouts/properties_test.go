@@ -296,10 +296,10 @@ func TestVersion180HasNoStableGuard(t *testing.T) {
 
 // Every branch and rule of a group has a source line.
 func TestEveryRuleIsRead(t *testing.T) {
-	for rule, place := range ruleSources {
+	for rule := range ruleSources {
 		for _, l := range releaseLines {
 			if l.group.Basis(rule).ReleaseTag != l.tag {
-				t.Errorf("places/%s.txt: %s is not read: %s, %s", l.tag, rule, place.source, place.note)
+				t.Errorf("sources.tsv has no line number of %s in %s", rule, l.tag)
 			}
 		}
 	}

@@ -21,8 +21,8 @@ const (
 )
 
 // releaseLine describes one group of Argo Rollouts releases and how it differs from the previous
-// group. After you append one to releaseLines, TestEveryRuleIsRead lists the rules that are missing
-// from places/TAG.txt.
+// group. After you append one to releaseLines, TestEveryRuleIsRead fails until sources.tsv has a
+// column for its tag.
 type releaseLine struct {
 	group ReleaseGroup
 	// first is the oldest release. tag is the release that the rules' line numbers refer to.

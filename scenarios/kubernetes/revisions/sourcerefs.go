@@ -1,10 +1,11 @@
 package revisions
 
 import (
-	"fmt"
+	_ "embed"
 	"slices"
 
 	"reckon.dev/reckon/harness/model/deployment"
+	"reckon.dev/reckon/harness/model/sourceref"
 )
 
 // source identifies a location in the Kubernetes source that the Deployment model does not cover.
@@ -34,44 +35,14 @@ const (
 	past         source = "past"         // the old revision is saved in an annotation
 )
 
-const (
-	references = "pkg/controller/controller_ref_manager.go"
-	replicaSet = "pkg/controller/replicaset/replica_set.go"
-	deployer   = "pkg/controller/deployment/"
-	collector  = "pkg/controller/garbagecollector/garbagecollector.go"
-	graph      = "pkg/controller/garbagecollector/graph_builder.go"
-	store      = "staging/src/k8s.io/apiserver/pkg/registry/generic/registry/store.go"
-)
-
 // tags lists the Kubernetes releases that the four line numbers of each source location refer to,
 // in the order of deployment.Groups.
 var tags = [4]string{"v1.33.4", "v1.34.2", "v1.36.3", "v1.37.2"}
 
-var sourceLocations = map[source]struct {
-	file  string
-	lines [4]int
-}{
-	release:      {references, [4]int{88, 88, 88, 88}},
-	ignore:       {references, [4]int{102, 102, 102, 102}},
-	adoption:     {references, [4]int{117, 117, 117, 117}},
-	manage:       {replicaSet, [4]int{572, 597, 650, 650}},
-	victims:      {replicaSet, [4]int{632, 657, 710, 710}},
-	counted:      {replicaSet, [4]int{732, 758, 824, 824}},
-	unmanaged:    {replicaSet, [4]int{728, 752, 818, 818}},
-	statusOnly:   {deployer + "deployment_controller.go", [4]int{644, 644, 643, 618}},
-	finalizers:   {store, [4]int{973, 976, 984, 1048}},
-	unfinished:   {store, [4]int{590, 590, 598, 658}},
-	dependents:   {graph, [4]int{843, 843, 867, 867}},
-	collected:    {collector, [4]int{625, 625, 635, 635}},
-	waiting:      {collector, [4]int{591, 591, 596, 596}},
-	blocking:     {collector, [4]int{651, 651, 666, 666}},
-	orphaning:    {collector, [4]int{748, 748, 763, 763}},
-	orphaned:     {collector, [4]int{754, 754, 769, 769}},
-	oldOnly:      {deployer + "sync.go", [4]int{447, 453, 452, 451}},
-	afterRollout: {deployer + "rolling.go", [4]int{58, 58, 58, 58}},
-	byRevision:   {deployer + "util/deployment_util.go", [4]int{964, 964, 964, 959}},
-	past:         {deployer + "util/deployment_util.go", [4]int{271, 271, 271, 271}},
-}
+//go:embed sources.tsv
+var sourcesTSV string
+
+var sourceLocations = sourceref.MustParse[source](sourcesTSV)
 
 // sources formats Kubernetes source locations as "file:line (tag)", for the given range of
 // releases.
@@ -82,7 +53,7 @@ func sources(group deployment.ReleaseGroup, of ...source) []string {
 	}
 	var out []string
 	for _, s := range of {
-		out = append(out, fmt.Sprintf("%s:%d (%s)", sourceLocations[s].file, sourceLocations[s].lines[i], tags[i]))
+		out = append(out, sourceLocations[s][tags[i]].String())
 	}
 	return out
 }
