@@ -36,7 +36,3 @@ func (c Custom) Eval(set *series.Set) (Finding, error) {
 	}
 	return Inconclusivef("the run ended before step %q finished", c.Window.LastStep), nil
 }
-
-// IncompleteStepsReason returns the reason that this package's own checks give if a run did not
-// complete w. It names both ends of the window.
-func IncompleteStepsReason(w series.Window) string { return windowNotReached(w).Reason }

@@ -22,7 +22,7 @@ func TestCustomJudgesOnlyACompletedWindow(t *testing.T) {
 		"no window":     {judge.Custom{}, judge.StatusBroken, "0s to 9s"},
 		"completed":     {judge.Custom{Window: series.Window{FirstStep: "a", LastStep: "a"}}, judge.StatusBroken, "1s to 2s"},
 		"not completed": {judge.Custom{Window: unfinished}, judge.Inconclusive, `the run ended before step "b" finished`},
-		"its own reason": {judge.Custom{Window: unfinished, IncompleteReason: judge.IncompleteStepsReason(unfinished)},
+		"its own reason": {judge.Custom{Window: unfinished, IncompleteReason: judge.WindowNotReached(unfinished).Reason},
 			judge.Inconclusive, `the run did not complete the steps from "a" to "b"`},
 	} {
 		c.check.Judge = func(_ *series.Set, in series.Interval) (judge.Finding, error) {

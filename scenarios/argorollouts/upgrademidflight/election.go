@@ -95,7 +95,7 @@ func markBroken(f judge.Finding, p series.Point, format string, args ...any) jud
 func leaderOrderCheck(w series.Window) judge.Custom {
 	return judge.Custom{
 		Text: "1 → 2", Values: leaderOrder(), Reads: []string{seriesHolder, seriesIdentity(1), seriesIdentity(2)},
-		Window: w, IncompleteReason: judge.IncompleteStepsReason(w), Judge: judgeLeaderOrder,
+		Window: w, IncompleteReason: judge.WindowNotReached(w).Reason, Judge: judgeLeaderOrder,
 	}
 }
 
@@ -190,7 +190,7 @@ func (k upgradePredictor) leaderWritesCheck() judge.Custom {
 	w := k.DrillWindow()
 	return judge.Custom{
 		Text: "all by the leader", Reads: []string{seriesWrote(1), seriesWrote(2), seriesLeads(1), seriesLeads(2)},
-		Window: w, IncompleteReason: judge.IncompleteStepsReason(w), Judge: k.judgeLeaderWrites,
+		Window: w, IncompleteReason: judge.WindowNotReached(w).Reason, Judge: k.judgeLeaderWrites,
 	}
 }
 
@@ -198,7 +198,7 @@ func (k upgradePredictor) judgeLeaderWrites(set *series.Set, in series.Interval)
 	var writes []series.Value
 	end := set.Step(k.p.stepEnd())
 	if end == nil || !end.Ended {
-		return judge.Inconclusivef("%s", judge.IncompleteStepsReason(k.DrillWindow())), nil
+		return judge.WindowNotReached(k.DrillWindow()), nil
 	}
 	total, texts := 0, []string{}
 	for _, n := range processes {

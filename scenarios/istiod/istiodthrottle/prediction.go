@@ -55,7 +55,7 @@ func (k claimBuilder) claims() []judge.Claim {
 		eval func(set *series.Set, in series.Interval) (judge.Finding, error), w series.Window, of ...string) judge.Claim {
 		return judge.Claim{ID: id, Title: title, Unit: unit, Sentence: sentence, Basis: basis,
 			Check: judge.Custom{Text: predicted, Values: judge.FloatValues(want), Reads: of,
-				Window: w, IncompleteReason: judge.IncompleteStepsReason(w), Judge: eval}}
+				Window: w, IncompleteReason: judge.WindowNotReached(w).Reason, Judge: eval}}
 	}
 	step := func(name string) series.Window { return series.Window{FirstStep: name, LastStep: name} }
 	all := []string{cpuUse, cpuPeriods, cpuThrottled, cpuLost, cpus}
