@@ -1,17 +1,18 @@
 package rolloutspec
 
 import (
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // ReadObjects reads a Rollout and the objects that are deployed with it, for an apply move. It does not
 // validate the Rollout, because the run shows how the API server and the controller treat it.
 func ReadObjects(reference, dir string) (*userobjects.Set, error) {
-	f, ro, _, err := findRollout(reference, dir)
+	found, err := render.LoadWorkload("Rollout", reference, dir)
 	if err != nil {
 		return nil, err
 	}
-	return CollectObjects(f, ro), nil
+	return CollectObjects(found.Manifests, found.Object), nil
 }
 
 // IsPaused reports whether the manifest that a run applies sets spec.paused. s may be nil.

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"reckon.dev/reckon/harness/manifest/render"
 )
 
 func TestStepsAreStoredWithoutCredentials(t *testing.T) {
@@ -25,11 +27,11 @@ func TestStepsAreStoredWithoutCredentials(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "web.yaml"), []byte("# A Rollout\n"+text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		f, ro, _, err := findRollout("web.yaml", dir)
+		found, err := render.LoadWorkload("Rollout", "web.yaml", dir)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, stored := range []any{withoutCredentials(ro).Object, CollectObjects(f, ro)} {
+		for _, stored := range []any{withoutCredentials(found.Object).Object, CollectObjects(found.Manifests, found.Object)} {
 			if got, _ := json.Marshal(stored); strings.Contains(string(got), c.value) != c.kept {
 				t.Errorf("%s: stored as %s", c.step, got)
 			}

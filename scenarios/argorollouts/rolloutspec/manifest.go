@@ -177,10 +177,11 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 		return nil
 	}
 	dir, _ := given(ManifestParam)
-	f, ro, notes, err := findRollout(holder.Source().File, dir)
+	found, err := render.LoadWorkload("Rollout", holder.Source().File, dir)
 	if err != nil {
 		return scenario.NewFieldError(ManifestParam, "%v", err)
 	}
+	f, ro := found.Manifests, found.Object
 	if s := f.AutoscalerFor(ro); s != nil && s.MaxReplicas < 1 {
 		return scenario.NewFieldError(ManifestParam, "%s: %s: %s: expected a number of at least 1", s.Location(), s.Object, s.MaxField)
 	}
@@ -191,7 +192,7 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	// Rollout.
 	companions := lists.Filter(f.AutoscalersAndPDBs, func(o manifest.Object) bool { return o.RenderingID == ro.RenderingID })
 	read := holder.Source().UserRollout
-	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(companions...), notes)
+	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(companions...), found.Notes)
 	return nil
 }
 
@@ -257,31 +258,6 @@ func WithManifestLocation(params any, err error) error {
 		return scenario.NewFieldError(ManifestParam, "%s in %s: %s%s: %s", s.Name, s.Location, location, rest, bad.Msg)
 	}
 	return err
-}
-
-// findRollout reads a render.WorkloadReference. It returns the manifests, the selected Rollout, and
-// notes about input that was not used.
-func findRollout(reference, dir string) (f *manifest.Set, ro manifest.Object, notes []string, err error) {
-	ref, err := render.ParseWorkloadReference(reference, dir)
-	if err != nil {
-		return nil, ro, nil, err
-	}
-	if f, err = ref.Render(); err != nil {
-		return nil, ro, nil, err
-	} else if f != nil {
-		if ro, err = ref.SelectRendered(f, "Rollout"); err != nil {
-			return nil, ro, nil, err
-		}
-		return f, ro, render.UnrenderedNotes(f, ro), nil
-	}
-	if f, err = manifest.Read(ref.Paths[0], ""); err != nil {
-		return nil, ro, nil, fmt.Errorf("%s: %w", ref.Paths[0], err)
-	}
-	if ro, err = ref.Select(f.Rollouts, "Rollout"); err != nil {
-		return nil, ro, nil, err
-	}
-	notes, err = manifest.TriageProblems(f.Problems)
-	return f, ro, notes, err
 }
 
 // ParsedRollout is a validated Rollout that can fill the parameters of any number of scenarios.

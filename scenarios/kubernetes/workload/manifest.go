@@ -203,48 +203,20 @@ func (m *Manifest) FormatValue(param string) string {
 	return strings.Trim(string(raw), `"`)
 }
 
-// findWorkload reads the workload that a render.WorkloadReference names.
+// findWorkload reads the values of the workload that a render.WorkloadReference names.
 func findWorkload(kind, reference, dir string) (*Manifest, error) {
-	ref, err := render.ParseWorkloadReference(reference, dir)
+	found, err := render.LoadWorkload(kind, reference, dir)
 	if err != nil {
 		return nil, err
 	}
-	rendered, err := ref.Render()
-	if err != nil {
-		return nil, err
-	} else if rendered != nil {
-		o, err := ref.SelectRendered(rendered, kind)
-		if err != nil {
-			return nil, err
-		}
-		return readWithNotes(rendered, o, rendered.PodTemplate(o), rendered.AutoscalerAndPDBsOf(o), render.UnrenderedNotes(rendered, o))
-	}
-	all, err := manifest.ReadWorkloads(ref.Paths[0], "")
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", ref.Paths[0], err)
-	}
-	notes, err := manifest.TriageProblems(all.Problems)
+	m, err := ReadWorkload(found.Object, found.PodTemplate, found.Neighbors)
 	if err != nil {
 		return nil, err
 	}
-	o, err := ref.Select(all.Objects, kind)
-	if err != nil {
-		return nil, err
-	}
-	return readWithNotes(all.Set(), o, manifest.MapAt(o.Object, "spec", "template"), append(all.Objects, all.ScaledObjects...), notes)
-}
-
-// readWithNotes calls ReadWorkload, and adds notes and the warnings about unknown fields.
-func readWithNotes(manifests *manifest.Set, o manifest.Object, template map[string]any, others []manifest.Object,
-	notes []string) (*Manifest, error) {
-	m, err := ReadWorkload(o, template, others)
-	if err != nil {
-		return nil, err
-	}
-	m.manifests = manifests
+	m.manifests = found.Manifests
 	// A misspelled field may be the reason why an autoscaler or a PDB does not match the workload.
 	companions := slices.DeleteFunc(slices.Clone(m.objects), func(o manifest.Object) bool { return !manifest.IsAutoscalerOrPDB(o) })
-	m.Notes = slices.Concat(m.Notes, manifest.FormatFieldWarnings(m.object), manifest.FormatFieldWarnings(companions...), notes)
+	m.Notes = slices.Concat(m.Notes, manifest.FormatFieldWarnings(m.object), manifest.FormatFieldWarnings(companions...), found.Notes)
 	return m, nil
 }
 

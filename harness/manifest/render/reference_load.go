@@ -1,0 +1,85 @@
+package render
+
+import (
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// A LoadedWorkload is the workload that a WorkloadReference names.
+type LoadedWorkload struct {
+	Object manifest.Object
+	// Manifests holds everything that was read.
+	Manifests *manifest.Set
+	// PodTemplate and Neighbors, which include the workload's autoscaler and PodDisruptionBudgets, are
+	// set unless the kind "Rollout" was requested. For that kind, look them up in Manifests.
+	PodTemplate map[string]any
+	Neighbors   []manifest.Object
+	// Notes describes input that was not used.
+	Notes []string
+}
+
+// LoadWorkload reads the workload of a kind that a reference names; the reference may name another kind.
+// Relative paths in it are resolved against dir.
+func LoadWorkload(kind, reference, dir string) (*LoadedWorkload, error) {
+	ref, err := ParseWorkloadReference(reference, dir)
+	if err != nil {
+		return nil, err
+	}
+	rendered, err := ref.Render()
+	switch {
+	case err != nil:
+		return nil, err
+	case rendered != nil:
+		return ref.loadRendered(rendered, kind)
+	case kind == "Rollout":
+		return ref.loadPlainRollout()
+	}
+	return ref.loadPlainBuiltIn(kind)
+}
+
+func (r WorkloadReference) loadRendered(set *manifest.Set, kind string) (*LoadedWorkload, error) {
+	o, err := r.SelectRendered(set, kind)
+	if err != nil {
+		return nil, err
+	}
+	out := &LoadedWorkload{Object: o, Manifests: set, Notes: UnrenderedNotes(set, o)}
+	if kind != "Rollout" {
+		out.PodTemplate, out.Neighbors = set.PodTemplate(o), set.AutoscalerAndPDBsOf(o)
+	}
+	return out, nil
+}
+
+func (r WorkloadReference) loadPlainRollout() (*LoadedWorkload, error) {
+	set, err := manifest.Read(r.Paths[0], "")
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", r.Paths[0], err)
+	}
+	o, err := r.Select(set.Rollouts, "Rollout")
+	if err != nil {
+		return nil, err
+	}
+	notes, err := manifest.TriageProblems(set.Problems)
+	if err != nil {
+		return nil, err
+	}
+	return &LoadedWorkload{Object: o, Manifests: set, Notes: notes}, nil
+}
+
+func (r WorkloadReference) loadPlainBuiltIn(kind string) (*LoadedWorkload, error) {
+	all, err := manifest.ReadWorkloads(r.Paths[0], "")
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", r.Paths[0], err)
+	}
+	notes, err := manifest.TriageProblems(all.Problems)
+	if err != nil {
+		return nil, err
+	}
+	o, err := r.Select(all.Objects, kind)
+	if err != nil {
+		return nil, err
+	}
+	return &LoadedWorkload{Object: o, Manifests: all.Set(), Notes: notes,
+		PodTemplate: manifest.MapAt(o.Object, "spec", "template"), Neighbors: slices.Concat(all.Objects, all.ScaledObjects)}, nil
+}
