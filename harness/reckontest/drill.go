@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/e2e-framework/support"
@@ -155,7 +154,7 @@ func (d Drill) open(ctx context.Context, log io.Writer) (*session, error) {
 	}
 	s.engine.ProviderFor = func(plan.Cell, engine.Artifacts) (cluster.Provider, error) { return s.borrowed, nil }
 	s.engine.OnProgress = func(p engine.Progress) {
-		if !strings.HasPrefix(p.Text, "starting a cluster") && p.Text != "removing the cluster" { // neither happens
+		if !p.StartsOrRemovesCluster { // neither happens
 			m.printer.PrintRunStep(p)
 		}
 	}

@@ -119,7 +119,7 @@ func (c *clusterPool) release(s *sharedCluster, retire bool) {
 
 // runFinished counts one run of the cell as finished and removes the clusters that no remaining run
 // needs. If a removal fails, it is retried when the pool is closed.
-func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, logf func(format string, args ...any)) {
+func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, announceRemoval func()) error {
 	c.mu.Lock()
 	if i := slices.IndexFunc(c.pending, func(e plan.Cell) bool { return e.Name == cell.Name }); i >= 0 {
 		c.pending[i].Repetitions--
@@ -129,16 +129,13 @@ func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, logf func
 	}
 	announced := c.announced
 	c.mu.Unlock()
-	err := c.sweep(ctx, func(s *sharedCluster) bool {
+	return c.sweep(ctx, func(s *sharedCluster) bool {
 		gone := s.retired || announced && !c.needed(s)
 		if gone && s.cluster != nil {
-			logf("removing the cluster")
+			announceRemoval()
 		}
 		return gone
 	})
-	if err != nil {
-		logf("removing the cluster failed and will be retried: %v", err)
-	}
 }
 
 // needed reports whether a pending run can use the cluster.

@@ -69,6 +69,8 @@ type Progress struct {
 	Text       string
 	// WaitsForUser reports that the run does not continue until the user acts on Text.
 	WaitsForUser bool
+	// StartsOrRemovesCluster reports that Text announces the start or the removal of a cluster.
+	StartsOrRemovesCluster bool
 }
 
 // ErrInvalidRun marks a failure of the test environment, as opposed to the component under test.
@@ -106,7 +108,9 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 		seed: int64(rand.Uint32()), on: cluster.CapabilitiesOf(cell.Provider)}
 	r.runtime = r.newRuntime()
 	err = r.runOnCluster(ctx)
-	e.clusters.runFinished(context.WithoutCancel(ctx), cell, r.progressf)
+	if err := e.clusters.runFinished(context.WithoutCancel(ctx), cell, r.announceRemoval); err != nil {
+		r.progressf("removing the cluster failed and will be retried: %v", err)
+	}
 	out := &RunResult{Dir: dir, Namespace: r.namespace, CleanupErr: cleanupOf(err)}
 	switch {
 	case r.aborted != nil:
@@ -210,6 +214,13 @@ func (r *run) progressf(format string, args ...any) {
 	r.engine.OnProgress(Progress{Cell: r.cell.Name, Repetition: r.repetition, Text: fmt.Sprintf(format, args...)})
 }
 
+// announceCluster reports that a cluster is about to be started or removed.
+func (r *run) announceCluster(text string) {
+	r.engine.OnProgress(Progress{Cell: r.cell.Name, Repetition: r.repetition, Text: text, StartsOrRemovesCluster: true})
+}
+
+func (r *run) announceRemoval() { r.announceCluster("removing the cluster") }
+
 // runOnCluster acquires a cluster, runs and records the scenario on it, and releases the cluster.
 func (r *run) runOnCluster(ctx context.Context) (err error) {
 	r.base = r.engine.Clock.Now()
@@ -235,7 +246,7 @@ func (r *run) runOnCluster(ctx context.Context) (err error) {
 // chooses the run's namespace.
 func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluster, error) {
 	up := func(ctx context.Context) (cluster.Cluster, error) {
-		r.progressf("starting a cluster with Kubernetes %s", r.cell.Versions[scenario.Kubernetes])
+		r.announceCluster("starting a cluster with Kubernetes " + r.cell.Versions[scenario.Kubernetes])
 		c, err := provider.Up(ctx, cluster.Options{Nodes: r.cell.Nodes, Labels: map[string]string{"run": string(r.dir)},
 			NodeMonitoring: r.cell.NodeMonitoring, MinimalControllers: r.scenario.MinimalControllers,
 			StartFailureLogDir: r.dir.FilePath(LogDir)})
@@ -293,7 +304,7 @@ func (r *run) releaseCluster(ctx context.Context) error {
 		r.engine.clusters.release(r.lease, !r.cleanSharedCluster(ctx))
 		return logs
 	}
-	r.progressf("removing the cluster")
+	r.announceRemoval()
 	return errors.Join(logs, down(context.Background(), r.cluster))
 }
 
