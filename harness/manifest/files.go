@@ -341,7 +341,8 @@ func (r *reader) unreadable(name string, err error) {
 
 // UnreadableFile returns the Problem for a file that could not be read.
 func UnreadableFile(name string, err error) Problem {
-	return Problem{Remark: Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}, Kind: ProblemUnreadable}
+	return Problem{Remark: Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}, Kind: ProblemUnreadable,
+		readError: fmt.Sprint(err)}
 }
 
 // normalizeText converts a file to UTF-8 with LF line endings and no byte order mark. Editors and

@@ -19,6 +19,8 @@ type Problem struct {
 	IsObject bool
 	// digest is the hash of the document, if it was read.
 	digest string
+	// readError is why the file could not be read, for ProblemUnreadable.
+	readError string
 	// isUnidentified becomes Input.IsUnidentified.
 	isUnidentified bool
 }

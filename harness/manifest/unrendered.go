@@ -25,6 +25,12 @@ type UnrenderedSource struct {
 	Chart string
 	// Namespace is where the source is deployed, or "" if that is unknown.
 	Namespace string
+	// FailedBuildDir is the directory of a kustomization that may deploy a workload and cannot be built.
+	// It is empty for other sources, and if an Application or a Flux object declares the build.
+	FailedBuildDir string
+	// MayHideOtherKinds is set for a chart or kustomization that deploys no workload and fails to
+	// render. It has RiskNone, but its objects may configure a mesh.
+	MayHideOtherKinds bool
 	// Digest changes when the repository's part of the source changes. It does not depend on file names.
 	Digest string
 }
@@ -72,7 +78,7 @@ func unrenderedSources(problems []Problem) []UnrenderedSource {
 			u.Cause, u.Remedy = "the manifest is not valid", "Fix or remove the document."
 		case ProblemUnreadable:
 			u.Cause, u.Remedy = "the file cannot be read", "Make the file readable, or check only the directories that you deploy."
-			u.Detail = strings.TrimPrefix(u.Detail, "cannot be read: ")
+			u.Detail = p.readError
 		case ProblemTemplate:
 			u.Cause, u.Remedy = "the file is a template outside a Helm chart", "Render it and pipe the output to: reckon check -"
 			u.Risk = RiskExternal

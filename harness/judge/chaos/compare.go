@@ -171,7 +171,7 @@ func endsInSteadyState(undisturbed []Run, i int) bool {
 	if i == len(script)-1 {
 		return true
 	}
-	return !strings.Contains(script[i].text, " until ") && !strings.HasSuffix(script[i+1].text, " at once") &&
+	return !script[i].endsAtWeight && !script[i+1].startsAtOnce &&
 		!slices.ContainsFunc(undisturbed, func(r Run) bool { return r.moves[i].isUnsettled() })
 }
 

@@ -39,6 +39,10 @@ type Run struct {
 type move struct {
 	number int
 	text   string
+	// endsAtWeight is set if the script continues at a canary weight, before the move has finished.
+	endsAtWeight bool
+	// startsAtOnce is set if the script did not wait for the previous move to settle.
+	startsAtOnce bool
 	// state holds the objects just before the next move, or at the end of the script.
 	state state
 	// reconvergence is nil if the move was not measured.
@@ -54,8 +58,26 @@ func (m move) seconds() *float64 {
 	return m.reconvergence.Seconds
 }
 
-// moveStep matches the name of a recorded step that is a move, such as "2: abort".
-var moveStep = regexp.MustCompile(`^(\d+):? (.+)$`)
+// Stored format: recordings describe a move only by the name of its step, such as "2: abort at once".
+// parseMove reads these parts of the name, so they must not change.
+const (
+	storedUntil  = " until "
+	storedAtOnce = " at once"
+)
+
+var storedMoveStep = regexp.MustCompile(`^(\d+):? (.+)$`)
+
+// parseMove reads the name of a recorded step. It reports false if the step is not a move.
+func parseMove(stepName string) (move, bool) {
+	match := storedMoveStep.FindStringSubmatch(stepName)
+	if match == nil {
+		return move{}, false
+	}
+	number, _ := strconv.Atoi(match[1])
+	text := match[2]
+	return move{number: number, text: text,
+		endsAtWeight: strings.Contains(text, storedUntil), startsAtOnce: strings.HasSuffix(text, storedAtOnce)}, true
+}
 
 // ReadRun reads a recording whose verdict is v.
 func ReadRun(recorded io.Reader, v judge.Verdict) (Run, error) {
@@ -120,12 +142,10 @@ func (p *replay) addStep(step *recording.StepEvent) {
 	if len(p.moves) > 0 {
 		p.snapshots[len(p.moves)-1] = maps.Clone(p.current)
 	}
-	match := moveStep.FindStringSubmatch(step.Name)
-	if match == nil || step.Phase != "begin" {
+	m, isMove := parseMove(step.Name)
+	if !isMove || step.Phase != "begin" {
 		return
 	}
-	m := move{text: match[2]}
-	m.number, _ = strconv.Atoi(match[1])
 	if m.number == 1 && m.text == ProxyMove {
 		p.skippedMoves = 1
 		return

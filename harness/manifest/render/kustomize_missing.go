@@ -147,7 +147,11 @@ func (o *overlay) failedSource() manifest.UnrenderedSource {
 	case o.loadError() == nil && invalid == nil && slices.ContainsFunc(o.missing(), func(p *missingPart) bool { return p.changesOthers }):
 		why = causeIncompleteBuild
 	}
-	return why.at(location, name, detail, digestOfTexts(texts))
+	out := why.at(location, name, detail, digestOfTexts(texts))
+	if why == causeBuildFailed && o.request.declaredBy == nil {
+		out.FailedBuildDir = o.root.dir
+	}
+	return out
 }
 
 // invalidManifest returns the first problem among the resources of a build, or nil. It has the line,

@@ -50,12 +50,11 @@ func ReadMesh(ctx context.Context, paths []string, o Options) (*Mesh, error) {
 
 // MeshOf returns the mesh of parsed manifests.
 func MeshOf(found *manifest.ParseResult) *Mesh {
-	withoutWorkloads := []string{causeUnrelatedChart.text, causeUnrelatedInvalidChart.text, causeUnrelatedBuild.text}
 	return &Mesh{
 		Objects:  found.Objects,
 		Problems: lists.Filter(found.Problems, func(p manifest.Problem) bool { return p.MayHideWorkload() || p.MentionsMesh }),
 		Unrendered: lists.Filter(found.Unrendered, func(u manifest.UnrenderedSource) bool {
-			return u.Risk != manifest.RiskNone || slices.Contains(withoutWorkloads, u.Cause)
+			return u.Risk != manifest.RiskNone || u.MayHideOtherKinds
 		}),
 	}
 }

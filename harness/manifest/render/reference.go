@@ -161,11 +161,10 @@ func (r WorkloadReference) Render() (*manifest.Set, error) {
 
 // isFailedBuildOf reports whether a source is the kustomization in dir, and cannot be built.
 func isFailedBuildOf(u manifest.UnrenderedSource, dir string) bool {
-	root, ok := strings.CutPrefix(u.Name, "kustomization ")
-	if !ok || u.Cause != causeBuildFailed.text {
+	if u.FailedBuildDir == "" {
 		return false
 	}
-	a, errA := os.Stat(root)
+	a, errA := os.Stat(u.FailedBuildDir)
 	b, errB := os.Stat(dir)
 	return errA == nil && errB == nil && os.SameFile(a, b)
 }

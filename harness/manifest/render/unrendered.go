@@ -48,7 +48,11 @@ var (
 // at returns an unrendered source with this cause. Its digest covers the given content.
 func (c cause) at(location, name, detail string, content ...any) manifest.UnrenderedSource {
 	return manifest.UnrenderedSource{Location: location, Name: name, Cause: c.text, Detail: detail, Remedy: c.remedy, Risk: c.risk,
-		Digest: manifest.DigestOf(c.text, content)}
+		MayHideOtherKinds: c.isFailureWithoutWorkloads(), Digest: manifest.DigestOf(c.text, content)}
+}
+
+func (c cause) isFailureWithoutWorkloads() bool {
+	return c == causeUnrelatedChart || c == causeUnrelatedInvalidChart || c == causeUnrelatedBuild
 }
 
 // report records a source that is not rendered.

@@ -268,10 +268,18 @@ func (s *rule) violations(p judge.Prediction, replicas int) []findings.Violation
 		if i < 0 {
 			continue
 		}
-		values := strings.Split(p.Claims[i].Check.Predicted(), " → ")
-		if last := values[len(values)-1]; last != expandSizes(end.Value, replicas) {
+		if last := predictedFinalValue(p.Claims[i].Check); last != expandSizes(end.Value, replicas) {
 			out = append(out, findings.Violation{BadOutcome: end.FailureText, OutcomeClaim: fmt.Sprintf("%s is %s", end.ClaimID, last)})
 		}
 	}
 	return out
+}
+
+// predictedFinalValue returns the last value that a check of a sequence or of a final value expects.
+func predictedFinalValue(c judge.Check) string {
+	values, _ := judge.ExpectedValues(c)
+	if len(values) == 0 {
+		return "(nothing)"
+	}
+	return values[len(values)-1].String()
 }

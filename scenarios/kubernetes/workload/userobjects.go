@@ -146,7 +146,11 @@ func collectObjects(manifests *manifest.Set, w manifest.Object, params any) *use
 }
 
 // byParam starts the reason of each substitution in the workload that a parameter causes.
+//
+// Stored format: plans record that cause only in the reason, so this text must not change.
 const byParam = "the parameter "
+
+func isCausedByParam(s judge.Substitution) bool { return strings.HasPrefix(s.Reason, byParam) }
 
 func reasonParam(name string) string { return byParam + name + " has this value" }
 
@@ -169,7 +173,7 @@ func (o *Origin) ReadSuccessor(kind, reference, dir string) (*userobjects.Set, e
 	set := userobjects.Collect(m.manifests, m.object)
 	next := set.Workload()
 	for _, s := range o.Substitutions(nil) {
-		if s.Object != userobjects.Title(next) || !strings.HasPrefix(s.Reason, byParam) {
+		if s.Object != userobjects.Title(next) || !isCausedByParam(s) {
 			continue
 		}
 		if value := userobjects.Get(next, s.Field); value == nil && s.Original == "" || fmt.Sprint(value) == s.Original {
