@@ -72,7 +72,7 @@ func (c memoryCheck) claim() judge.Claim {
 	return judge.Claim{ID: "peak-memory", Title: "Peak memory of one replica", Unit: "MB",
 		Sentence: "each replica's peak memory is in the predicted range for its connections and the endpoints that its proxies see",
 		Basis:    []string{"regression over the committed istiod-cost recordings (istiod 1.31), with the prediction interval for one new run"},
-		Check:    c}
+		Check:    c.check()}
 }
 
 func (c memoryCheck) guard() judge.Guard {
@@ -145,23 +145,16 @@ func highestMemory(set *series.Set) *series.Series {
 	return out
 }
 
-func (c memoryCheck) Predicted() string {
-	in := c.predict(c.busiest)
-	return fmt.Sprintf("%.0f MB (%.0f to %.0f)", in.Value, in.Low, in.High)
-}
-
-func (c memoryCheck) Expected() []series.Value {
-	in := c.predict(c.busiest)
-	return judge.FloatValues(in.Value, in.Low, in.High)
-}
-
-func (memoryCheck) Series() []string { return nil }
-
-func (c memoryCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(memoryWindow)
-	if !ok {
-		return judge.Inconclusivef("the run ended before step %q finished", memoryWindow.LastStep), nil
+func (c memoryCheck) check() judge.Custom {
+	want := c.predict(c.busiest)
+	return judge.Custom{
+		Text:   fmt.Sprintf("%.0f MB (%.0f to %.0f)", want.Value, want.Low, want.High),
+		Values: judge.FloatValues(want.Value, want.Low, want.High),
+		Window: memoryWindow, Judge: c.judge,
 	}
+}
+
+func (c memoryCheck) judge(set *series.Set, in series.Interval) (judge.Finding, error) {
 	names, memory := memoryByReplica(set)
 	if len(names) == 0 {
 		return judge.Inconclusivef("the recording is missing the memory samples of an istiod replica"), nil

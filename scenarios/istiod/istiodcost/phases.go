@@ -125,20 +125,18 @@ func (a pushCountCheck) want() [4]float64 {
 	return [4]float64{ramp: n, push: 2 * n, burst: n}
 }
 
-func (a pushCountCheck) Predicted() string {
+func (a pushCountCheck) check() judge.Custom {
 	w := a.want()
-	return fmt.Sprintf("%.0f after connecting, %.0f after the full push, %.0f on reconnecting", w[ramp], w[push], w[burst])
+	return judge.Custom{
+		Text:   fmt.Sprintf("%.0f after connecting, %.0f after the full push, %.0f on reconnecting", w[ramp], w[push], w[burst]),
+		Values: judge.RoundToDecimals(0, w[ramp], w[push], w[burst]), Reads: pushCountSeries(), Judge: a.judge,
+	}
 }
 
-func (a pushCountCheck) Expected() []series.Value {
-	w := a.want()
-	return judge.RoundToDecimals(0, w[ramp], w[push], w[burst])
-}
+func pushCountSeries() []string { return []string{clustersName(first), clustersName(second)} }
 
-func (a pushCountCheck) Series() []string { return []string{clustersName(first), clustersName(second)} }
-
-func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
-	for _, name := range a.Series() {
+func (a pushCountCheck) judge(set *series.Set, _ series.Interval) (judge.Finding, error) {
+	for _, name := range pushCountSeries() {
 		if _, err := set.Get(name); err != nil {
 			return judge.Finding{}, err
 		}

@@ -65,7 +65,7 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 					High: float64(p.services() + clusterServices), Window: series.Window{FirstStep: StepIdle, LastStep: StepFullPush}}},
 			{ID: "answers", Title: "CDS responses",
 				Sentence: "each proxy gets one CDS response when it connects, and one for each full push",
-				Basis:    []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
+				Basis:    []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}.check()},
 			p.connected("connected-again", "Proxies connected after a mass reconnect",
 				"all proxies reconnect to the second istiod replica after the first is killed", StepMeasureBurstHeap),
 		},
