@@ -16,7 +16,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
@@ -178,11 +177,7 @@ func ReadWorkload(o manifest.Object, template map[string]any, others []manifest.
 	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Location())
 	m := &Manifest{Origin: Origin{Description: of, FieldPathByParam: map[string]string{}}, object: o, objects: others,
 		ValuesByParam: map[string]any{}, from: map[string]manifest.Object{}}
-	read := m.readDeployment
-	if o.GetKind() == "StatefulSet" {
-		read = m.readStatefulSet
-	}
-	if err := cmp.Or(read(), m.readPodTemplate(template), m.readAutoscaler()); err != nil {
+	if err := cmp.Or(m.readSpec(), m.readPodTemplate(template), m.readAutoscaler()); err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Description, err)
 	}
 	return m, nil
@@ -248,51 +243,25 @@ func (m *Manifest) set(param, field string, value any) {
 	m.ValuesByParam[param], m.FieldPathByParam[param] = value, field
 }
 
-// readDeployment reads the Deployment's values and applies the API defaults
-// (pkg/apis/apps/v1/defaults.go, SetDefaults_Deployment, v1.37.2).
-func (m *Manifest) readDeployment() error {
-	d := appsv1.Deployment{}
-	if err := manifest.ConvertUnstructured(m.object.Object, &d); err != nil {
+// readSpec reads the workload's fields. Every kind but StatefulSet is read as a Deployment.
+func (m *Manifest) readSpec() error {
+	var w typedWorkload
+	kind, into := "Deployment", any(&w.deployment)
+	if m.object.GetKind() == "StatefulSet" {
+		kind, into = "StatefulSet", &w.statefulSet
+	}
+	if err := manifest.ConvertUnstructured(m.object.Object, into); err != nil {
 		return err
 	}
-	if d.Spec.Paused {
+	if w.deployment.Spec.Paused {
 		m.Notes = append(m.Notes, notePaused)
 	}
-	defaults := DefaultDeployment(int(ptr.Deref(d.Spec.Replicas, 1)))
-	m.set("replicas", "spec.replicas", defaults.Replicas)
-	m.set("strategy", "spec.strategy.type", defaults.Strategy)
-	if d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
-		m.set("strategy", "spec.strategy.type", Recreate)
-	}
-	m.set("maxSurge", "spec.strategy.rollingUpdate.maxSurge", defaults.MaxSurge)
-	m.set("maxUnavailable", "spec.strategy.rollingUpdate.maxUnavailable", defaults.MaxUnavailable)
-	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxSurge != nil {
-		m.ValuesByParam["maxSurge"] = *r.MaxSurge
-	}
-	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxUnavailable != nil {
-		m.ValuesByParam["maxUnavailable"] = *r.MaxUnavailable
-	}
-	m.set("minReadySeconds", "spec.minReadySeconds", d.Spec.MinReadySeconds)
-	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds",
-		ptr.Deref(d.Spec.ProgressDeadlineSeconds, int32(defaults.ProgressDeadlineSeconds)))
-	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", ptr.Deref(d.Spec.RevisionHistoryLimit, int32(defaults.RevisionHistoryLimit)))
-	return nil
-}
-
-func (m *Manifest) readStatefulSet() error {
-	s := appsv1.StatefulSet{}
-	if err := manifest.ConvertUnstructured(m.object.Object, &s); err != nil {
-		return err
-	}
-	m.set("replicas", "spec.replicas", int(ptr.Deref(s.Spec.Replicas, 1)))
-	if o := s.Spec.Ordinals; o != nil && o.Start > 0 {
+	if o := w.statefulSet.Spec.Ordinals; o != nil && o.Start > 0 {
 		m.Notes = append(m.Notes, fmt.Sprintf("%s %d", noteOrdinals, o.Start))
 	}
-	m.set("policy", "spec.podManagementPolicy", cmp.Or(s.Spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement))
-	if r := s.Spec.UpdateStrategy.RollingUpdate; r != nil {
-		m.set("partition", "spec.updateStrategy.rollingUpdate.partition", ptr.Deref(r.Partition, 0))
-		if r.MaxUnavailable != nil {
-			m.set("maxUnavailable", "spec.updateStrategy.rollingUpdate.maxUnavailable", *r.MaxUnavailable)
+	for _, f := range paramFields[kind] {
+		if value := f.read(&w); value != nil || !f.keepsParamDefault {
+			m.set(f.param, f.field, cmp.Or(value, f.unset))
 		}
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -90,31 +89,6 @@ func (o *Origin) objectsOn(on cluster.Capabilities, app driver.TestAppConfig) *u
 		"Reckon sends its requests through this Service")
 	set.UseTestApp(app)
 	return set
-}
-
-// A paramField is a workload field that a parameter sets.
-type paramField struct {
-	param, field string
-	// unset is the parameter's value if the manifest does not have the field.
-	unset any
-}
-
-var paramFields = map[string][]paramField{
-	"Deployment": {
-		{"replicas", "spec.replicas", 1},
-		{"strategy", "spec.strategy.type", RollingUpdate},
-		{"maxSurge", "spec.strategy.rollingUpdate.maxSurge", "25%"},
-		{"maxUnavailable", "spec.strategy.rollingUpdate.maxUnavailable", "25%"},
-		{"minReadySeconds", "spec.minReadySeconds", 0},
-		{"progressDeadlineSeconds", "spec.progressDeadlineSeconds", 600},
-		{"revisionHistoryLimit", "spec.revisionHistoryLimit", revisionHistoryLimit},
-	},
-	"StatefulSet": {
-		{"replicas", "spec.replicas", 1},
-		{"policy", "spec.podManagementPolicy", appsv1.OrderedReadyPodManagement},
-		{"partition", "spec.updateStrategy.rollingUpdate.partition", 0},
-		{"maxUnavailable", "spec.updateStrategy.rollingUpdate.maxUnavailable", 0},
-	},
 }
 
 // collectObjects returns the workload and the objects that are deployed with it, changed to agree
