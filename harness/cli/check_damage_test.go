@@ -136,7 +136,7 @@ var damages = map[string]damage{
 	"truncation": func(r *rand.Rand, _, text string) (string, bool) {
 		cut := text[:r.IntN(len(text))]
 		var content map[string]any
-		// A valid document that still has its spec or values cannot be told from an edit.
+		// A valid document that still has its spec or values looks like an edit.
 		if yaml.Unmarshal([]byte(helmAction.ReplaceAllString(cut, "1")), &content) == nil && (content["spec"] != nil || content["data"] != nil || !kindLine.MatchString(text) ||
 			content["resources"] != nil) {
 			return text, false

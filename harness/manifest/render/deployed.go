@@ -60,8 +60,8 @@ func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deploy
 // asideDir matches the directories for examples, for test data and for what is no longer in use.
 var asideDir = regexp.MustCompile(`(?i)(^|/)_?(examples?|samples?|demos?|docs|tests|testdata|fixtures|archived?|retired|deprecated|backups?)/`)
 
-// isAside reports whether a file is an example or a record, and was not named by the user. Nobody is
-// assumed to apply such a file.
+// isAside reports whether a file is an example or a record, and was not named by the user. Such a file
+// is assumed not to be applied.
 func (d deployedFiles) isAside(file string) bool {
 	repo, named := d.p.charts.repo, d.p.kustomize.named
 	if d.exports[file] {
