@@ -5,7 +5,6 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -51,7 +50,7 @@ func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 		{"the eviction is granted", budget, "answer", granted},
 		{"new pods are never ready", budget, "final-ready",
 			set(recording.ResourcePods, func(v *series.ObjectView) bool {
-				return v.Metadata.Labels[driver.VersionLabel] == workload.V2
+				return v.Metadata.Labels[recording.VersionLabel] == workload.V2
 			}, []any{}, "status", "conditions")},
 	} {
 		enginetest.AssertTamperingBreaks(t, c.name, c.of, c.alter, c.claim)

@@ -20,7 +20,6 @@ import (
 const (
 	CanaryWeightSeries        = "weight"
 	AvailableCanaryPodsSeries = "canary-available"
-	LoadPerPodSeries          = routing.GuardOverload
 )
 
 // RolloutUpdate is one revision of a Rollout, reconstructed from the controller's log.
@@ -68,7 +67,7 @@ func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, 
 		SeriesDefinitions: []series.Definition{
 			sampled(CanaryWeightSeries, "%", "canary weight in the Rollout's status"),
 			sampled(AvailableCanaryPodsSeries, "pods", "available canary pods (lower bound)"),
-			sampled(LoadPerPodSeries, "x", "load on each available canary pod, relative to its normal load"),
+			sampled(routing.GuardOverload, "x", "load on each available canary pod, relative to its normal load"),
 		},
 		Chart: judge.Chart{Panels: []judge.Panel{
 			{Title: "Canary weight", Unit: "%", Lines: []judge.Line{{Series: CanaryWeightSeries, Label: "status"}}},
@@ -81,11 +80,11 @@ func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, 
 		u.addWeightsClaim(&out, version)
 	}
 	if u.HasLoadData {
-		out.Guards = []judge.Guard{{ID: LoadPerPodSeries, Title: "Load per pod",
+		out.Guards = []judge.Guard{{ID: routing.GuardOverload, Title: "Load per pod",
 			Sentence: "load on each available canary pod stays at or below the limit",
-			Series:   LoadPerPodSeries, Limit: routing.OverloadLimit, Impact: overloadImpact}}
+			Series:   routing.GuardOverload, Limit: routing.OverloadLimit, Impact: overloadImpact}}
 	} else {
-		out.SkippedGuards = append(out.SkippedGuards, judge.SkippedGuard{ID: LoadPerPodSeries, Title: "Load per pod",
+		out.SkippedGuards = append(out.SkippedGuards, judge.SkippedGuard{ID: routing.GuardOverload, Title: "Load per pod",
 			Reason: "the log must show all weights up to the promotion, with no other revision scaling up"})
 	}
 	outcome.AddControllerGuards(&out, in.Guards, nil)

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording"
 )
 
 // Ways in which the test application handles SIGTERM.
@@ -98,7 +99,7 @@ func (a TestAppConfig) env() []corev1.EnvVar {
 	onTerm := cmp.Or(a.SIGTERMBehavior, OnTermDrain)
 	out := []corev1.EnvVar{
 		EnvFromField("POD_NAME", "metadata.name"), EnvFromField("POD_IP", "status.podIP"),
-		EnvFromField("VERSION", "metadata.labels['"+VersionLabel+"']"),
+		EnvFromField("VERSION", "metadata.labels['"+recording.VersionLabel+"']"),
 		EnvFromField("TEMPLATE_HASH", "metadata.labels['"+a.TemplateHashLabel+"']"),
 		{Name: "READY_DELAY", Value: a.ReadyAfter.String()}, {Name: "ON_TERM", Value: onTerm},
 		{Name: "CONCURRENCY", Value: strconv.Itoa(a.Concurrency)},

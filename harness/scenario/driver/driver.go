@@ -16,14 +16,9 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component"
-	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/recording/series"
 )
-
-// VersionLabel is set on pod templates to identify the workload version of every ReplicaSet and
-// pod.
-const VersionLabel = recording.VersionLabel
 
 // HelperPodLabel marks Reckon's own helper pods, which are not part of the workload.
 const HelperPodLabel = "reckon.dev/harness"

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording"
 )
 
 // PodWatcher provides the current pods of a namespace and notifies of changes until the context
@@ -140,8 +141,8 @@ func (r *ReadinessController) markExempt(ctx context.Context, pods []*corev1.Pod
 type blockedPod struct{ name, version string }
 
 func (r *ReadinessController) isBlocked(pod *corev1.Pod) bool {
-	return r.blocked[blockedPod{pod.Name, ""}] || r.blocked[blockedPod{pod.Name, pod.Labels[VersionLabel]}] ||
-		r.blocked[blockedPod{"", pod.Labels[VersionLabel]}]
+	return r.blocked[blockedPod{pod.Name, ""}] || r.blocked[blockedPod{pod.Name, pod.Labels[recording.VersionLabel]}] ||
+		r.blocked[blockedPod{"", pod.Labels[recording.VersionLabel]}]
 }
 
 func (r *ReadinessController) set(version string, p policy) {
@@ -348,7 +349,7 @@ func (r *ReadinessController) mark(ctx context.Context, pod *corev1.Pod, ready b
 func ofVersion(pods []*corev1.Pod, version string) []*corev1.Pod {
 	var out []*corev1.Pod
 	for _, pod := range pods {
-		if pod.Labels[VersionLabel] == version && pod.DeletionTimestamp == nil {
+		if pod.Labels[recording.VersionLabel] == version && pod.DeletionTimestamp == nil {
 			out = append(out, pod)
 		}
 	}

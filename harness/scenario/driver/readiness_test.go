@@ -15,12 +15,13 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
 
 func pod(name string, phase corev1.PodPhase) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), Labels: map[string]string{VersionLabel: "v1"}},
+		ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), Labels: map[string]string{recording.VersionLabel: "v1"}},
 		Status:     corev1.PodStatus{Phase: phase},
 	}
 }
@@ -104,7 +105,7 @@ func TestBlockedPodStaysUnready(t *testing.T) {
 func TestPodBlockedAtOneVersion(t *testing.T) {
 	r := NewReadinessController(nil, clocktesting.NewFakeClock(time.Unix(100, 0)))
 	was, is := pod("a", corev1.PodRunning), pod("a", corev1.PodRunning)
-	was.Labels[VersionLabel], is.Labels[VersionLabel] = "v1", "v2"
+	was.Labels[recording.VersionLabel], is.Labels[recording.VersionLabel] = "v1", "v2"
 	r.SetUnreadyAtVersion("a", "v2", true)
 	if got := r.allowed([]*corev1.Pod{was, is}); len(got) != 1 || got[0] != was {
 		t.Errorf("%d pods are allowed, want the one of v1", len(got))
@@ -115,7 +116,7 @@ func TestOfVersionSkipsTerminatingPods(t *testing.T) {
 	gone := pod("b", corev1.PodRunning)
 	gone.DeletionTimestamp = &metav1.Time{}
 	other := pod("c", corev1.PodRunning)
-	other.Labels[VersionLabel] = "v2"
+	other.Labels[recording.VersionLabel] = "v2"
 	if got := names(ofVersion([]*corev1.Pod{pod("d", corev1.PodRunning), gone, other, pod("a", corev1.PodRunning)}, "v1")); got != "a d" {
 		t.Errorf("got %q, want the pods of v1 that stay, by name", got)
 	}

@@ -22,7 +22,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
@@ -67,7 +67,7 @@ func losePod(ctx context.Context, c cluster.Cluster) error {
 		return err
 	}
 	pods := kube.CoreV1().Pods(drillNamespace)
-	list, err := pods.List(ctx, metav1.ListOptions{LabelSelector: driver.VersionLabel + "=" + rollouts.V1})
+	list, err := pods.List(ctx, metav1.ListOptions{LabelSelector: recording.VersionLabel + "=" + rollouts.V1})
 	if err != nil || len(list.Items) == 0 {
 		return fmt.Errorf("%d pods of v1: %w", len(list.Items), err)
 	}
@@ -146,7 +146,7 @@ func awaitSize(ctx context.Context, c cluster.Cluster, size int32) error {
 	defer changes.Stop()
 	for change := range changes.ResultChan() {
 		set, ok := change.Object.(*appsv1.ReplicaSet)
-		if ok && set.Spec.Template.Labels[driver.VersionLabel] == rollouts.V1 && *set.Spec.Replicas == size {
+		if ok && set.Spec.Template.Labels[recording.VersionLabel] == rollouts.V1 && *set.Spec.Replicas == size {
 			return nil
 		}
 	}

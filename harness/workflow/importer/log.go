@@ -226,5 +226,5 @@ func (t *logParser) count(at time.Duration, patch map[string]any) {
 	overload := float64(t.CanaryWeights[len(t.CanaryWeights)-1]*t.Replicas) / float64(100*max(available, 1))
 	t.HasLoadData = t.HasLoadData || overload > routing.OverloadLimit
 	t.facts.add(at, sample(at, imported.AvailableCanaryPodsSeries, float64(available)))
-	t.facts.add(at, sample(at, imported.LoadPerPodSeries, overload))
+	t.facts.add(at, sample(at, routing.GuardOverload, overload))
 }

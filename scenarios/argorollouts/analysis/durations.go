@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -18,7 +20,7 @@ import (
 type timeline struct{ *userobjects.Set }
 
 // values returns the texts that a field can have, one for each value of the argument that it refers to.
-func (t timeline) values(o *userobjects.Object, field string) []string {
+func (t timeline) values(o *unstructured.Unstructured, field string) []string {
 	value := userobjects.Get(o, field)
 	if value == nil {
 		return nil
@@ -42,7 +44,7 @@ func (t timeline) resolve(text string) []string {
 // analysis of the Rollout may leave the argument unset.
 func (t timeline) argValues(name string) []string {
 	var given, defaults []string
-	forEachArg(t.Set, func(o *userobjects.Object, arg string) {
+	forEachArg(t.Set, func(o *unstructured.Unstructured, arg string) {
 		switch value := userobjects.Get(o, arg+".value"); {
 		case value == nil || userobjects.Get(o, arg+".name") != name:
 		case o == t.Workload():
@@ -52,7 +54,7 @@ func (t timeline) argValues(name string) []string {
 		}
 	})
 	users := lists.Count(analysisPaths(t.Workload()), func(analysis string) bool {
-		return slices.ContainsFunc(t.templatesAt(analysis), func(template *userobjects.Object) bool {
+		return slices.ContainsFunc(t.templatesAt(analysis), func(template *unstructured.Unstructured) bool {
 			return slices.ContainsFunc(userobjects.Items(template, "spec.args"), func(arg string) bool {
 				return userobjects.Get(template, arg+".name") == name
 			})
@@ -65,7 +67,7 @@ func (t timeline) argValues(name string) []string {
 }
 
 // duration returns the longest value of a duration field, or 0. A number means seconds.
-func (t timeline) duration(o *userobjects.Object, field string) (longest time.Duration) {
+func (t timeline) duration(o *unstructured.Unstructured, field string) (longest time.Duration) {
 	for _, text := range t.values(o, field) {
 		d, _ := parseDuration(text)
 		longest = max(longest, d)
@@ -90,8 +92,8 @@ func (t timeline) number(m metricField, field string) (largest int) {
 }
 
 // templatesAt returns the templates of the analysis at a path in the Rollout, and those that they include.
-func (t timeline) templatesAt(analysis string) (out []*userobjects.Object) {
-	add := func(o *userobjects.Object, refs ...string) {
+func (t timeline) templatesAt(analysis string) (out []*unstructured.Unstructured) {
+	add := func(o *unstructured.Unstructured, refs ...string) {
 		for _, ref := range refs {
 			name, _ := userobjects.Get(o, ref+".templateName").(string)
 			if template := t.Find(kindTemplate, name); template != nil && !slices.Contains(out, template) {

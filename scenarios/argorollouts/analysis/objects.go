@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
@@ -71,11 +72,11 @@ func (p *Params) metricsNamespace() string {
 
 // A metricField locates one metric of an AnalysisTemplate.
 type metricField struct {
-	template *userobjects.Object
+	template *unstructured.Unstructured
 	path     string
 }
 
-func metricsOf(templates ...*userobjects.Object) (out []metricField) {
+func metricsOf(templates ...*unstructured.Unstructured) (out []metricField) {
 	for _, template := range templates {
 		for _, path := range userobjects.Items(template, "spec.metrics") {
 			out = append(out, metricField{template, path})
@@ -100,7 +101,7 @@ func (p *Params) ScriptedMetrics() (out []string) {
 }
 
 // forEachArg calls visit with the path of each analysis argument in the Rollout and the templates.
-func forEachArg(s *userobjects.Set, visit func(o *userobjects.Object, path string)) {
+func forEachArg(s *userobjects.Set, visit func(o *unstructured.Unstructured, path string)) {
 	for _, o := range s.OfKind("Rollout", kindTemplate) {
 		for _, analysis := range analysisPaths(o) {
 			for _, arg := range userobjects.Items(o, analysis+".args") {
@@ -111,7 +112,7 @@ func forEachArg(s *userobjects.Set, visit func(o *userobjects.Object, path strin
 }
 
 // analysisPaths returns the places in a Rollout or a template that can have analysis arguments.
-func analysisPaths(o *userobjects.Object) []string {
+func analysisPaths(o *unstructured.Unstructured) []string {
 	out := []string{"spec", canaryPath + ".analysis", blueGreenPath + ".prePromotionAnalysis", blueGreenPath + ".postPromotionAnalysis"}
 	for _, step := range userobjects.Items(o, canaryPath+".steps") {
 		out = append(append(out, step+".analysis"), userobjects.Items(o, step+".experiment.analyses")...)
@@ -178,7 +179,7 @@ func (p *Params) objectsToApply() *userobjects.Set {
 	for _, o := range s.OfKind("HorizontalPodAutoscaler", "ScaledObject") {
 		s.Remove(o, "the number of replicas is fixed")
 	}
-	forEachArg(s, func(o *userobjects.Object, arg string) {
+	forEachArg(s, func(o *unstructured.Unstructured, arg string) {
 		if userobjects.Get(o, arg+".valueFrom.fieldRef.fieldPath") == "metadata.namespace" {
 			s.Replace(o, arg, map[string]any{"name": userobjects.Get(o, arg+".name"), "value": p.metricsNamespace()},
 				"the metrics have the Rollout's namespace, not the run's")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/requestmetrics"
@@ -77,7 +78,7 @@ func (p *Params) realPodNotes(on cluster.Capabilities) []string {
 
 // mainVirtualService returns the Rollout's first VirtualService and the names of the routes that it
 // manages there, or nil.
-func mainVirtualService(s *userobjects.Set) (vs *userobjects.Object, routes []any) {
+func mainVirtualService(s *userobjects.Set) (vs *unstructured.Unstructured, routes []any) {
 	refs := rolloutspec.VirtualServicePaths(s.Workload())
 	if len(refs) == 0 {
 		return nil, nil
@@ -122,7 +123,7 @@ func simplifyRoutes(s *userobjects.Set) {
 		return
 	}
 	const reason = "Reckon's test client sends plain gRPC from inside the mesh"
-	serviceOf := func(o *userobjects.Object, field string) string {
+	serviceOf := func(o *unstructured.Unstructured, field string) string {
 		return manifest.ServiceNameOfHost(fmt.Sprint(userobjects.Get(o, field)))
 	}
 	var routes []map[string]any

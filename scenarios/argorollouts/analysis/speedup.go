@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -22,7 +23,7 @@ const (
 
 // A timer is a duration field that decides when a measurement is taken or a weight changes.
 type timer struct {
-	object *userobjects.Object
+	object *unstructured.Unstructured
 	field  string
 }
 
@@ -30,7 +31,7 @@ func (t timer) String() string { return t.field + " of " + userobjects.Title(t.o
 
 // timers returns the timers that the manifests set.
 func (t timeline) timers() (out []timer) {
-	add := func(o *userobjects.Object, fields ...string) {
+	add := func(o *unstructured.Unstructured, fields ...string) {
 		for _, field := range fields {
 			if userobjects.Get(o, field) != nil {
 				out = append(out, timer{o, field})
@@ -188,7 +189,7 @@ func shorten(s *userobjects.Set, k int, reason string) {
 }
 
 // hasScaleDownDelay reports whether the strategy at a path keeps the old pods after a promotion.
-func hasScaleDownDelay(ro *userobjects.Object, strategy string) bool {
+func hasScaleDownDelay(ro *unstructured.Unstructured, strategy string) bool {
 	if strategy == blueGreenPath {
 		return userobjects.Get(ro, strategy) != nil
 	}

@@ -47,7 +47,7 @@ func (s *script) deploy(ctx context.Context, version string) error {
 func (s *script) setVersion(ctx context.Context, version string) error {
 	holder := s.objects.TemplateSource().DeepCopy()
 	holder.SetNamespace(s.driver.Namespace)
-	metadata := map[string]any{"labels": map[string]string{driver.VersionLabel: version}}
+	metadata := map[string]any{"labels": map[string]string{recording.VersionLabel: version}}
 	if s.hasRealPods() {
 		metadata["annotations"] = annotations(cmp.Or(s.badVersions[version], s.healthyLoad().Default))
 	}
@@ -63,7 +63,7 @@ func (s *script) setVersion(ctx context.Context, version string) error {
 func (s *script) isCurrent(ro *v1alpha1.Rollout, version string) bool {
 	body, _ := s.driver.Recorder.LatestObject(recording.ResourceReplicaSets, s.driver.Namespace, ro.Name+"-"+ro.Status.CurrentPodHash)
 	var rs appsv1.ReplicaSet
-	return json.Unmarshal(body, &rs) == nil && rs.Spec.Template.Labels[driver.VersionLabel] == version
+	return json.Unmarshal(body, &rs) == nil && rs.Spec.Template.Labels[recording.VersionLabel] == version
 }
 
 // poll calls done with the recorded Rollout until it returns true. The Rollout's status describes version

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -60,7 +62,7 @@ func (p *Params) checkIstiod() error {
 }
 
 // routesSidecars reports whether a VirtualService has HTTP routes that can apply to sidecars.
-func routesSidecars(vs *userobjects.Object) bool {
+func routesSidecars(vs *unstructured.Unstructured) bool {
 	if vs == nil {
 		return false
 	}

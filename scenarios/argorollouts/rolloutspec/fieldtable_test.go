@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -23,7 +24,7 @@ func TestEachRowAccessesTheFieldAtItsPath(t *testing.T) {
 					value = f.api.get(spec)
 				}
 			}
-			ro := &userobjects.Object{}
+			ro := &unstructured.Unstructured{}
 			if err := json.Unmarshal([]byte(toJSON(t, map[string]any{"spec": spec})), &ro.Object); err != nil {
 				t.Fatal(err)
 			}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -43,7 +45,7 @@ func GenerateMissingObjects(s *userobjects.Set) {
 
 // PodSelector returns labels that select all pods of the Rollout in s.
 func PodSelector(s *userobjects.Set) map[string]any {
-	for _, o := range []*userobjects.Object{s.Workload(), s.TemplateSource()} {
+	for _, o := range []*unstructured.Unstructured{s.Workload(), s.TemplateSource()} {
 		if labels := manifest.MapAt(o.Object, "spec", "selector", "matchLabels"); len(labels) > 0 {
 			return labels
 		}
@@ -53,7 +55,7 @@ func PodSelector(s *userobjects.Set) map[string]any {
 
 type generator struct {
 	set *userobjects.Set
-	ro  *userobjects.Object
+	ro  *unstructured.Unstructured
 }
 
 func (g generator) add(apiVersion, kind, name string, spec fields) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -41,7 +43,7 @@ func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object) *userobjects.Se
 }
 
 // redirectProviders removes every address and credential from the metrics of an AnalysisTemplate.
-func redirectProviders(s *userobjects.Set, template *userobjects.Object) {
+func redirectProviders(s *userobjects.Set, template *unstructured.Unstructured) {
 	for _, metric := range userobjects.Items(template, "spec.metrics") {
 		written, _ := userobjects.Get(template, metric+".provider").(fields)
 		if written["prometheus"] == nil || len(written) > 1 {

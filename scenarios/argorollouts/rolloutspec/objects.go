@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -26,7 +28,7 @@ func CollectObjects(f *manifest.Set, ro manifest.Object) *userobjects.Set {
 }
 
 // adaptObjects adapts what is specific to a Rollout. adaptMetrics is called for each AnalysisTemplate.
-func adaptObjects(s *userobjects.Set, adaptMetrics func(*userobjects.Set, *userobjects.Object)) *userobjects.Set {
+func adaptObjects(s *userobjects.Set, adaptMetrics func(*userobjects.Set, *unstructured.Unstructured)) *userobjects.Set {
 	s.Replace(s.Workload(), yamlpos.JoinPath([]string{"metadata", "labels", "argo-rollouts.argoproj.io/controller-instance-id"}), nil,
 		"the test cluster has one controller, without an instance ID")
 	replaceRouters(s)
@@ -102,7 +104,7 @@ func skipSteps(s *userobjects.Set, reason string, kinds ...string) {
 }
 
 // templateReferences returns the paths of the references to analysis templates in a Rollout or a template.
-func templateReferences(o *userobjects.Object) (out []string) {
+func templateReferences(o *unstructured.Unstructured) (out []string) {
 	for _, analysis := range []string{"spec", canaryPath + ".analysis", blueGreenPath + ".prePromotionAnalysis",
 		blueGreenPath + ".postPromotionAnalysis"} {
 		out = append(out, userobjects.Items(o, analysis+".templates")...)
@@ -137,7 +139,7 @@ const scriptedMetricDelay = "24h"
 var scriptedProvider = fields{"web": fields{"url": "http://127.0.0.1:1/", "jsonPath": "{$.never}"}}
 
 // replaceProviders makes an AnalysisTemplate run until the script ends it.
-func replaceProviders(s *userobjects.Set, template *userobjects.Object) {
+func replaceProviders(s *userobjects.Set, template *unstructured.Unstructured) {
 	const reason = "analyses take no measurements; the script decides their outcome"
 	for _, metric := range userobjects.Items(template, "spec.metrics") {
 		s.Redact(template, metric+".provider", scriptedProvider, reason)
@@ -145,7 +147,7 @@ func replaceProviders(s *userobjects.Set, template *userobjects.Object) {
 	}
 }
 
-func replaceSecretArgs(s *userobjects.Set, template *userobjects.Object) {
+func replaceSecretArgs(s *userobjects.Set, template *unstructured.Unstructured) {
 	for _, arg := range userobjects.Items(template, "spec.args") {
 		if userobjects.Get(template, arg+".valueFrom.secretKeyRef") != nil {
 			s.Replace(template, arg, fields{"name": userobjects.Get(template, arg+".name"), "value": "redacted"},
@@ -155,7 +157,7 @@ func replaceSecretArgs(s *userobjects.Set, template *userobjects.Object) {
 }
 
 // VirtualServicePaths returns the paths of a Rollout's references to VirtualServices.
-func VirtualServicePaths(ro *userobjects.Object) []string {
+func VirtualServicePaths(ro *unstructured.Unstructured) []string {
 	const one = routingPath + ".istio.virtualService"
 	if userobjects.Get(ro, one) != nil {
 		return []string{one}
@@ -163,7 +165,7 @@ func VirtualServicePaths(ro *userobjects.Object) []string {
 	return userobjects.Items(ro, one+"s")
 }
 
-func stringAt(o *userobjects.Object, field string) string {
+func stringAt(o *unstructured.Unstructured, field string) string {
 	text, _ := userobjects.Get(o, field).(string)
 	return text
 }

@@ -11,7 +11,6 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
@@ -46,7 +45,7 @@ var (
 // sized selects the ReplicaSet of version while it has the given size.
 func sized(version string, size int) objectSelector {
 	return where(recording.ResourceReplicaSets, func(v *series.ObjectView) bool {
-		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == size
+		return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == version && *v.Spec.Replicas == size
 	})
 }
 

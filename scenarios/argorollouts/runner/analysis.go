@@ -13,13 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/model/rollouts"
-	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
-
-// ResourceExperiments is the resource of the Experiments that experiment steps create.
-const ResourceExperiments = recording.ResourceExperiments
 
 // analysisPatches holds the merge patch that ends an AnalysisRun or an Experiment with each outcome.
 // One that is terminated before it fails counts as successful.

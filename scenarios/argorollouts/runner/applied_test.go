@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -32,11 +33,11 @@ import (
 // creationRecorder is a client that keeps the objects that it is asked to create.
 type creationRecorder struct {
 	client.Client
-	created map[string]*userobjects.Object
+	created map[string]*unstructured.Unstructured
 }
 
 func (c creationRecorder) Create(_ context.Context, o client.Object, _ ...client.CreateOption) error {
-	c.created[userobjects.Title(o.(*userobjects.Object))] = o.(*userobjects.Object)
+	c.created[userobjects.Title(o.(*unstructured.Unstructured))] = o.(*unstructured.Unstructured)
 	return nil
 }
 
@@ -95,7 +96,7 @@ func TestAppliedObjectsDifferFromTheManifestsOnlyByListedSubstitutions(t *testin
 			if got := prediction.Coverage; (got == nil) != (c.uncovered == "") || got != nil && !strings.Contains(got.Reason, c.uncovered) {
 				t.Errorf("coverage is %#v, expected a reason with %q", got, c.uncovered)
 			}
-			applied := map[string]*userobjects.Object{}
+			applied := map[string]*unstructured.Unstructured{}
 			st := &driver.Driver{Client: creationRecorder{created: applied}, Namespace: "run-1", Capabilities: c.on, Versions: versions,
 				TestAppImage: "test-app"}
 			if err := runner.NewExecutor(params.(runner.DrillParams), st).SendMove(t.Context(), rollouts.Deploy(rollouts.V1)); err != nil {
@@ -128,8 +129,8 @@ func TestAppliedObjectsDifferFromTheManifestsOnlyByListedSubstitutions(t *testin
 
 func TestCompareFindsUnlistedAndUnrealSubstitutions(t *testing.T) {
 	t.Parallel()
-	service := func(port int) map[string]*userobjects.Object {
-		return map[string]*userobjects.Object{"Service a": userobjects.New("v1", "Service", "a", map[string]any{"port": port})}
+	service := func(port int) map[string]*unstructured.Unstructured {
+		return map[string]*unstructured.Unstructured{"Service a": userobjects.New("v1", "Service", "a", map[string]any{"port": port})}
 	}
 	listed := []judge.Substitution{{Object: "Service a", Field: "spec.port", Reason: "test"}}
 	for name, problems := range map[string][]string{
@@ -167,15 +168,15 @@ func loadParams(t *testing.T, name, path, set string) (scenario.Scenario, any) {
 
 // readManifests reads a file without Reckon's loader. It skips the objects named "unrelated", which
 // must not be applied.
-func readManifests(t *testing.T, path string) map[string]*userobjects.Object {
+func readManifests(t *testing.T, path string) map[string]*unstructured.Unstructured {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := map[string]*userobjects.Object{}
+	out := map[string]*unstructured.Unstructured{}
 	for document := range strings.SplitSeq(string(text), "\n---\n") {
-		o := &userobjects.Object{}
+		o := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(document), o); err != nil {
 			t.Fatal(err)
 		}
@@ -187,7 +188,7 @@ func readManifests(t *testing.T, path string) map[string]*userobjects.Object {
 }
 
 // compare returns the differences that no substitution lists, and the substitutions that match no difference.
-func compare(written, applied map[string]*userobjects.Object, listed []judge.Substitution) (problems []string) {
+func compare(written, applied map[string]*unstructured.Unstructured, listed []judge.Substitution) (problems []string) {
 	isReal := make([]bool, len(listed))
 	expect := func(object, field string) {
 		found := false

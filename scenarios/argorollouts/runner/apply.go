@@ -142,7 +142,7 @@ func (s *Executor) deploy(ctx context.Context, o client.Object, mv rollouts.Roll
 		o = s.UserRollout.Deployment()
 	}
 	if s.created {
-		spec := fields{"template": fields{"metadata": fields{"labels": fields{driver.VersionLabel: mv.Version}}}}
+		spec := fields{"template": fields{"metadata": fields{"labels": fields{recording.VersionLabel: mv.Version}}}}
 		if mv.Replicas != nil {
 			spec["replicas"] = *mv.Replicas
 		}

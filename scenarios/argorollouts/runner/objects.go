@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/e2e-framework/klient/k8s"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/manifests"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -87,7 +88,7 @@ func (p *RolloutPlan) buildDefaultRollout(ro *v1alpha1.Rollout) error {
 	if err := decoder.DecodeFile(manifests.Files, "rollback/workload.yaml", ro); err != nil {
 		return fmt.Errorf("reading the Rollout's manifest: %w", err)
 	}
-	ro.Spec.Template.Labels[driver.VersionLabel] = rollouts.V1
+	ro.Spec.Template.Labels[recording.VersionLabel] = rollouts.V1
 	ro.Spec.Strategy = p.builtInStrategy()
 	return nil
 }

@@ -35,7 +35,7 @@ func (s *Executor) WithAnalysesPassing(ctx context.Context, script func(context.
 	passing.Go(func() {
 		for s.Driver.Sleep(ctx, analysisPollInterval) == nil {
 			running := false
-			for _, resource := range []string{recording.ResourceAnalysisRuns, ResourceExperiments} {
+			for _, resource := range []string{recording.ResourceAnalysisRuns, recording.ResourceExperiments} {
 				s.ForEachObject(resource, func(v *series.ObjectView) { running = running || isAnalysisRunning(v) })
 			}
 			if running {

@@ -12,7 +12,6 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
@@ -98,7 +97,7 @@ func named(name string) func(obj) bool {
 
 func ofVersion(version string) func(obj) bool {
 	return func(body obj) bool {
-		return in(body, "spec", "template", "metadata", "labels")[driver.VersionLabel] == version
+		return in(body, "spec", "template", "metadata", "labels")[recording.VersionLabel] == version
 	}
 }
 
@@ -156,7 +155,7 @@ func (tp tamperedRecording) sized(t testing.TB, at int, version string, change f
 	}
 	tp.changeBriefly(t, at, "replicasets.apps", ofVersion(rollouts.V1), func(body obj) {
 		in(body, "metadata")["name"] = "drill-" + version
-		in(body, "spec", "template", "metadata", "labels")[driver.VersionLabel] = version
+		in(body, "spec", "template", "metadata", "labels")[recording.VersionLabel] = version
 		change(body)
 	})
 }

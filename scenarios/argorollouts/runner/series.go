@@ -17,7 +17,6 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // Names of the time series that are derived from the recording of a Rollout. Those that hold a
@@ -255,7 +254,7 @@ func (p *RolloutPlan) defineVersionSeries(name, doc, resource string, hash func(
 func (p *RolloutPlan) defineReplicaSetSeries(name, doc, version string, value func(*series.ObjectView) series.Value) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Description: doc,
 		Sum: &series.SumOfObjects{Resource: recording.ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
-			is := v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+			is := v.Spec.Template.Metadata.Labels[recording.VersionLabel] == version
 			if p.TemplateHashByVersion != nil {
 				is = v.Metadata.Labels[hashLabel] == p.TemplateHashByVersion[version]
 			}

@@ -10,7 +10,6 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // observedState holds the parts of the cluster state that can be compared with the model.
@@ -29,7 +28,7 @@ func (s *Executor) observe() observedState {
 	s.ForEachObject(recording.ResourceRollouts, func(v *series.ObjectView) { out.rollout = *v })
 	s.ForEachObject(recording.ResourceReplicaSets, func(v *series.ObjectView) {
 		if hash := v.Metadata.Labels[hashLabel]; hash != "" && !belongsToExperiment(v) { // no label: the Deployment in workloadRef
-			out.versions[hash] = v.Spec.Template.Metadata.Labels[driver.VersionLabel]
+			out.versions[hash] = v.Spec.Template.Metadata.Labels[recording.VersionLabel]
 			out.sets[out.versions[hash]] = *v
 		}
 	})
@@ -39,7 +38,7 @@ func (s *Executor) observe() observedState {
 		out.routes.SwapPingPong()
 	}
 	s.ForEachObject(recording.ResourceAnalysisRuns, func(v *series.ObjectView) { out.analyses += boolToInt(isAnalysisRunning(v)) })
-	s.ForEachObject(ResourceExperiments, func(v *series.ObjectView) { out.experiments += boolToInt(isAnalysisRunning(v)) })
+	s.ForEachObject(recording.ResourceExperiments, func(v *series.ObjectView) { out.experiments += boolToInt(isAnalysisRunning(v)) })
 	return out
 }
 

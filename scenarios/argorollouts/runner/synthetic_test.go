@@ -15,7 +15,6 @@ import (
 	"reckon.dev/reckon/harness/recording/recordingtest"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 )
@@ -77,7 +76,7 @@ func (tp *syntheticRecording) second(restless bool) {
 
 func (tp *syntheticRecording) set(version string, size, available int) {
 	tp.object(recording.ResourceReplicaSets, version,
-		obj{"spec": obj{"replicas": size, "template": obj{"metadata": obj{"labels": selector(version, driver.VersionLabel)}}},
+		obj{"spec": obj{"replicas": size, "template": obj{"metadata": obj{"labels": selector(version, recording.VersionLabel)}}},
 			"status": obj{"availableReplicas": available}})
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -176,11 +177,11 @@ func (p *RolloutPlan) useBuiltInRouting(s *userobjects.Set, reason string) {
 }
 
 // readObjects returns the objects in embedded manifests.
-func readObjects(paths []string) (out []*userobjects.Object) {
+func readObjects(paths []string) (out []*unstructured.Unstructured) {
 	for _, path := range paths {
 		text, err := fs.ReadFile(manifests.Files, path)
 		for document := range bytes.SplitSeq(text, []byte("\n---\n")) {
-			o := &userobjects.Object{}
+			o := &unstructured.Unstructured{}
 			if err != nil || yaml.Unmarshal(document, o) != nil {
 				panic("invalid embedded manifest " + path)
 			}

@@ -168,8 +168,8 @@ func (k upgradePredictor) judgeLeaderGap(set *series.Set, _ series.Interval) (ju
 		return judge.Inconclusivef("the run ended before step %q finished", k.p.stepEnd()), nil
 	}
 	if len(leads.Points) == 0 {
-		if quiet := set.Step(stepQuiet); quiet == nil || !quiet.Ended {
-			return judge.Inconclusivef("the run ended before step %q finished", stepQuiet), nil
+		if quiet := set.Step(runner.StepQuietPeriod); quiet == nil || !quiet.Ended {
+			return judge.Inconclusivef("the run ended before step %q finished", runner.StepQuietPeriod), nil
 		}
 		return judge.Finding{Status: judge.StatusBroken, Observed: "never", SampleCount: 1,
 			Reason: "the new controller never logged that it became the leader"}, nil

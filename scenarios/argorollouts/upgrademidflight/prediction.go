@@ -73,7 +73,7 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 	tag := " (" + scenario.ModelVersion(k.p.ToVersion) + ")"
 	program := []string{"cmd/rollouts-controller/main.go" + tag}
 	takes, _ := k.PhaseByTitle(k.p.stepTakeover())
-	after := series.Window{FirstStep: k.p.stepStart(), LastStep: stepQuiet}
+	after := series.Window{FirstStep: k.p.stepStart(), LastStep: runner.StepQuietPeriod}
 	starts := "the new controller starts and reaches the predicted state"
 	if k.p.LeaderElection { // the new controller does no work until it holds the Lease
 		starts = "the new controller starts while the old one is still running"
@@ -87,7 +87,7 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 			Check: judge.StepSucceededCheck{Step: k.p.stepStart()}},
 		{ID: "lives", Title: "No crash of the new controller",
 			Sentence: "the new controller keeps running until the end of the run",
-			Basis:    program, Check: judge.StepSucceededCheck{Step: stepQuiet}},
+			Basis:    program, Check: judge.StepSucceededCheck{Step: runner.StepQuietPeriod}},
 		{
 			ID: "nobody-writes", Title: "Writes while no controller runs",
 			Sentence: "weights, selectors and ReplicaSet sizes do not change while no controller runs",

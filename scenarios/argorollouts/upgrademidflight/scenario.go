@@ -139,7 +139,6 @@ func (p *Params) expectedDuration() time.Duration {
 const (
 	stepSetUp        = "promote v2"
 	stepNoController = "no controller"
-	stepQuiet        = runner.StepQuietPeriod
 )
 
 func (p *Params) stepEnd() string {

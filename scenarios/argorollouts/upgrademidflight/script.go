@@ -40,7 +40,7 @@ func (s *upgradeScript) run(ctx context.Context) error {
 			return err
 		}
 	}
-	return st.RunStep(ctx, stepQuiet, func(ctx context.Context) error {
+	return st.RunStep(ctx, runner.StepQuietPeriod, func(ctx context.Context) error {
 		return cmp.Or(st.WaitQuietPeriod(ctx, s.QuietPeriod), st.Controller.CheckRunning())
 	})
 }

@@ -124,5 +124,5 @@ func (p *ApplyParams) createHPA(ctx context.Context, st *driver.Driver) error {
 func (p *ApplyParams) patch() string {
 	replicas := map[string]string{replicasKept: fmt.Sprintf(`"replicas":%d,`, p.Replicas),
 		replicasRemoved: `"replicas":null,`}[p.ReplicasFieldMode]
-	return fmt.Sprintf(`{"spec":{%s"template":{"metadata":{"labels":{%q:%q}}}}}`, replicas, driver.VersionLabel, workload.V2)
+	return fmt.Sprintf(`{"spec":{%s"template":{"metadata":{"labels":{%q:%q}}}}}`, replicas, recording.VersionLabel, workload.V2)
 }

@@ -7,7 +7,6 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -16,20 +15,20 @@ import (
 // size.
 func findReplicaSet(tp *enginetest.Recording, version string, size, nth int) int {
 	return tp.IndexOfObject(recording.ResourceReplicaSets, nth, func(_ *recording.Object, v *series.ObjectView) bool {
-		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == size
+		return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == version && *v.Spec.Replicas == size
 	})
 }
 
 // readyPod returns the index of the nth event in which a pod of a version is ready.
 func readyPod(tp *enginetest.Recording, version string, nth int) int {
 	return tp.IndexOfObject(recording.ResourcePods, nth, func(_ *recording.Object, v *series.ObjectView) bool {
-		return v.Metadata.Labels[driver.VersionLabel] == version && v.HasCondition("Ready", "True") && v.Metadata.DeletionTimestamp == ""
+		return v.Metadata.Labels[recording.VersionLabel] == version && v.HasCondition("Ready", "True") && v.Metadata.DeletionTimestamp == ""
 	})
 }
 
 func deleted(version string) func(o *recording.Object, v *series.ObjectView) bool {
 	return func(o *recording.Object, v *series.ObjectView) bool {
-		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == version
+		return o.Change == recording.Deleted && v.Metadata.Labels[recording.VersionLabel] == version
 	}
 }
 
@@ -81,7 +80,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 			at := tp.IndexOfStepStart("scale")
 			i := tp.IndexOfObject(recording.ResourceReplicaSets, 0, func(o *recording.Object, v *series.ObjectView) bool {
 				return int64(o.ResourceVersion) > 0 && v.Metadata.Annotations["deployment.kubernetes.io/desired-replicas"] == "20" &&
-					v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v1"
+					v.Spec.Template.Metadata.Labels[recording.VersionLabel] == "v1"
 			})
 			if i < at {
 				t.Fatal("the scaling comes before its step")
@@ -100,7 +99,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		"an old pod never goes": {"four", func(tp *enginetest.Recording) {
 			tp.DropRecord(tp.IndexOfObject(recording.ResourcePods, 0, deleted("v1")))
 			drop := tp.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
-				return v.Metadata.DeletionTimestamp != "" && v.Metadata.Labels[driver.VersionLabel] == "v1"
+				return v.Metadata.DeletionTimestamp != "" && v.Metadata.Labels[recording.VersionLabel] == "v1"
 			})
 			tp.DropRecord(drop)
 		}, "final-existing"},
@@ -143,7 +142,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 			for i, f := range tp.Records {
 				if f.Object != nil && f.Object.Resource == recording.ResourceReplicaSets &&
 					tp.ObjectMatches(i, func(_ *recording.Object, v *series.ObjectView) bool {
-						return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v2"
+						return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == "v2"
 					}) {
 					tp.SetObjectField(i, "1", "metadata", "annotations", "deployment.kubernetes.io/revision")
 				}

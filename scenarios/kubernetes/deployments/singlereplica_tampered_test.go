@@ -5,7 +5,6 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/kubernetes/deployments"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -17,7 +16,7 @@ func of(version string, match func(v *series.ObjectView) bool) func(*recording.O
 		if len(v.Spec.Template.Metadata.Labels) > 0 {
 			labels = v.Spec.Template.Metadata.Labels
 		}
-		return labels[driver.VersionLabel] == version && match(v)
+		return labels[recording.VersionLabel] == version && match(v)
 	}
 }
 

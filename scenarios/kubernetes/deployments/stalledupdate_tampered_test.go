@@ -5,14 +5,13 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/kubernetes/deployments"
 )
 
 func size(version string, n int) func(*recording.Object, *series.ObjectView) bool {
 	return func(_ *recording.Object, v *series.ObjectView) bool {
-		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == n
+		return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == version && *v.Spec.Replicas == n
 	}
 }
 
@@ -53,7 +52,7 @@ func TestStalledUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 			for i := tp.IndexOfStepStart(deployments.StepUndo); i < len(tp.Records); i++ {
 				if f := tp.Records[i]; f.Object != nil && f.Object.Resource == recording.ResourceReplicaSets &&
 					tp.ObjectMatches(i, func(_ *recording.Object, v *series.ObjectView) bool {
-						return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v1"
+						return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == "v1"
 					}) {
 					tp.SetObjectField(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
 				}

@@ -110,7 +110,8 @@ func (p *Params) expectedDuration() time.Duration {
 	return total
 }
 
-// TestsMinimumSize implements workload.MinimumSizeTester: a budget allows the fewest evictions at that size.
+// TestsMinimumSize implements workload.MinimumSizeTester: the number of evictions that a
+// PDB allows is lowest at that size.
 func (*Params) TestsMinimumSize() {}
 
 // drains reports whether the scenario drains a node.

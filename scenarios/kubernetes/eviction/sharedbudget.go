@@ -115,7 +115,7 @@ func (s sharedBudgetScript) await(ordinal int, version string, healthy int) work
 	for i := range s.StatefulSetCount {
 		name := fmt.Sprintf("%s-%d", statefulSetName(i), ordinal)
 		actions = append(actions, s.WaitUntil(name+" at "+version, recording.ResourcePods, func(v *series.ObjectView) bool {
-			return v.Metadata.Name == name && v.Metadata.Labels[driver.VersionLabel] == version && v.Status.Phase == "Running"
+			return v.Metadata.Name == name && v.Metadata.Labels[recording.VersionLabel] == version && v.Status.Phase == "Running"
 		}))
 	}
 	return workload.ChainActions(append(actions,

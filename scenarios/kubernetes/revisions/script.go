@@ -62,7 +62,7 @@ func (run *scriptRun) update(version string, removed []string) workload.Action {
 // settle waits until the rollout is complete, the pods of other versions are gone, and the
 // ReplicaSets beyond revisionHistoryLimit are deleted.
 func (run *scriptRun) settle(version string, removed []string) workload.Action {
-	others := func(v series.ObjectView) bool { return v.Metadata.Labels[driver.VersionLabel] != version }
+	others := func(v series.ObjectView) bool { return v.Metadata.Labels[recording.VersionLabel] != version }
 	actions := []workload.Action{run.WaitForRollout(version), run.gone(recording.ResourcePods, others)}
 	for _, r := range removed {
 		actions = append(actions, run.gone(recording.ResourceReplicaSets, ofVersion(r)))
@@ -85,7 +85,9 @@ func (run *scriptRun) runUndo(ctx context.Context) error {
 }
 
 func ofVersion(version string) func(series.ObjectView) bool {
-	return func(v series.ObjectView) bool { return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version }
+	return func(v series.ObjectView) bool {
+		return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == version
+	}
 }
 
 // objects returns the current objects of a resource that satisfy match.

@@ -8,7 +8,6 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/kubernetes/revisions"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -239,7 +238,7 @@ func (tp *editableRecording) dropWhere(resource string, match func(*recording.Ob
 
 func of(version string) func(*series.ObjectView) bool {
 	return func(v *series.ObjectView) bool {
-		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+		return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == version
 	}
 }
 
@@ -431,7 +430,7 @@ func (tp *editableRecording) deletion(version string) int {
 func (tp *editableRecording) deletePodBeforeReplicaSet(version string) {
 	rv := tp.Records[tp.deletion(version)].Object.ResourceVersion
 	i := tp.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
-		return v.Metadata.Labels[driver.VersionLabel] == version && v.Metadata.DeletionTimestamp != ""
+		return v.Metadata.Labels[recording.VersionLabel] == version && v.Metadata.DeletionTimestamp != ""
 	})
 	tp.Records[i].Object.ResourceVersion = rv - 1
 }
@@ -439,7 +438,7 @@ func (tp *editableRecording) deletePodBeforeReplicaSet(version string) {
 // dropPodDeletion drops the deletion of one pod.
 func (tp *editableRecording) dropPodDeletion() {
 	tp.DropRecord(tp.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
-		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == workload.V2
+		return o.Change == recording.Deleted && v.Metadata.Labels[recording.VersionLabel] == workload.V2
 	}))
 }
 
@@ -448,7 +447,7 @@ func (tp *editableRecording) dropPodDeletion() {
 func (tp *editableRecording) deletePodAfterReplicaSet(version string) {
 	rv := tp.Records[tp.deletion(version)].Object.ResourceVersion
 	i := tp.IndexOfObject(recording.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
-		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == version
+		return o.Change == recording.Deleted && v.Metadata.Labels[recording.VersionLabel] == version
 	})
 	tp.Records[i].Object.ResourceVersion = rv + 1
 }
@@ -479,7 +478,7 @@ func (tp *editableRecording) addPodAfterRecreation() { tp.addPod(workload.StepLi
 
 func (tp *editableRecording) addPod(step string) {
 	i := tp.lastBefore(recording.ResourcePods, step, func(v *series.ObjectView) bool {
-		return v.Metadata.Labels[driver.VersionLabel] == workload.V2 && v.Metadata.DeletionTimestamp == ""
+		return v.Metadata.Labels[recording.VersionLabel] == workload.V2 && v.Metadata.DeletionTimestamp == ""
 	})
 	at := tp.IndexOfStepStart(step)
 	rv := tp.newest(at)

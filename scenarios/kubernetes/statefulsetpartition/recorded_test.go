@@ -10,7 +10,6 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/kubernetes/statefulsetpartition"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -135,7 +134,7 @@ func (tp editableRecording) setKubernetesVersion(version string) {
 func (tp editableRecording) setPodVersion(ordinal, from int, version string) {
 	for i := from; i < len(tp.Records); i++ {
 		if o := tp.Records[i].Object; o != nil && o.Resource == recording.ResourcePods && o.Name == podName(ordinal) {
-			tp.SetObjectField(i, version, "metadata", "labels", driver.VersionLabel)
+			tp.SetObjectField(i, version, "metadata", "labels", recording.VersionLabel)
 		}
 	}
 }

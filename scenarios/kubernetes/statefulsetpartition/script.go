@@ -54,7 +54,7 @@ func (p *Params) addPartitionSteps(w *workload.StatefulSetScript) {
 func (p *Params) addRollbackSteps(w *workload.StatefulSetScript) {
 	pod := w.PodName(p.NeverReadyOrdinal)
 	w.AddStep(stepPodStuckUnready, w.WaitUntil(pod+" at "+workload.V2, recording.ResourcePods, func(v *series.ObjectView) bool {
-		return v.Metadata.Name == pod && v.Metadata.Labels[driver.VersionLabel] == workload.V2
+		return v.Metadata.Name == pod && v.Metadata.Labels[recording.VersionLabel] == workload.V2
 	}), w.WaitUntilUnchanged(p.idleTime()))
 	w.AddStep(StepRollback, w.UpdateToVersion(workload.V1))
 	w.AddStep(stepWaitAfterRollback, w.WaitUntilUnchanged(p.idleTime()), w.WaitWhileAlive(p.QuietPeriod.AsTimeDuration()))

@@ -9,12 +9,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
-	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // DeploymentScript is a Script for one Deployment.
@@ -41,7 +41,7 @@ func (p DeploymentParams) Workload() recording.Workload {
 
 // Build returns the user's Deployment, or else a sample one, at a version of the pod template. It also
 // returns the objects that are deployed with it.
-func (s *DeploymentScript) Build(ctx context.Context, version string) (*appsv1.Deployment, []*userobjects.Object, error) {
+func (s *DeploymentScript) Build(ctx context.Context, version string) (*appsv1.Deployment, []*unstructured.Unstructured, error) {
 	if s.origin.UserObjects() == nil {
 		d, err := s.Deployment.BuildDeployment(s.Namespace, version)
 		if err == nil {
@@ -51,7 +51,7 @@ func (s *DeploymentScript) Build(ctx context.Context, version string) (*appsv1.D
 	}
 	d := &appsv1.Deployment{}
 	others, err := s.resolveObjects(ctx, s.App, d)
-	metav1.SetMetaDataLabel(&d.Spec.Template.ObjectMeta, driver.VersionLabel, version)
+	metav1.SetMetaDataLabel(&d.Spec.Template.ObjectMeta, recording.VersionLabel, version)
 	return d, others, err
 }
 
@@ -104,7 +104,7 @@ func IsRolloutComplete(v *series.ObjectView, version string) bool {
 func (s *DeploymentScript) Restart(version string) Action {
 	return func(ctx context.Context) error {
 		return s.Patch(`{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":%q},"labels":{%q:%q}}}}}`,
-			s.Clock.Now().UTC().Format(time.RFC3339), driver.VersionLabel, version)(ctx)
+			s.Clock.Now().UTC().Format(time.RFC3339), recording.VersionLabel, version)(ctx)
 	}
 }
 

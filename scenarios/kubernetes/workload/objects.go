@@ -14,7 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/model/deployment"
-	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/manifests"
 )
 
@@ -73,7 +73,7 @@ func readManifest(file, namespace string, into client.Object) error {
 // configureTemplate sets the pod template's version label, and makes simulated pods take delay to
 // terminate. Without a nonzero grace period, the API server would delete them immediately.
 func configureTemplate(t *corev1.PodTemplateSpec, version string, delay time.Duration) {
-	t.Labels[driver.VersionLabel] = version
+	t.Labels[recording.VersionLabel] = version
 	if delay > 0 {
 		t.Annotations = map[string]string{cluster.TerminationDelayAnnotation: delay.String()}
 		t.Spec.TerminationGracePeriodSeconds = new(int64(delay/time.Second) + 1)

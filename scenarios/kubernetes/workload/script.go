@@ -154,7 +154,7 @@ func (s *Script) FollowLatestWrite(ctx context.Context) error {
 
 // UpdateToVersion returns an action that starts a rollout by changing the version label of the pod template.
 func (s *Script) UpdateToVersion(version string) Action {
-	return s.Patch(`{"spec":{"template":{"metadata":{"labels":{%q:%q}}}}}`, driver.VersionLabel, version)
+	return s.Patch(`{"spec":{"template":{"metadata":{"labels":{%q:%q}}}}}`, recording.VersionLabel, version)
 }
 
 // Scale returns an action that sets the workload's spec.replicas.

@@ -150,7 +150,7 @@ func readTemplateVersion(v *series.ObjectView) (series.Value, bool) {
 
 // TemplateVersion returns the version label in the pod template of a workload or ReplicaSet.
 func TemplateVersion(v *series.ObjectView) string {
-	return v.Spec.Template.Metadata.Labels[driver.VersionLabel]
+	return v.Spec.Template.Metadata.Labels[recording.VersionLabel]
 }
 
 func number(n *int) float64 { return float64(ptr.Deref(n, 0)) }
@@ -212,7 +212,7 @@ func DefinePodCount(name, version, doc string, counts func(*series.ObjectView) b
 	return series.Definition{Name: name, Unit: "pods", Description: doc, Sum: &series.SumOfObjects{
 		Resource: recording.ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
 			labels := v.Metadata.Labels
-			return 1, labels[driver.HelperPodLabel] == "" && (version == "" || labels[driver.VersionLabel] == version) && counts(v)
+			return 1, labels[driver.HelperPodLabel] == "" && (version == "" || labels[recording.VersionLabel] == version) && counts(v)
 		},
 	}}
 }

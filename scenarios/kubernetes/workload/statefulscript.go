@@ -98,7 +98,7 @@ func (s *StatefulSetScript) DeletePodManually(ctx context.Context, ordinal int, 
 	if err := s.Client.Get(ctx, client.ObjectKey{Namespace: s.Namespace, Name: s.PodName(ordinal)}, pod); err != nil {
 		return client.IgnoreNotFound(err)
 	}
-	if pod.Labels[driver.VersionLabel] != version {
+	if pod.Labels[recording.VersionLabel] != version {
 		return nil
 	}
 	body := fmt.Sprintf(`{"metadata":{"labels":{%q:"yes"}}}`, ManualDeletionLabel)

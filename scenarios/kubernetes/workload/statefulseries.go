@@ -9,7 +9,6 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // ManualDeletionLabel marks a pod that the script deletes, as opposed to a controller.
@@ -128,7 +127,7 @@ func ofPod(name string, ordinal int, doc string, value func(*series.ObjectView) 
 	}}
 }
 
-func podVersion(v *series.ObjectView) string { return v.Metadata.Labels[driver.VersionLabel] }
+func podVersion(v *series.ObjectView) string { return v.Metadata.Labels[recording.VersionLabel] }
 
 func podState(v *series.ObjectView) string {
 	state := podVersion(v)

@@ -7,7 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/recording"
 )
 
 func TestTheTemplateOfARevision(t *testing.T) {
@@ -18,7 +18,7 @@ func TestTheTemplateOfARevision(t *testing.T) {
 			Annotations:     map[string]string{revisionAnnotation: revision},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(owner, appsv1.SchemeGroupVersion.WithKind("Deployment"))},
 		}}
-		rs.Spec.Template.Labels = map[string]string{driver.VersionLabel: version}
+		rs.Spec.Template.Labels = map[string]string{recording.VersionLabel: version}
 		return rs
 	}
 	other := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: ObjectName, UID: "of the same name, before"}}
@@ -37,7 +37,7 @@ func TestTheTemplateOfARevision(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			template, err := templateOf(d, tt.sets, tt.revision)
-			if got := fmt.Sprint(template.Labels[driver.VersionLabel], " ", err); got != tt.want {
+			if got := fmt.Sprint(template.Labels[recording.VersionLabel], " ", err); got != tt.want {
 				t.Errorf("%s, want %s", got, tt.want)
 			}
 		})

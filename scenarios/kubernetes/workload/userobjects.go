@@ -9,6 +9,7 @@ import (
 	"time"
 
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -213,7 +214,7 @@ func RequirePDBs(set *userobjects.Set, want []*policyv1.PodDisruptionBudget, rea
 }
 
 // resolveObjects decodes the user's workload into the given object, and returns the other objects.
-func (s *Script) resolveObjects(ctx context.Context, app driver.TestAppConfig, into client.Object) ([]*userobjects.Object, error) {
+func (s *Script) resolveObjects(ctx context.Context, app driver.TestAppConfig, into client.Object) ([]*unstructured.Unstructured, error) {
 	objects, err := s.origin.objectsOn(s.Capabilities, app).Resolve(ctx, s.Driver)
 	if err != nil {
 		return nil, err
@@ -223,7 +224,7 @@ func (s *Script) resolveObjects(ctx context.Context, app driver.TestAppConfig, i
 }
 
 // create creates the other objects, and then the workload.
-func (s *Script) create(ctx context.Context, others []*userobjects.Object, workload client.Object) error {
+func (s *Script) create(ctx context.Context, others []*unstructured.Unstructured, workload client.Object) error {
 	if err := userobjects.CreateAll(ctx, s.Driver, others); err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -25,7 +26,7 @@ var DeploymentScenario = define(scenario.Definition[*deploymentParams]{
 	Summary: "run your own sequence of updates, failed updates, rollbacks and scaling on a Deployment",
 
 	Defaults: func() *deploymentParams {
-		return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(moveUpdateToUnreadyVersion, "scale 15", moveRollBack),
+		return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(moves.BadUpdate, "scale 15", moves.RollBack),
 			workload.DefaultServing()}
 	},
 })
@@ -79,8 +80,8 @@ func (d deploymentModel) do(m move, version string) error {
 			return err
 		}
 		d.Scale(m.n)
-	case moveWait:
-	case moveMakePodsUnready:
+	case moves.Wait:
+	case moves.Break:
 		d.LimitAvailable(version, 0)
 	default:
 		d.Deploy(version)

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
@@ -154,7 +156,7 @@ func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Wind
 	var services []string
 	for _, set := range append(slices.Collect(maps.Values(b.scriptParams().Manifests)), b.origin().UserObjects()) {
 		if set != nil {
-			services = append(services, lists.Map(set.OfKind("Service"), (*userobjects.Object).GetName)...)
+			services = append(services, lists.Map(set.OfKind("Service"), (*unstructured.Unstructured).GetName)...)
 		}
 	}
 	slices.Sort(services)
@@ -196,7 +198,7 @@ func (b guardBuilder) entryService() string {
 	}
 	services := set.OfKind("Service")
 	if len(services) > 1 {
-		services = lists.Filter(services, func(o *userobjects.Object) bool { return userobjects.Get(o, "spec.clusterIP") != "None" })
+		services = lists.Filter(services, func(o *unstructured.Unstructured) bool { return userobjects.Get(o, "spec.clusterIP") != "None" })
 	}
 	if len(services) != 1 {
 		return ""

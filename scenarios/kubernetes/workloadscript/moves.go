@@ -9,16 +9,11 @@ import (
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
-// The moves that the models simulate. N stands for a number, as in "scale 5".
+// The simulated moves that take an argument. N stands for a number, as in "scale 5".
 const (
-	moveUpdate                 = moves.Update
-	moveUpdateToUnreadyVersion = moves.BadUpdate
-	moveRollBack               = moves.RollBack
-	moveMakePodsUnready        = moves.Break
-	moveScale                  = moves.Scale + " N"
-	movePartition              = moves.Partition + " N"
-	moveDeletePod              = moves.DeletePod + " N"
-	moveWait                   = moves.Wait
+	moveScale     = moves.Scale + " N"
+	movePartition = moves.Partition + " N"
+	moveDeletePod = moves.DeletePod + " N"
 )
 
 // SearchMovesHelp is help text that lists the script actions which the fault search tries.

@@ -150,7 +150,7 @@ func (r scriptRun) has(want podCounts) bool {
 		if v.IsTerminating() {
 			return false
 		}
-		if i := slices.Index(r.versions, v.Metadata.Labels[driver.VersionLabel]); i >= 0 {
+		if i := slices.Index(r.versions, v.Metadata.Labels[recording.VersionLabel]); i >= 0 {
 			now[i].live++
 			if v.IsReady() {
 				now[i].ready++

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/explore"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // Faults that a search can find, in addition to guard violations.
@@ -70,8 +71,8 @@ func (s FaultSearch) Run(ctx context.Context, moves int) explore.Result[string, 
 
 func (s FaultSearch) moves(c *simulation) []move {
 	n, _ := s.Params.(scenarioParams).size()
-	return append([]move{{verb: moveUpdate}, {verb: moveUpdateToUnreadyVersion}, {verb: moveRollBack}, {moveScale, n + (n+1)/2},
-		{moveScale, n}, {moveScale, n / 2}, {verb: moveMakePodsUnready}}, c.extraMoves()...)
+	return append([]move{{verb: moves.Update}, {verb: moves.BadUpdate}, {verb: moves.RollBack}, {moveScale, n + (n+1)/2},
+		{moveScale, n}, {moveScale, n / 2}, {verb: moves.Break}}, c.extraMoves()...)
 }
 
 // simulateReleases simulates the script on each release. It returns nil if a move is impossible.

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
 // workloadModel simulates a workload and its controller.
@@ -120,18 +121,18 @@ func (c *simulation) phaseFromEnd(n int) phase {
 
 func (c *simulation) applyMove(m move) error {
 	switch m.verb {
-	case moveUpdate, moveUpdateToUnreadyVersion:
+	case moves.Update, moves.BadUpdate:
 		c.template, c.previous = version(len(c.versions)), c.template
 		c.versions = append(c.versions, c.template)
-		if m.verb == moveUpdate {
+		if m.verb == moves.Update {
 			c.good = append(c.good, c.template)
 		}
-	case moveRollBack:
+	case moves.RollBack:
 		if c.previous == "" {
 			return errors.New("\"roll back\" needs an earlier update in the script")
 		}
 		c.template, c.previous = c.previous, c.template
-	case moveMakePodsUnready:
+	case moves.Break:
 		if c.pods(c.template).ready == 0 {
 			return uncovered("the model does not cover \"break\" while %s has no ready pod", c.template)
 		}

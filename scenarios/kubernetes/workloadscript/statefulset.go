@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -21,7 +22,7 @@ var StatefulSetScenario = define(scenario.Definition[*statefulParams]{
 	Summary: "run your own sequence of updates, rollbacks, scaling, partition changes and pod deletions on a StatefulSet",
 
 	Defaults: func() *statefulParams {
-		return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(moveUpdateToUnreadyVersion, moveRollBack, "delete 2")}
+		return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(moves.BadUpdate, moves.RollBack, "delete 2")}
 	},
 })
 
@@ -78,12 +79,12 @@ func (s statefulModel) do(m move, version string) error {
 		if m.n > maxOrdinals {
 			return uncovered("the model covers partitions up to %d, not %d", maxOrdinals, m.n)
 		}
-	case moveWait:
+	case moves.Wait:
 	case moveDeletePod:
 		if s.ApplyPodEvent(statefulset.PodTerminating, m.n) != nil {
 			return fmt.Errorf("no pod has ordinal %d at this point in the script; ordinals start at 0", m.n)
 		}
-	case moveMakePodsUnready:
+	case moves.Break:
 		for ordinal, pod := range s.Pods() {
 			if pod.Revision == version && pod.Ready {
 				_ = s.ApplyPodEvent(statefulset.PodUnready, ordinal) // cannot fail for a ready pod

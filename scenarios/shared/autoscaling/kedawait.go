@@ -101,7 +101,7 @@ func (s kedaState) isDelayed() bool {
 }
 
 func (l *KEDALoad) faultError(fault error) error {
-	return fmt.Errorf("KEDA cannot run %s: %w", userobjects.Title(l.object.Object), fault)
+	return fmt.Errorf("KEDA cannot run %s: %w", userobjects.Title(l.object.Unstructured), fault)
 }
 
 // AwaitStart waits until the HPA reads the triggers through KEDA. Call it once the initial pods are ready.

@@ -6,11 +6,13 @@ import (
 	"strconv"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // A ScaledObject is the KEDA autoscaler of a user's workload, as userobjects.Set.UseScaledObject prepared it.
-type ScaledObject struct{ *userobjects.Object }
+type ScaledObject struct{ *unstructured.Unstructured }
 
 // FindScaledObject returns the ScaledObject that a run creates, or nil. set may be nil.
 func FindScaledObject(set *userobjects.Set) *ScaledObject {
@@ -36,7 +38,7 @@ func (s *ScaledObject) Notes() []string {
 }
 
 func (s *ScaledObject) number(field string, byDefault int) int {
-	if n, ok := userobjects.Get(s.Object, field).(int64); ok {
+	if n, ok := userobjects.Get(s.Unstructured, field).(int64); ok {
 		return int(n)
 	}
 	return byDefault
@@ -64,7 +66,7 @@ func (s *ScaledObject) longestDelay() time.Duration {
 	seconds := max(defaultPolicyPeriod, s.number("spec.cooldownPeriod", defaultDelay), s.number("spec.initialCooldownPeriod", 0),
 		s.number(behavior+"scaleDown.stabilizationWindowSeconds", defaultDelay), s.number(behavior+"scaleUp.stabilizationWindowSeconds", 0))
 	for _, direction := range []string{"scaleUp", "scaleDown"} {
-		for _, policy := range userobjects.Items(s.Object, behavior+direction+".policies") {
+		for _, policy := range userobjects.Items(s.Unstructured, behavior+direction+".policies") {
 			seconds = max(seconds, s.number(policy+".periodSeconds", 0))
 		}
 	}
@@ -99,15 +101,15 @@ func (t trigger) value(demand float64, readyPods int) float64 {
 // triggers returns the triggers that read Prometheus by index, and whether another one reads cpu or memory.
 func (s *ScaledObject) triggers() (out map[int]trigger, readsResources bool) {
 	out = map[int]trigger{}
-	for i, path := range userobjects.Items(s.Object, "spec.triggers") {
-		text, _ := userobjects.Get(s.Object, path+".metadata.threshold").(string)
+	for i, path := range userobjects.Items(s.Unstructured, "spec.triggers") {
+		text, _ := userobjects.Get(s.Unstructured, path+".metadata.threshold").(string)
 		threshold, err := strconv.ParseFloat(text, 64)
 		if err != nil {
 			readsResources = true
 			continue
 		}
-		kind := cmp.Or(userobjects.Get(s.Object, "spec.advanced.scalingModifiers.metricType"),
-			userobjects.Get(s.Object, path+".metricType"))
+		kind := cmp.Or(userobjects.Get(s.Unstructured, "spec.advanced.scalingModifiers.metricType"),
+			userobjects.Get(s.Unstructured, path+".metricType"))
 		out[i] = trigger{threshold, kind == "Value"}
 	}
 	return out, readsResources

@@ -7,6 +7,7 @@ import (
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
@@ -58,8 +59,8 @@ func FindHPA(set *userobjects.Set, w recording.Workload) *HPA {
 
 // SelectHPA returns the HPA that scales the workload, with the bounds that the user declared, or SampleHPA.
 // declared may be nil.
-func SelectHPA(candidates []*userobjects.Object, declared *userobjects.Set, w recording.Workload) *HPA {
-	i := slices.IndexFunc(candidates, func(o *userobjects.Object) bool {
+func SelectHPA(candidates []*unstructured.Unstructured, declared *userobjects.Set, w recording.Workload) *HPA {
+	i := slices.IndexFunc(candidates, func(o *unstructured.Unstructured) bool {
 		return userobjects.Get(o, "spec.scaleTargetRef.kind") == string(w.Kind) && userobjects.Get(o, "spec.scaleTargetRef.name") == w.Name
 	})
 	if i < 0 {

@@ -34,7 +34,7 @@ func (s *Syncer) Sync(ctx context.Context, d *driver.Driver, w recording.Workloa
 	if err := d.Client.List(ctx, list, client.InNamespace(d.Namespace)); err != nil {
 		return fmt.Errorf("listing HPAs: %w", err)
 	}
-	originals := lists.Map(list.Items, func(o userobjects.Object) *userobjects.Object { return &o })
+	originals := lists.Map(list.Items, func(o unstructured.Unstructured) *unstructured.Unstructured { return &o })
 	h := SelectHPA(originals, declared, w)
 	for _, o := range originals {
 		if err := d.Client.Delete(ctx, o); err != nil {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -31,7 +32,7 @@ func Validate(set *userobjects.Set) error {
 }
 
 // validateHPA reports common mistakes for which the API server rejects an HPA.
-func validateHPA(o *userobjects.Object) error {
+func validateHPA(o *unstructured.Unstructured) error {
 	if o.GetAPIVersion() != autoscalingv2.SchemeGroupVersion.String() {
 		return nil
 	}
@@ -62,7 +63,7 @@ func validateHPA(o *userobjects.Object) error {
 }
 
 // validateScaledObject checks a ScaledObject whose triggers userobjects.Set.UseScaledObject has replaced.
-func validateScaledObject(o *userobjects.Object) error {
+func validateScaledObject(o *unstructured.Unstructured) error {
 	triggers := userobjects.Items(o, "spec.triggers")
 	if len(triggers) == 0 {
 		return fmt.Errorf("spec.triggers: expected a list of at least one trigger")

@@ -120,7 +120,7 @@ func (c trackingClient) Create(ctx context.Context, o client.Object, options ...
 func isPaused(w *object) bool { return manifest.MapAt(w.Object, "spec")["paused"] == true }
 
 // DeferredPause returns the substitution that describes PauseIfDeclared.
-func DeferredPause(w *userobjects.Object) judge.Substitution {
+func DeferredPause(w *unstructured.Unstructured) judge.Substitution {
 	return judge.Substitution{Object: userobjects.Title(w), Field: "spec.paused", Original: "true", Applied: "true after the set-up",
 		Reason: "a workload that is paused from the start never gets pods"}
 }

@@ -11,6 +11,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -114,13 +115,13 @@ func TestPatchesAreStoredWithoutCredentials(t *testing.T) {
 
 func manifestOf(t *testing.T, image, fields string) *userobjects.Set {
 	t.Helper()
-	o := &userobjects.Object{}
+	o := &unstructured.Unstructured{}
 	text := `{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {` + fields + ` selector: {matchLabels: {app: web}},
   template: {metadata: {labels: {app: web, reckon.dev/version: v1}}, spec: {containers: [{name: app, image: ` + image + `}]}}}}`
 	if err := yaml.Unmarshal([]byte(text), o); err != nil {
 		t.Fatal(err)
 	}
-	return &userobjects.Set{Objects: []*userobjects.Object{o}}
+	return &userobjects.Set{Objects: []*unstructured.Unstructured{o}}
 }
 
 // perform installs a Deployment with 4 replicas and image a, and makes the moves.
@@ -170,7 +171,7 @@ func TestMovesArePerformedFromTheObservedState(t *testing.T) {
 			t.Fatalf("%s: %v", script, err)
 		}
 		pods := d.Spec.Template
-		got, _ := json.Marshal([]any{pods.Labels[driver.VersionLabel], pods.Spec.Containers[0].Image, d.Spec.Replicas,
+		got, _ := json.Marshal([]any{pods.Labels[recording.VersionLabel], pods.Spec.Containers[0].Image, d.Spec.Replicas,
 			d.Spec.MinReadySeconds, patches})
 		if string(got) != want {
 			t.Errorf("%s: %s, want %s", script, got, want)

@@ -151,4 +151,4 @@ func ownerName(p corev1.Pod) string {
 	return ""
 }
 
-func versionOf(p corev1.Pod) string { return p.Labels[driver.VersionLabel] }
+func versionOf(p corev1.Pod) string { return p.Labels[recording.VersionLabel] }

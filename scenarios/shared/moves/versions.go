@@ -10,10 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/recording"
 )
 
-var versionPath = []string{"spec", "template", "metadata", "labels", driver.VersionLabel}
+var versionPath = []string{"spec", "template", "metadata", "labels", recording.VersionLabel}
 
 // Versions assigns version labels to pod templates. A simulation and a Target use the same rules,
 // so that they agree on the labels. A copy is independent of the original. The zero value is at v1.

@@ -90,7 +90,7 @@ func AddControllerGuards(p *judge.Prediction, limits map[string]float64, predict
 			panics = &finding{value: 1, impact: "the controller panic: " + predicted.Panic}
 		}
 	}
-	addGuard(p, GuardPanic, limits, panics)
+	addGuard(p, judge.ControllerPanicGuard, limits, panics)
 	addGuard(p, GuardErrorLoop, limits, errorLoop)
 	fromLog := func(name, description string, match *regexp.Regexp) series.Definition {
 		return series.Definition{Name: name, Description: description, Log: &series.FromLog{Component: controllerComponent, Match: match}}
@@ -103,9 +103,9 @@ func AddControllerGuards(p *judge.Prediction, limits map[string]float64, predict
 	addSeries(p, func(set *series.Set) map[string]finding {
 		if len(pointsOf(set, seriesLogLines)) == 0 {
 			skipped := finding{skipReason: "the controller's log was not recorded"}
-			return map[string]finding{GuardPanic: skipped, GuardErrorLoop: skipped}
+			return map[string]finding{judge.ControllerPanicGuard: skipped, GuardErrorLoop: skipped}
 		}
-		return map[string]finding{GuardPanic: findPanic(set), GuardErrorLoop: findErrorLoop(set)}
+		return map[string]finding{judge.ControllerPanicGuard: findPanic(set), GuardErrorLoop: findErrorLoop(set)}
 	})
 }
 

@@ -17,7 +17,6 @@ const (
 	GuardIgnoredAnalysis = "ignored-analysis"
 	GuardLostRoute       = "lost-route"
 	GuardReconverge      = "reconverge"
-	GuardPanic           = judge.ControllerPanicGuard
 	GuardErrorLoop       = "controller-error-loop"
 	GuardRefusedPods     = "refused-pods"
 	GuardWeightDelay     = "weight-delay"
@@ -50,7 +49,7 @@ var guards = map[string]struct {
 	GuardWeightDelay: {"Delay of a new weight", "s",
 		"longest time until all proxies have a weight that was written to a VirtualService, in seconds; checked if the script evicts istiod",
 		judge.VerbLeave},
-	GuardPanic: {"Controller panic", judge.UnitYesNo, "checks whether the controller's log shows a panic", judge.Verb{Past: "made", Base: "make"}},
+	judge.ControllerPanicGuard: {"Controller panic", judge.UnitYesNo, "checks whether the controller's log shows a panic", judge.Verb{Past: "made", Base: "make"}},
 	GuardErrorLoop: {"Controller error loop", judge.UnitYesNo,
 		"checks whether the controller's reconciles keep failing with the same error until the end of the run", judge.VerbLeave},
 }
@@ -60,19 +59,23 @@ func IsGuard(id string) bool { _, ok := guards[id]; return ok }
 
 // ReadsObjects reports whether id names a guard of this package that needs the workload's dependents,
 // and not the controller's log.
-func ReadsObjects(id string) bool { return IsGuard(id) && id != GuardPanic && id != GuardErrorLoop }
+func ReadsObjects(id string) bool {
+	return IsGuard(id) && id != judge.ControllerPanicGuard && id != GuardErrorLoop
+}
 
 // Descriptions returns the description of each guard that Add can add for a kind of workload, by ID.
 func Descriptions(kind recording.WorkloadKind) map[string]string {
 	if kind == recording.KindRollout {
 		return describe(GuardStuck, GuardReconverge, GuardAborted, GuardAbortedPods, GuardIgnoredAnalysis, GuardLostRoute,
-			GuardPanic, GuardErrorLoop, GuardRefusedPods, GuardWeightDelay, GuardSurplusPods)
+			judge.ControllerPanicGuard, GuardErrorLoop, GuardRefusedPods, GuardWeightDelay, GuardSurplusPods)
 	}
 	return describe(GuardStuck, GuardReconverge, GuardRefusedPods)
 }
 
 // ControllerDescriptions returns the description of each guard that AddControllerGuards adds, by ID.
-func ControllerDescriptions() map[string]string { return describe(GuardPanic, GuardErrorLoop) }
+func ControllerDescriptions() map[string]string {
+	return describe(judge.ControllerPanicGuard, GuardErrorLoop)
+}
 
 func describe(ids ...string) map[string]string {
 	out := map[string]string{}

@@ -145,7 +145,7 @@ func TestTamperingBreaksGuards(t *testing.T) {
 		{"slow move", promoted, func(rec *enginetest.Recording) {
 			rec.Header.Guards = map[string]float64{outcome.GuardReconverge: 0.001}
 		}, outcome.GuardReconverge, "to reconverge after"},
-		{"panic", promoted, logs("Recovered from panic: index out of range\ngoroutine 7"), outcome.GuardPanic, "12 times (index out of range)"},
+		{"panic", promoted, logs("Recovered from panic: index out of range\ngoroutine 7"), judge.ControllerPanicGuard, "12 times (index out of range)"},
 		{"error loop", promoted, logs(`rollout syncHandler error: pods "x" is forbidden`), outcome.GuardErrorLoop, `pods "x" is forbidden`},
 		{"errors that end with their fault", promoted, errorsWithFaultUntil(7 * time.Second), "", ""},
 		{"errors that outlast their fault", promoted, errorsWithFaultUntil(3 * time.Second), outcome.GuardErrorLoop, "internal error"},
@@ -195,7 +195,7 @@ func TestUnanswerableGuardsAreSkipped(t *testing.T) {
 	for _, g := range rec.Verdict().SkippedGuards {
 		skipped = append(skipped, g.ID)
 	}
-	if want := []string{outcome.GuardStuck, outcome.GuardPanic, outcome.GuardErrorLoop}; !slices.Equal(skipped, want) {
+	if want := []string{outcome.GuardStuck, judge.ControllerPanicGuard, outcome.GuardErrorLoop}; !slices.Equal(skipped, want) {
 		t.Errorf("skipped %v, want %v", skipped, want)
 	}
 }

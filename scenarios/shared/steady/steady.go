@@ -170,7 +170,7 @@ func (w *Waiter) begin(ctx context.Context) (err error) {
 	return err
 }
 
-func versionOf(v *series.ObjectView) string { return v.Metadata.Labels[driver.VersionLabel] }
+func versionOf(v *series.ObjectView) string { return v.Metadata.Labels[recording.VersionLabel] }
 
 // advance causes or awaits the next event that moves the workload on. It returns false if there is
 // none.

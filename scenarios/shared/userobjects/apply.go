@@ -7,13 +7,14 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // Resolve returns copies of the objects as they are sent to the run's cluster, in creation order.
-func (s *Set) Resolve(ctx context.Context, st *driver.Driver) ([]*Object, error) {
+func (s *Set) Resolve(ctx context.Context, st *driver.Driver) ([]*unstructured.Unstructured, error) {
 	node := ""
 	if Get(s.TemplateSource(), podSpec+".nodeName") == nodePlaceholder {
 		var nodes corev1.NodeList
@@ -30,9 +31,9 @@ func (s *Set) Resolve(ctx context.Context, st *driver.Driver) ([]*Object, error)
 	}
 	values := strings.NewReplacer(namespacePlaceholder, st.Namespace, nodePlaceholder, node, imagePlaceholder, st.TestAppImage,
 		prometheusPlaceholder, prometheus)
-	out := make([]*Object, len(s.Objects))
+	out := make([]*unstructured.Unstructured, len(s.Objects))
 	for i, o := range s.Objects {
-		out[i] = &Object{}
+		out[i] = &unstructured.Unstructured{}
 		if err := out[i].UnmarshalJSON([]byte(values.Replace(encode(o)))); err != nil {
 			return nil, fmt.Errorf("preparing %s: %w", Title(o), err)
 		}
@@ -51,7 +52,7 @@ func (s *Set) Create(ctx context.Context, st *driver.Driver) error {
 }
 
 // CreateAll creates objects that Resolve returned, in order.
-func CreateAll(ctx context.Context, st *driver.Driver, objects []*Object) error {
+func CreateAll(ctx context.Context, st *driver.Driver, objects []*unstructured.Unstructured) error {
 	for _, o := range objects {
 		if err := st.Client.Create(ctx, o); err != nil {
 			return fmt.Errorf("creating %s: %w", Title(o), err)

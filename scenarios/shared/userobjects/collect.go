@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 )
@@ -59,7 +61,7 @@ var servedVersions = map[string]string{
 	"autoscaling/v2beta1": "", "extensions/v1beta1": "", "networking.k8s.io/v1beta1": "",
 }
 
-func (s *Set) adapt(o *Object, namespace string, keptArgs []string) {
+func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []string) {
 	if served, isRemoved := servedVersions[o.GetAPIVersion()]; isRemoved {
 		reason := "Kubernetes no longer serves " + o.GetAPIVersion()
 		if served == "" {
@@ -98,7 +100,7 @@ func (s *Set) adapt(o *Object, namespace string, keptArgs []string) {
 }
 
 // hostFields returns the paths of the host names in a VirtualService or a DestinationRule.
-func hostFields(o *Object) []string {
+func hostFields(o *unstructured.Unstructured) []string {
 	out := append(Items(o, "spec.hosts"), "spec.host")
 	for _, route := range slices.Concat(Items(o, "spec.http"), Items(o, "spec.tls"), Items(o, "spec.tcp")) {
 		out = append(out, route+".mirror.host")
@@ -110,7 +112,7 @@ func hostFields(o *Object) []string {
 }
 
 // adaptService removes the addresses and node ports, which belong to one cluster.
-func (s *Set) adaptService(o *Object) {
+func (s *Set) adaptService(o *unstructured.Unstructured) {
 	allocated := []string{"spec.externalIPs", "spec.healthCheckNodePort", "spec.ipFamilies", "spec.ipFamilyPolicy"}
 	if Get(o, "spec.clusterIP") != "None" {
 		allocated = append(allocated, "spec.clusterIP", "spec.clusterIPs")

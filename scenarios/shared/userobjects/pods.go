@@ -8,10 +8,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -19,20 +21,20 @@ import (
 const podSpec = "spec.template.spec"
 
 // containerPaths returns the paths of the init containers and containers in o's pod template.
-func containerPaths(o *Object) []string {
+func containerPaths(o *unstructured.Unstructured) []string {
 	return slices.Concat(Items(o, podSpec+".initContainers"), Items(o, podSpec+".containers"))
 }
 
 // SetVersion sets the version label of the pod template, such as "v2".
 func (s *Set) SetVersion(version string) {
-	s.Replace(s.TemplateSource(), yamlpos.JoinPath([]string{"spec", "template", "metadata", "labels", driver.VersionLabel}), version,
+	s.Replace(s.TemplateSource(), yamlpos.JoinPath([]string{"spec", "template", "metadata", "labels", recording.VersionLabel}), version,
 		judge.ReasonVersionLabel)
 }
 
 // PodLabels returns the labels that the pods of every version have.
 func (s *Set) PodLabels() map[string]any {
 	labels := maps.Clone(manifest.MapAt(s.TemplateSource().Object, "spec", "template", "metadata", "labels"))
-	delete(labels, driver.VersionLabel)
+	delete(labels, recording.VersionLabel)
 	return labels
 }
 
@@ -63,7 +65,7 @@ const ReasonMissing = "the workload refers to it, but the manifests do not conta
 const reasonOtherNodes = "the test cluster has other nodes"
 
 // removeNodeRequirements removes the fields that ask for nodes, classes or devices of the user's cluster.
-func (s *Set) removeNodeRequirements(o *Object) {
+func (s *Set) removeNodeRequirements(o *unstructured.Unstructured) {
 	for _, field := range []string{"nodeName", "nodeSelector", "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"} {
 		s.Replace(o, podSpec+"."+field, nil, reasonOtherNodes)
 	}
@@ -87,7 +89,7 @@ func (s *Set) removeNodeRequirements(o *Object) {
 }
 
 // replaceVolumeClaims replaces persistent volumes by empty directories.
-func (s *Set) replaceVolumeClaims(o *Object) {
+func (s *Set) replaceVolumeClaims(o *unstructured.Unstructured) {
 	const reason = "the test cluster has no persistent volumes"
 	volumes, _ := toUnstructured(Get(o, podSpec+".volumes")).([]any)
 	for i, item := range volumes {
@@ -108,7 +110,7 @@ var nodeCapacity = map[string]float64{"cpu": 1000, "memory": 4 << 40, "ephemeral
 
 // whyUnschedulable names a scheduling constraint that the test cluster's few nodes may not satisfy, or
 // returns "". Such constraints stay in the manifest, because controllers read and edit them.
-func (s *Set) whyUnschedulable(o *Object, replicas int64) string {
+func (s *Set) whyUnschedulable(o *unstructured.Unstructured, replicas int64) string {
 	for _, strategy := range []string{"canary", "blueGreen"} {
 		if Get(s.Workload(), "spec.strategy."+strategy+".antiAffinity"+required) != nil {
 			return "the strategy's required antiAffinity"
@@ -129,7 +131,7 @@ func (s *Set) whyUnschedulable(o *Object, replicas int64) string {
 }
 
 // exceededCapacity names a resource of which the pods request more than one node has, or returns "".
-func exceededCapacity(o *Object, replicas int64) string {
+func exceededCapacity(o *unstructured.Unstructured, replicas int64) string {
 	requested := map[string]float64{}
 	for _, container := range containerPaths(o) {
 		amounts := fields{}
@@ -167,7 +169,7 @@ func (s *Set) AllowReplicas(low, high int) {
 }
 
 // WithDeclaredBounds returns a copy of an autoscaler without the changes of AllowReplicas. s may be nil.
-func (s *Set) WithDeclaredBounds(autoscaler *Object) *Object {
+func (s *Set) WithDeclaredBounds(autoscaler *unstructured.Unstructured) *unstructured.Unstructured {
 	out := autoscaler.DeepCopy()
 	if s == nil {
 		return out

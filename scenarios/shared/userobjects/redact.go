@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -28,7 +30,7 @@ func RedactLiterals(o map[string]any) {
 }
 
 // redactLiterals is like RedactLiterals, and lists the changes.
-func (s *Set) redactLiterals(o *Object, keptArgs []string) {
+func (s *Set) redactLiterals(o *unstructured.Unstructured, keptArgs []string) {
 	findLiteralLists(o.Object["spec"], []string{"spec"}, func(path []string, items []any) {
 		items = toUnstructured(items).([]any)
 		redactItems(path[len(path)-1], items, keptArgs)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 // KindScaledObject is the kind of KEDA's autoscaler.
@@ -18,7 +20,7 @@ const TriggerMetric = "reckon_trigger_value"
 const prometheusPlaceholder = "RUN-PROMETHEUS"
 
 // leaveOutScaledObject removes a ScaledObject, and keeps it for UseScaledObject.
-func (s *Set) leaveOutScaledObject(o *Object) {
+func (s *Set) leaveOutScaledObject(o *unstructured.Unstructured) {
 	s.Remove(o, "KEDA runs only for a script that has a load move")
 	s.scaledObject = o
 }
@@ -42,7 +44,7 @@ func (s *Set) UseScaledObject() {
 }
 
 // ScaledObject returns the ScaledObject that the run creates, or nil. s may be nil.
-func (s *Set) ScaledObject() *Object {
+func (s *Set) ScaledObject() *unstructured.Unstructured {
 	if s == nil {
 		return nil
 	}
@@ -50,7 +52,7 @@ func (s *Set) ScaledObject() *Object {
 }
 
 // replaceTrigger returns what replaces the trigger at path, and why. It copies only known fields.
-func replaceTrigger(o *Object, path string, index int) (trigger fields, reason string) {
+func replaceTrigger(o *unstructured.Unstructured, path string, index int) (trigger fields, reason string) {
 	keep := func(path string, names ...string) fields {
 		out := fields{}
 		for _, name := range names {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 const required = ".requiredDuringSchedulingIgnoredDuringExecution"
@@ -39,7 +40,7 @@ func (s *Set) UseScheduler() error {
 }
 
 // unknownTopology names a strict spread constraint whose label the test cluster's nodes do not have.
-func unknownTopology(o *Object) string {
+func unknownTopology(o *unstructured.Unstructured) string {
 	for _, constraint := range Items(o, podSpec+".topologySpreadConstraints") {
 		key := Get(o, constraint+".topologyKey")
 		if Get(o, constraint+".whenUnsatisfiable") == string(corev1.DoNotSchedule) &&

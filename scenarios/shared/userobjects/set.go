@@ -18,22 +18,19 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// Object is a Kubernetes object of any kind.
-type Object = unstructured.Unstructured
-
 type fields = map[string]any
 
 // Set holds the objects that a run applies. It is stored in the run's parameters, and so in the
 // recording. Change its objects only through its methods, which list each change.
 type Set struct {
 	// Objects are in creation order, with the workload last. They have no namespace.
-	Objects       []*Object            `json:"objects"`
-	Substitutions []judge.Substitution `json:"substitutions,omitempty"`
+	Objects       []*unstructured.Unstructured `json:"objects"`
+	Substitutions []judge.Substitution         `json:"substitutions,omitempty"`
 	// Ignored holds the ignoreDifferences of the Argo CD Application, by object title.
 	Ignored map[string]manifest.IgnoredFields `json:"ignoreDifferences,omitempty"`
 
 	// scaledObject is the ScaledObject that was left out, as written. It may hold credentials, so it is not stored.
-	scaledObject *Object
+	scaledObject *unstructured.Unstructured
 }
 
 // IgnoredIn returns the fields of an object that Argo CD does not compare. s may be nil.
@@ -55,16 +52,16 @@ func (s *Set) OmitsReplicas() bool {
 
 // Clone returns a deep copy.
 func (s *Set) Clone() *Set {
-	return &Set{Objects: lists.Map(s.Objects, (*Object).DeepCopy), Substitutions: slices.Clone(s.Substitutions),
+	return &Set{Objects: lists.Map(s.Objects, (*unstructured.Unstructured).DeepCopy), Substitutions: slices.Clone(s.Substitutions),
 		Ignored: maps.Clone(s.Ignored), scaledObject: s.scaledObject}
 }
 
 // Workload returns the Rollout, Deployment or StatefulSet.
-func (s *Set) Workload() *Object { return s.Objects[len(s.Objects)-1] }
+func (s *Set) Workload() *unstructured.Unstructured { return s.Objects[len(s.Objects)-1] }
 
 // TemplateSource returns the object with the pod template: the Deployment in a Rollout's workloadRef,
 // or else the workload.
-func (s *Set) TemplateSource() *Object {
+func (s *Set) TemplateSource() *unstructured.Unstructured {
 	name, _, _ := unstructured.NestedString(s.Workload().Object, "spec", "workloadRef", "name")
 	if o := s.Find("Deployment", name); o != nil {
 		return o
@@ -73,21 +70,21 @@ func (s *Set) TemplateSource() *Object {
 }
 
 // Find returns the object with a kind and name, or nil.
-func (s *Set) Find(kind, name string) *Object {
-	if i := slices.IndexFunc(s.Objects, func(o *Object) bool { return o.GetKind() == kind && o.GetName() == name }); i >= 0 {
+func (s *Set) Find(kind, name string) *unstructured.Unstructured {
+	if i := slices.IndexFunc(s.Objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == kind && o.GetName() == name }); i >= 0 {
 		return s.Objects[i]
 	}
 	return nil
 }
 
 // OfKind returns the objects of the given kinds.
-func (s *Set) OfKind(kinds ...string) []*Object {
-	return lists.Filter(s.Objects, func(o *Object) bool { return slices.Contains(kinds, o.GetKind()) })
+func (s *Set) OfKind(kinds ...string) []*unstructured.Unstructured {
+	return lists.Filter(s.Objects, func(o *unstructured.Unstructured) bool { return slices.Contains(kinds, o.GetKind()) })
 }
 
 // Add adds an object that the manifests do not have. It does nothing if one with that kind and name
 // exists.
-func (s *Set) Add(o *Object, reason string) {
+func (s *Set) Add(o *unstructured.Unstructured, reason string) {
 	if s.Find(o.GetKind(), o.GetName()) == nil {
 		s.Objects = slices.Insert(s.Objects, len(s.Objects)-1, o)
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: Title(o), Applied: generated, Reason: reason})
@@ -98,20 +95,20 @@ func (s *Set) Add(o *Object, reason string) {
 const generated = "generated"
 
 // Remove leaves an object out.
-func (s *Set) Remove(o *Object, reason string) {
+func (s *Set) Remove(o *unstructured.Unstructured, reason string) {
 	wasGenerated := s.isGenerated(o)
-	s.Objects = slices.DeleteFunc(s.Objects, func(other *Object) bool { return other == o })
+	s.Objects = slices.DeleteFunc(s.Objects, func(other *unstructured.Unstructured) bool { return other == o })
 	s.forgetSubstitutions(o)
 	if !wasGenerated {
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: Title(o), Applied: "left out", Reason: reason})
 	}
 }
 
-func (s *Set) forgetSubstitutions(o *Object) {
+func (s *Set) forgetSubstitutions(o *unstructured.Unstructured) {
 	s.Substitutions = slices.DeleteFunc(s.Substitutions, func(sub judge.Substitution) bool { return sub.Object == Title(o) })
 }
 
-func (s *Set) isGenerated(o *Object) bool {
+func (s *Set) isGenerated(o *unstructured.Unstructured) bool {
 	return slices.ContainsFunc(s.Substitutions, func(sub judge.Substitution) bool {
 		return sub.Object == Title(o) && sub.Field == "" && sub.Applied == generated
 	})
@@ -119,7 +116,7 @@ func (s *Set) isGenerated(o *Object) bool {
 
 // Replace sets a field of o, such as "spec.steps[1].pause", to value, which must be encodable as
 // JSON. A nil value removes the field. Replace lists the change, unless the field already has that value.
-func (s *Set) Replace(o *Object, field string, value any, reason string) {
+func (s *Set) Replace(o *unstructured.Unstructured, field string, value any, reason string) {
 	path := yamlpos.SplitPath(field)
 	original, value := valueAt(o.Object, path), toUnstructured(value)
 	if encode(original) == encode(value) {
@@ -141,22 +138,24 @@ func (s *Set) Replace(o *Object, field string, value any, reason string) {
 }
 
 // Redact is like Replace for a field that may hold credentials. The substitution shows neither value.
-func (s *Set) Redact(o *Object, field string, value any, reason string) {
+func (s *Set) Redact(o *unstructured.Unstructured, field string, value any, reason string) {
 	s.Replace(o, field, value, reason)
 	if i := s.indexOf(o, field); i >= 0 {
 		s.Substitutions[i].Original, s.Substitutions[i].Applied = "", "placeholder"
 	}
 }
 
-func (s *Set) indexOf(o *Object, field string) int {
+func (s *Set) indexOf(o *unstructured.Unstructured, field string) int {
 	return slices.IndexFunc(s.Substitutions, func(sub judge.Substitution) bool { return sub.Object == Title(o) && sub.Field == field })
 }
 
 // Get returns the value of a field, such as "spec.steps[1].pause", or nil.
-func Get(o *Object, field string) any { return valueAt(o.Object, yamlpos.SplitPath(field)) }
+func Get(o *unstructured.Unstructured, field string) any {
+	return valueAt(o.Object, yamlpos.SplitPath(field))
+}
 
 // Items returns the paths of the items of a list field, such as "spec.ports[0]".
-func Items(o *Object, field string) []string {
+func Items(o *unstructured.Unstructured, field string) []string {
 	list, _ := Get(o, field).([]any)
 	out := make([]string, len(list))
 	for i := range list {
@@ -166,11 +165,11 @@ func Items(o *Object, field string) []string {
 }
 
 // Title returns the kind and name, as in a substitution.
-func Title(o *Object) string { return o.GetKind() + " " + o.GetName() }
+func Title(o *unstructured.Unstructured) string { return o.GetKind() + " " + o.GetName() }
 
 // New returns an object with the given spec, which may be nil.
-func New(apiVersion, kind, name string, spec any) *Object {
-	o := &Object{Object: fields{"apiVersion": apiVersion, "kind": kind, "metadata": fields{"name": name}}}
+func New(apiVersion, kind, name string, spec any) *unstructured.Unstructured {
+	o := &unstructured.Unstructured{Object: fields{"apiVersion": apiVersion, "kind": kind, "metadata": fields{"name": name}}}
 	if spec != nil {
 		o.Object["spec"] = toUnstructured(spec)
 	}
@@ -226,9 +225,9 @@ func encode(value any) string {
 	return string(raw)
 }
 
-// toUnstructured returns a copy of value that consists of the types that an Object may hold.
+// toUnstructured returns a copy of value that consists of the types that an unstructured object may hold.
 func toUnstructured(value any) any {
-	var wrapper Object
+	var wrapper unstructured.Unstructured
 	if err := wrapper.UnmarshalJSON([]byte(`{"kind":"Value","value":` + encode(value) + `}`)); err != nil {
 		panic(err) // encode wrote this JSON
 	}
