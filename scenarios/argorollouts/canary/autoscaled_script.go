@@ -28,7 +28,7 @@ func (p *AutoscaledParams) runScript(ctx context.Context, st *driver.Driver) err
 		readings: autoscaling.ExternalMetricsStub{Driver: st}}
 	s.SendMoveOverride = s.sendMove
 	return s.readings.InstallAndRun(ctx, s.InitialLoadPercent, func(ctx context.Context) error {
-		return s.Run(ctx, runner.ScriptStep{Name: "autoscale", Do: s.createHPA})
+		return s.Run(ctx, driver.Step{Name: "autoscale", Do: s.createHPA})
 	})
 }
 

@@ -54,8 +54,8 @@ func runScript[P rollbackParams](params P, ctx context.Context, st *driver.Drive
 	load := driver.TrafficConfig{Client: driver.GRPCClient,
 		Service: requestPredictor{RolloutPlan: s.RolloutPlan}.target(runner.StableService, runner.RolloutName),
 		Port:    driver.GRPCPort, RequestsPerSecond: p.RequestsPerSecond, Timeout: scenario.RequestTimeout}
-	err := s.Run(ctx, runner.ScriptStep{Name: "requests begin", Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, load) }},
-		runner.ScriptStep{Name: stepBefore, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }})
+	err := s.Run(ctx, driver.Step{Name: "requests begin", Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, load) }},
+		driver.Step{Name: stepBefore, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }})
 	if err != nil {
 		return err
 	}

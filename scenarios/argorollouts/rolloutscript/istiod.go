@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -80,7 +81,7 @@ func routesSidecars(vs *unstructured.Unstructured) bool {
 // the set-up, so the sidecar's first configuration is that of the steady Rollout.
 func runWithSidecar(ctx context.Context, s *runner.Executor) error {
 	st := s.Driver
-	err := s.Run(ctx, runner.ScriptStep{Name: "start istiod", Do: func(ctx context.Context) error {
+	err := s.Run(ctx, driver.Step{Name: "start istiod", Do: func(ctx context.Context) error {
 		if err := st.XDS.Start(ctx, component.IstiodSettings{}); err != nil {
 			return err
 		}

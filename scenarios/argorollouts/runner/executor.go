@@ -81,49 +81,34 @@ func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
 		skipsBackoff: maySkipBackoff(params)}
 }
 
-// ScriptStep is a named action that appears as a step in the recording.
-type ScriptStep struct {
-	Name string
-	Do   func(context.Context) error
-}
-
 // Run executes the set-up, the given extra steps, the drill's moves and the final quiet period.
-func (s *Executor) Run(ctx context.Context, steps ...ScriptStep) error {
+func (s *Executor) Run(ctx context.Context, steps ...driver.Step) error {
 	steps = append(steps, s.moveSteps()...)
 	if s.PodReadyInterval == 0 { // plans with an interval wait for status.phase after each move instead
-		steps = append(steps, ScriptStep{StepWaitUntilIdle, s.waitUntilIdle})
+		steps = append(steps, driver.Step{Name: StepWaitUntilIdle, Do: s.waitUntilIdle})
 	}
 	return s.WithAnalysesPassing(ctx, func(ctx context.Context) error {
 		if err := s.RunSetUp(ctx); err != nil {
 			return err
 		}
-		return RunSteps(ctx, s.Driver, append(steps, ScriptStep{StepQuietPeriod, s.waitQuietPeriod}))
+		return s.Driver.Steps(ctx, append(steps, driver.Step{Name: StepQuietPeriod, Do: s.waitQuietPeriod}))
 	})
 }
 
 // moveSteps returns a step for each move of a user's script, or else for each simulated phase.
-func (s *Executor) moveSteps() (out []ScriptStep) {
+func (s *Executor) moveSteps() (out []driver.Step) {
 	predicted := s.predictedPhases()
 	for i, move := range s.Script {
-		out = append(out, ScriptStep{move.Title, func(ctx context.Context) error { return s.runScriptedMove(ctx, i, predicted) }})
+		run := func(ctx context.Context) error { return s.runScriptedMove(ctx, i, predicted) }
+		out = append(out, driver.Step{Name: move.Title, Do: run})
 	}
 	if s.hasUserScript() {
 		return out
 	}
 	for _, phase := range s.Phases() {
-		out = append(out, ScriptStep{phase.Title, func(ctx context.Context) error { return s.RunPhase(ctx, phase) }})
+		out = append(out, driver.Step{Name: phase.Title, Do: func(ctx context.Context) error { return s.RunPhase(ctx, phase) }})
 	}
 	return out
-}
-
-// RunSteps runs and records the steps in order. It stops at the first error.
-func RunSteps(ctx context.Context, st *driver.Driver, steps []ScriptStep) error {
-	for _, step := range steps {
-		if err := st.RunStep(ctx, step.Name, step.Do); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // StepRecords returns the two records that mark the start and the end of a script step.
@@ -145,11 +130,12 @@ func (s *Executor) RunSetUp(ctx context.Context) error {
 			return s.Target.AwaitKEDA(ctx, s.waiter())
 		})
 	}
-	var steps []ScriptStep
+	var steps []driver.Step
 	for _, stops := range rollouts.SplitResultsByPhase(s.SetUpResults) {
-		steps = append(steps, ScriptStep{stops[0].PhaseTitle, func(ctx context.Context) error { return s.runSetUpPhase(ctx, stops) }})
+		run := func(ctx context.Context) error { return s.runSetUpPhase(ctx, stops) }
+		steps = append(steps, driver.Step{Name: stops[0].PhaseTitle, Do: run})
 	}
-	if err := RunSteps(ctx, s.Driver, steps); err != nil || s.hasUserScript() || !s.UserRollout.IsPaused() {
+	if err := s.Driver.Steps(ctx, steps); err != nil || s.hasUserScript() || !s.UserRollout.IsPaused() {
 		return err
 	}
 	return s.waiter().React(ctx, s.Target.PauseIfDeclared)
@@ -294,19 +280,16 @@ func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differ
 	if err := s.Driver.Recorder.Sync(ctx, recording.ResourceRollouts); err != nil { // otherwise the move itself may not be recorded yet
 		return err
 	}
-	for begin := s.Driver.Clock.Now(); ; {
-		what := differs(s.observe())
-		if what == nil {
-			return nil
-		}
-		if s.Driver.Clock.Since(begin) > limit {
-			return fmt.Errorf(
-				"waiting for the predicted state (%s): %w within %s", strings.Join(what, ", "), driver.ErrNotReached, limit)
-		}
-		if err := s.Driver.Sleep(ctx, pollInterval); err != nil {
-			return err
-		}
+	var remaining differences
+	timeout := func() error {
+		return fmt.Errorf(
+			"waiting for the predicted state (%s): %w within %s", strings.Join(remaining, ", "), driver.ErrNotReached, limit)
 	}
+	polling := driver.Polling{Interval: pollInterval, Deadline: s.Driver.Clock.Now().Add(limit), Timeout: timeout}
+	return s.Driver.Poll(ctx, polling, func() (bool, error) {
+		remaining = differs(s.observe())
+		return remaining == nil, nil
+	})
 }
 
 // WaitForWeight waits until the VirtualService has a matching canary weight. It does not wait for
