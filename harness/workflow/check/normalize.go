@@ -143,10 +143,15 @@ func normalize(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 		Selector: &metav1.LabelSelector{MatchLabels: labels},
 		Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels},
 			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: anyName}}}},
-		RollbackWindow:          spec.RollbackWindow,
-		ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
-		ProgressDeadlineAbort:   spec.ProgressDeadlineAbort,
 	}
+	if b := spec.Strategy.BlueGreen; b != nil {
+		out.Strategy.BlueGreen = &v1alpha1.BlueGreenStrategy{
+			ActiveService: replaceName(b.ActiveService, "active"), PreviewService: replaceName(b.PreviewService, "preview"),
+			PrePromotionAnalysis: normalizeAnalysis(b.PrePromotionAnalysis), PostPromotionAnalysis: normalizeAnalysis(b.PostPromotionAnalysis),
+		}
+	}
+	rolloutspec.CopyFields(&out, &spec) // before out has a canary strategy, which is copied whole
+	out.Replicas = nil                  // each evaluation specifies its own count
 	if spec.WorkloadRef != nil {
 		out.WorkloadRef = &v1alpha1.ObjectRef{Name: anyName}
 	}
@@ -156,15 +161,6 @@ func normalize(spec v1alpha1.RolloutSpec) v1alpha1.RolloutSpec {
 		if slices.ContainsFunc(c.Steps, func(s v1alpha1.CanaryStep) bool { return s.Experiment != nil }) &&
 			(spec.WorkloadRef != nil || rolloutspec.DeclaresPort(spec.Template.Spec)) {
 			out.Template.Spec.Containers[0].Ports = []corev1.ContainerPort{{ContainerPort: 80}}
-		}
-	}
-	if b := spec.Strategy.BlueGreen; b != nil {
-		out.Strategy.BlueGreen = &v1alpha1.BlueGreenStrategy{
-			ActiveService: replaceName(b.ActiveService, "active"), PreviewService: replaceName(b.PreviewService, "preview"),
-			PreviewReplicaCount: b.PreviewReplicaCount, AutoPromotionEnabled: b.AutoPromotionEnabled,
-			AutoPromotionSeconds:  b.AutoPromotionSeconds,
-			ScaleDownDelaySeconds: b.ScaleDownDelaySeconds, AbortScaleDownDelaySeconds: b.AbortScaleDownDelaySeconds,
-			PrePromotionAnalysis: normalizeAnalysis(b.PrePromotionAnalysis), PostPromotionAnalysis: normalizeAnalysis(b.PostPromotionAnalysis),
 		}
 	}
 	return out

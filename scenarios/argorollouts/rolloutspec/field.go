@@ -89,6 +89,15 @@ func WriteEditableFields(spec *v1alpha1.RolloutSpec, m *rollouts.Spec) {
 	}
 }
 
+// CopyFields copies the fields that the model simulates, for each strategy that both specs have.
+func CopyFields(to, from *v1alpha1.RolloutSpec) {
+	for i := range fieldTable {
+		if f := &fieldTable[i]; f.isInRollout(to) && f.isInRollout(from) {
+			f.api.set(to, f.api.get(from))
+		}
+	}
+}
+
 // A FieldValue is the value that a scenario gives to a field of the Rollout.
 type FieldValue struct {
 	// Param is the parameter that determines the value.
@@ -108,6 +117,16 @@ func FieldValues(m *rollouts.Spec) (out []FieldValue) {
 		default:
 			value := f.model.get(m)
 			out = append(out, FieldValue{Param: f.param, Path: f.pathFor(value), Value: value, Default: f.byDefault})
+		}
+	}
+	return out
+}
+
+// MissingFields returns the fields that are unset in m and that can change the outcome of any script.
+func MissingFields(m *rollouts.Spec) (out []FieldValue) {
+	for i := range fieldTable {
+		if f := &fieldTable[i]; f.alwaysMatters && (!f.isInModel(m) || f.model.get(m) == nil) {
+			out = append(out, FieldValue{Param: f.param, Path: f.path})
 		}
 	}
 	return out

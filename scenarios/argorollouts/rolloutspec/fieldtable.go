@@ -34,6 +34,9 @@ type Field struct {
 	// unsetParam is the parameter's value if the manifest omits the field. It is nil if the parameter
 	// is not a plain copy of the field.
 	unsetParam any
+	// alwaysMatters reports that the field can change the outcome of any script. A run then has no
+	// prediction if the manifest sets the field and the scenario does not pass it to the model.
+	alwaysMatters bool
 
 	api   accessor[apiSpec]
 	model accessor[modelSpec]
@@ -144,7 +147,7 @@ var fieldTable = []Field{
 		model: optional(func(m *modelSpec) **int { return &m.MaxUnavailable }),
 	},
 	{
-		param: "threshold", path: canaryPath + ".replicaProgressThreshold",
+		param: "threshold", path: canaryPath + ".replicaProgressThreshold", alwaysMatters: true,
 		api: object(func(s *apiSpec) **v1alpha1.ReplicaProgressThreshold {
 			return &s.Strategy.Canary.ReplicaProgressThreshold
 		}),

@@ -218,7 +218,9 @@ func (p *RolloutPlan) UncoveredFields() []string {
 	addIf(spec.RollbackWindowRevisions == 0 && deployments > len(p.Versions), "rollbackWindow", "spec.rollbackWindow")
 	addIf(spec.ProgressDeadlineSeconds == 0 && time.Duration(deadline)*time.Second < p.safeDeadline(), "", "spec.progressDeadlineSeconds")
 	addIf(spec.AbortScaleDownDelaySeconds == nil && aborts, "abortScaleDownDelaySeconds", canaryPath+"abortScaleDownDelaySeconds")
-	addIf(spec.ReplicaProgressThreshold == nil, "threshold", canaryPath+"replicaProgressThreshold")
+	for _, f := range rolloutspec.MissingFields(spec) {
+		addIf(true, f.Param, f.Path)
+	}
 	addIf(p.IsBasicCanary() && spec.MaxSurge == nil && spec.MaxSurgePercent == nil, "", canaryPath+"maxSurge")
 	addIf(p.IsBasicCanary() && spec.MaxUnavailable == nil && spec.MaxUnavailablePercent == nil, "", canaryPath+"maxUnavailable")
 	for _, step := range userobjects.Items(s.Workload(), canaryPath+"steps") {
