@@ -205,14 +205,12 @@ func TriageProblems(problems []Problem) (notes []string, err error) {
 	return notes, nil
 }
 
-// companionGroups maps the kinds of autoscalers and PodDisruptionBudgets to their API groups.
-var companionGroups = map[string]string{"HorizontalPodAutoscaler": "autoscaling", "ScaledObject": "keda.sh",
-	"PodDisruptionBudget": "policy"}
+// companionKinds are the kinds of autoscalers and PodDisruptionBudgets. knownGroups has their groups.
+var companionKinds = []string{"HorizontalPodAutoscaler", "ScaledObject", "PodDisruptionBudget"}
 
 // IsAutoscalerOrPDB reports whether an object is an autoscaler or a PodDisruptionBudget.
 func IsAutoscalerOrPDB(o Object) bool {
-	group, known := companionGroups[o.GetKind()]
-	return known && group == o.GroupVersionKind().Group
+	return slices.Contains(companionKinds, o.GetKind()) && isKnownKind(o.GroupVersionKind())
 }
 
 // invalidField returns the field that makes an object unreadable. Such an object would otherwise be

@@ -130,8 +130,14 @@ func (f usedFiles) isChartFile(in manifest.Input) bool {
 // isUnlisted reports whether a file that no build reads lies beside a valid kustomization, so that
 // nothing deploys it.
 func (p *planner) isUnlisted(realPath string) bool {
-	k := p.kustomize.kustomizations[path.Dir(realPath)]
-	return k != nil && k.file != k.dir && k.err == nil && !p.kustomize.named[realPath] && p.kustomize.inputs[realPath] == nil
+	return p.isUnlistedIn(path.Dir(realPath), realPath) && p.kustomize.inputs[realPath] == nil
+}
+
+// isUnlistedIn reports whether a directory has a valid kustomization, and the user did not name a
+// file. The directory is a parameter because a symbolic link and its target may lie in different ones.
+func (p *planner) isUnlistedIn(realDir, realPath string) bool {
+	k := p.kustomize.kustomizations[realDir]
+	return k != nil && k.file != k.dir && k.err == nil && !p.kustomize.named[realPath]
 }
 
 // suspectInputs returns the value of manifest.Set.Suspects. Call it after account.

@@ -221,8 +221,7 @@ func (p *planner) dropOwnedFiles() {
 // lists, because nothing deploys them. Files with a workload, an autoscaler or a budget get a note.
 func (p *planner) dropUnlistedFiles() {
 	isUnlisted := memoized(func(file string) bool {
-		k := p.kustomize.kustomizations[p.charts.repo.RealPath(path.Dir(file))]
-		return k != nil && k.file != k.dir && k.err == nil && !p.kustomize.named[p.charts.repo.RealPath(file)]
+		return p.isUnlistedIn(p.charts.repo.RealPath(path.Dir(file)), p.charts.repo.RealPath(file))
 	})
 	notes := map[string]manifest.UnrenderedSource{}
 	p.found.Objects = slices.DeleteFunc(p.found.Objects, func(o manifest.Object) bool {
