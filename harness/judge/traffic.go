@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // TrafficMeasure computes statistics on requests that the report shows but that cannot fail the run.
@@ -94,7 +95,7 @@ type ShareEstimate struct {
 
 // FormatInterval formats the confidence interval: "17.2 to 23.1 %".
 func (e ShareEstimate) FormatInterval() string {
-	return strconv.FormatFloat(e.LowerPercent, 'f', -1, 64) + " to " + FormatPercent(e.UpperPercent)
+	return text.Decimal(e.LowerPercent) + " to " + FormatPercent(e.UpperPercent)
 }
 
 func (e ShareEstimate) String() string {
@@ -109,7 +110,7 @@ func Hundredths(v float64) float64 {
 
 // FormatPercent formats a percentage without trailing zeros: "20.03 %".
 func FormatPercent(v float64) string {
-	return strconv.FormatFloat(Hundredths(v), 'f', -1, 64) + " %"
+	return text.Decimal(Hundredths(v)) + " %"
 }
 
 // Disagreement is a period in which a traffic weight differed for too long between two consecutive

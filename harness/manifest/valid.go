@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // InvalidReason returns why a document cannot be read as a Rollout, or "". It finds unrendered
@@ -79,16 +79,9 @@ func HasPlaceholder(value any) bool { return anyString(value, placeholder.MatchS
 
 // anyString reports whether any string in a decoded value matches.
 func anyString(value any, match func(string) bool) bool {
-	switch v := value.(type) {
-	case string:
-		return match(v)
-	case []any:
-		return slices.ContainsFunc(v, func(item any) bool { return anyString(item, match) })
-	case map[string]any:
-		for _, item := range v {
-			if anyString(item, match) {
-				return true
-			}
+	for node := range tree.All(value) {
+		if s, ok := node.(string); ok && match(s) {
+			return true
 		}
 	}
 	return false

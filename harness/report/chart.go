@@ -97,16 +97,13 @@ func (b *chartBuilder) caption() string {
 	text := "Seconds since the start of the recording."
 	if w.FirstStep != "" && b.set.Step(w.FirstStep) != nil {
 		text = fmt.Sprintf("Seconds since the start of step %q, which began %s into the recording.",
-			w.FirstStep, formatSeconds(toSeconds(b.x.in.From)))
+			w.FirstStep, formatSeconds(judge.RoundSeconds(b.x.in.From)))
 	}
 	if !b.reached {
 		text += " The script ended early, so the chart goes to the end of the recording."
 	}
 	return text
 }
-
-// toSeconds converts d to seconds with millisecond precision, as the verdict does.
-func toSeconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
 // formatTime formats a time as seconds since the start of the chart.
 func (b *chartBuilder) formatTime(t time.Duration) string {
@@ -133,7 +130,7 @@ func (b *chartBuilder) addSteps() {
 		if end <= b.x.in.From || s.Begin > b.x.in.To {
 			continue
 		}
-		label += " · " + formatSeconds(toSeconds(end-s.Begin))
+		label += " · " + formatSeconds(judge.RoundSeconds(end-s.Begin))
 		l.Rows = append(l.Rows, barRow(class, label, b.x.bar(s.Begin, end, label)))
 		if s.Begin > b.x.in.From {
 			b.out.StepBoundaries = append(b.out.StepBoundaries, mark{b.x.percent(s.Begin), s.Name})
@@ -172,7 +169,7 @@ func (b *chartBuilder) addRecorderGaps() {
 		if g.From > b.x.in.To || g.To < b.x.in.From || g.Undefined() { // the panel already shows undefined values
 			continue
 		}
-		label := fmt.Sprintf("%s interrupted for %s: %s", g.Source(), formatSeconds(toSeconds(g.To-g.From)), gapMeaning(g))
+		label := fmt.Sprintf("%s interrupted for %s: %s", g.Source(), formatSeconds(judge.RoundSeconds(g.To-g.From)), gapMeaning(g))
 		l.Rows = append(l.Rows, barRow("gap", label, b.x.bar(g.From, g.To, label+" ("+g.Reason+")")))
 	}
 	for _, f := range b.set.Faults {

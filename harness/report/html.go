@@ -268,8 +268,8 @@ func formatInstant(sec *float64, r RunData) string {
 		return text
 	}
 	in, _ := r.SeriesSet.ResolveWindow(r.Prediction.Chart.Window)
-	begin := toSeconds(in.From)
-	if begin == 0 || *sec < begin || *sec > toSeconds(in.To) {
+	begin := judge.RoundSeconds(in.From)
+	if begin == 0 || *sec < begin || *sec > judge.RoundSeconds(in.To) {
 		return text
 	}
 	return fmt.Sprintf("%.3f s on the chart (%s)", *sec-begin, text)

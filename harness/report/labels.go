@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // tally counts how many of a run's checks held, broke or were inconclusive.
@@ -117,13 +118,10 @@ func asPredicted(g judge.GuardResult) bool {
 func runSentence(v judge.Verdict) string { return HeadlineOf(v).Sentence + "." }
 
 func firstReason(reasons []string) string {
-	switch len(reasons) {
-	case 0:
+	if len(reasons) == 0 {
 		return "no reason was recorded"
-	case 1:
-		return strings.TrimSuffix(reasons[0], ".")
 	}
-	return fmt.Sprintf("%s (and %d more)", strings.TrimSuffix(reasons[0], "."), len(reasons)-1)
+	return strings.TrimSuffix(reasons[0], ".") + text.AndMore(len(reasons))
 }
 
 // claimValues returns a claim's predicted and observed values with their unit.

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // meshSummaryLines is the height of the findings in a summary. With the lead and the exit code, they fit
@@ -67,7 +68,7 @@ func (t *textWriter) printMeshFindings(m *meshView, limit, withFacts int) {
 			if l.isMinor {
 				continue
 			}
-			items, lead = []string{joinFirst(items, 2, "; ")}, indent
+			items, lead = []string{text.JoinFirst(items, 2, "; ")}, indent
 		}
 		t.print("\n%s\n", strings.ToUpper(l.Title))
 		for _, item := range items {

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // meshView presents the differences between two proxy configurations, in every output format.
@@ -209,10 +210,10 @@ func (f meshFinding) facts(limit int) []pair {
 	}
 	add("Accepted", f.Accepted)
 	add("Cause", f.Cause)
-	add("Resources", joinFirst(f.resources(), limit, ", "))
-	add("Details", joinFirst(lists.Filter(f.Details, func(d string) bool { return !strings.Contains(f.Summary, d) }), limit, "; "))
+	add("Resources", text.JoinFirst(f.resources(), limit, ", "))
+	add("Details", text.JoinFirst(lists.Filter(f.Details, func(d string) bool { return !strings.Contains(f.Summary, d) }), limit, "; "))
 	if limit > 1 || len(f.Sources) == 0 {
-		add("Proxies", joinFirst(f.Proxies, max(limit, 3), ", "))
+		add("Proxies", text.JoinFirst(f.Proxies, max(limit, 3), ", "))
 	}
 	if k := f.Known; k != nil {
 		if limit > 1 {
@@ -245,14 +246,6 @@ func (f meshFinding) Facts() (out []foldedFact) {
 
 const unlimited = 1 << 30
 
-// joinFirst joins the first items, and counts the others.
-func joinFirst(items []string, limit int, separator string) string {
-	if len(items) <= limit {
-		return strings.Join(items, separator)
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], separator), len(items)-limit)
-}
-
 // A rawChange is one pair of values before and after, with every place that has it.
 type rawChange struct {
 	// Before and After are lines of indented JSON.
@@ -273,7 +266,7 @@ func (f meshFinding) RawChanges() []rawChange {
 
 func (f meshFinding) describeOccurrence(o xdsdiff.Occurrence) string {
 	return withNote(strings.TrimSpace(fmt.Sprintf("%s %s %s", f.Change.Kind, o.Resource, o.Location)),
-		strings.Join(slices.Concat([]string{"on " + joinFirst(o.Proxies, 3, ", ")}, o.Consequences), "; "))
+		strings.Join(slices.Concat([]string{"on " + text.JoinFirst(o.Proxies, 3, ", ")}, o.Consequences), "; "))
 }
 
 func jsonLines(value json.RawMessage) []string {

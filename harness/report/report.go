@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // RunData holds everything that a report shows about one run. Text and Markdown reports need only
@@ -53,7 +54,7 @@ func (r RunData) guardExplanations() map[string][]string {
 func number(v float64) string { return series.Number(v).String() }
 
 // formatSeconds formats seconds, which the judge has already rounded to milliseconds.
-func formatSeconds(s float64) string { return strconv.FormatFloat(s, 'f', -1, 64) + " s" }
+func formatSeconds(s float64) string { return text.Decimal(s) + " s" }
 
 // count is like plural.Count, but groups thousands: "1,200 claims".
 func count(n int, noun string) string {

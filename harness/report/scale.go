@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // timeScale maps receipt times to percentages of the chart's width, so that the chart fits any
@@ -141,7 +142,7 @@ func formatMeasurement(v float64) string {
 }
 
 // px formats a coordinate with at most one decimal; more would not be visible.
-func px(v float64) string { return strconv.FormatFloat(math.Round(v*10)/10, 'f', -1, 64) }
+func px(v float64) string { return text.Decimal(math.Round(v*10) / 10) }
 
 // permille converts a percentage to thousandths, the unit of the SVG paths.
-func permille(v float64) string { return strconv.FormatFloat(math.Round(v*1000)/100, 'f', -1, 64) }
+func permille(v float64) string { return text.Decimal(math.Round(v*1000) / 100) }

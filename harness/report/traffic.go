@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // trafficTables returns the tables of injected faults and of periods in which traffic weights and responses did not match,
@@ -103,12 +104,8 @@ func formatShare(e *judge.ShareEstimate) string {
 	if e == nil || e.TotalRequests == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%s %% (%s to %s)", decimals(e.Percent), decimals(e.LowerPercent), decimals(e.UpperPercent))
+	return fmt.Sprintf("%s %% (%s to %s)", text.Decimal(e.Percent), text.Decimal(e.LowerPercent), text.Decimal(e.UpperPercent))
 }
-
-// decimals formats a value without trailing zeros. The caller has already rounded it to two
-// decimals.
-func decimals(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
 // latency formats the percentiles in milliseconds with three digits, the histogram's precision.
 func latency(l *judge.LatencyResult) string {
@@ -122,7 +119,7 @@ func podTable(m judge.TrafficMeasureResult) judge.Table {
 	t := judge.Table{Title: measureTitle(m, "busiest pods"), Head: []string{"period", "pod", "version", "requests", "per second"}}
 	for _, p := range m.Periods {
 		for _, pod := range p.Pods {
-			t.Rows = append(t.Rows, []string{p.Name, pod.Pod, pod.Version, groupThousands(pod.RequestsServed), decimals(pod.PerSecond)})
+			t.Rows = append(t.Rows, []string{p.Name, pod.Pod, pod.Version, groupThousands(pod.RequestsServed), text.Decimal(pod.PerSecond)})
 		}
 	}
 	return t

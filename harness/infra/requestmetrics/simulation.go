@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // latencySigma is the standard deviation of the logarithm of the latency.
@@ -241,7 +242,7 @@ func (f *family) bucketLabels(name string) []string {
 	if !isBucket(name) {
 		return []string{""}
 	}
-	return append(lists.Map(f.buckets, func(bound float64) string { return strconv.FormatFloat(bound, 'f', -1, 64) }), "+Inf")
+	return append(lists.Map(f.buckets, text.Decimal), "+Inf")
 }
 
 // percentByVersion returns the share of the production traffic that each version receives.

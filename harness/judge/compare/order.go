@@ -2,7 +2,6 @@ package compare
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/stats"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // raceWindow is the time within which two events count as simultaneous. Two controllers that react
@@ -153,11 +153,8 @@ func neighbours(after, before []string) string {
 		names []string
 	}{{"after ", after}, {"before ", before}} {
 		const most = 3
-		switch n := len(side.names); {
-		case n > most:
-			out = append(out, side.word+strings.Join(side.names[:most], ", ")+fmt.Sprintf(" and %d more", n-most))
-		case n > 0:
-			out = append(out, side.word+strings.Join(side.names, ", "))
+		if len(side.names) > 0 {
+			out = append(out, side.word+text.JoinFirst(side.names, most, ", "))
 		}
 	}
 	return strings.Join(out, "; ")

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // MaxGrowthPercent is how much a proxy's configuration may grow before that is a finding.
@@ -33,19 +34,12 @@ func (c *comparison) newProblems(config xdsdiff.Config) []Finding {
 	}
 	return lists.Map(lists.GroupBy(added, func(p Problem) string { return p.Rule }), func(problems []Problem) Finding {
 		f := Finding{Class: Breaking, Check: CheckValidation, Details: lists.Map(problems, Problem.String)}
-		f.ID, f.Summary = newID("invalid", f.Details...), "The configuration is newly invalid: "+firstAndCount(f.Details)
+		f.ID, f.Summary = newID("invalid", f.Details...), "The configuration is newly invalid: "+text.FirstAndMore(f.Details)
 		for _, p := range problems {
 			f.Proxies = union(f.Proxies, p.Proxies)
 		}
 		return f
 	})
-}
-
-func firstAndCount(texts []string) string {
-	if len(texts) == 1 {
-		return texts[0]
-	}
-	return fmt.Sprintf("%s (and %d more)", texts[0], len(texts)-1)
 }
 
 // pushRegressions returns a finding for each irrelevant change that the new side pushes to more

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 func sourceOf(r recording.XDSRejection) xdsdiff.Source {
@@ -61,16 +62,16 @@ func (c *comparison) newRejections(reported []Finding) []Finding {
 		first := group[0]
 		f := Finding{ID: newID("rejected", lists.Map(group, rejectionKey)...), Class: Breaking, Check: CheckRejection,
 			Details: lists.Unique(lists.Map(group, DescribeRejection))}
-		f.Summary = "Newly rejected or ignored: " + firstAndCount(f.Details)
+		f.Summary = "Newly rejected or ignored: " + text.FirstAndMore(f.Details)
 		if first.Kind != "" {
 			f.Sources = []xdsdiff.Source{c.after.locate(sourceOf(first))}
 		}
 		switch {
 		case lists.Count(group, isUnappliedFilter) == len(group):
-			f.Check, f.Summary = CheckEnvoyFilter, firstAndCount(f.Details)
+			f.Check, f.Summary = CheckEnvoyFilter, text.FirstAndMore(f.Details)
 		case first.Source == recording.RejectedInLog:
 			// A release may only have added or reworded the line. A loss of configuration is a finding of its own.
-			f.Class, f.Summary = Behavior, "istiod logs a new warning: "+firstAndCount(f.Details)
+			f.Class, f.Summary = Behavior, "istiod logs a new warning: "+text.FirstAndMore(f.Details)
 		}
 		return f
 	})

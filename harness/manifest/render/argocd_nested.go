@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -225,8 +226,8 @@ func (b *blockSearch) visit(value any, at []string, named bool) {
 
 // score is 0 for a block without the field's value, and grows with the number of equal entries.
 func (b *blockSearch) score(block map[string]any, named bool) int {
-	want, _ := valueAt(b.passed, b.field)
-	if got, ok := valueAt(block, b.field); !ok || !reflect.DeepEqual(got, want) {
+	want, _ := tree.At(b.passed, b.field)
+	if got, ok := tree.At(block, b.field); !ok || !reflect.DeepEqual(got, want) {
 		return 0
 	}
 	score := 1

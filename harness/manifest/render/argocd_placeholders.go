@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // This file recognizes Applications that a script or a pipeline completes before it applies them.
@@ -33,7 +34,7 @@ func (p *planner) asTemplate(d *appSource, err error) (templateSource, bool) {
 	if !ok || e.cause != causeInvalidSource || d.app.set != nil || d.Application != nil || p.flux.units[d.RenderingID] != nil {
 		return templateSource{}, false
 	}
-	value, _ := valueAt(d.layers[0].content, e.field)
+	value, _ := tree.At(d.layers[0].content, e.field)
 	text, _ := value.(string)
 	if !placeholder.MatchString(d.env(text)) {
 		return templateSource{}, false
@@ -55,7 +56,7 @@ func (p *planner) reportTemplates() {
 			p.reportSource(t.appSource, t.failure)
 			continue
 		}
-		value, _ := valueAt(t.layers[0].content, t.failure.field)
+		value, _ := tree.At(t.layers[0].content, t.failure.field)
 		found := placeholder.FindString(t.env(scalarText(value)))
 		p.reportSource(t.appSource, &sourceError{causeAppTemplate, "it has the placeholder " + found, t.failure.field})
 	}

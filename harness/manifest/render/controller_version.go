@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A ControllerPin is a place where the repository fixes the version of Argo Rollouts.
@@ -134,7 +135,7 @@ func (p *planner) writtenTag(built manifest.Object, field []string) string {
 		return ""
 	}
 	for _, base := range in.objects() {
-		image, _ := valueAt(base.Object, field)
+		image, _ := tree.At(base.Object, field)
 		if found := controllerImage.FindStringSubmatch(scalarText(image)); found != nil && base.Line == built.Line {
 			return found[1]
 		}

@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 )
 
@@ -76,7 +77,7 @@ func jsonPatchOperation(e Edit) map[string]any {
 	c := e.change()
 	depth := len(c.Path)
 	for ; depth > 1; depth-- { // an operation does not create parents
-		if parent, _ := valueAt(e.Object.Object, c.Path[:depth-1]); parent != nil {
+		if parent, _ := tree.At(e.Object.Object, c.Path[:depth-1]); parent != nil {
 			break
 		}
 	}
@@ -85,7 +86,7 @@ func jsonPatchOperation(e Edit) map[string]any {
 		out["op"] = "remove"
 		return out
 	}
-	if _, exists := valueAt(e.Object.Object, c.Path[:depth]); exists && e.Op == yamledit.Set {
+	if _, exists := tree.At(e.Object.Object, c.Path[:depth]); exists && e.Op == yamledit.Set {
 		out["op"] = "replace"
 	}
 	out["value"], _ = yamledit.Change{Path: c.Path[depth:], Value: e.Value}.ApplyToValue(nil)

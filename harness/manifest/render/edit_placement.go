@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -45,7 +46,7 @@ func (s *Result) placements(e Edit) []placement {
 		// Deleting a line may bring back a default. False turns a switch off instead, and null removes
 		// a Helm value or a field that a patch merges.
 		off, null := Edit{e.Object, yamledit.Set, e.Field, false}, Edit{e.Object, yamledit.Set, e.Field, nil}
-		if now, _ := valueAt(e.Object.Object, e.change().Path); now == true {
+		if now, _ := tree.At(e.Object.Object, e.change().Path); now == true {
 			add(off, first(s.changesAt(at, off)))
 		}
 		add(e, first(s.changesAt(at, null)))
@@ -80,7 +81,7 @@ func (s *Result) changesAt(at Origin, e Edit) []fileChange {
 		case !ok:
 		case e.Op == yamledit.Delete && name != want.Path[len(want.Path)-1]:
 			add(sameValue, nil, item)
-			if leafCount(f.Value) == 1 {
+			if tree.LeafCount(f.Value) == 1 {
 				continue // the item is not valid without its value
 			}
 		case e.Op == yamledit.Delete:
@@ -91,7 +92,7 @@ func (s *Result) changesAt(at Origin, e Edit) []fileChange {
 		}
 		onPath := len(originPath) > 0 && commonSuffixLength(f.Path, originPath) == len(originPath)
 		for depth := len(want.Path); depth > 0; depth-- {
-			value, exists := valueAt(e.Object.Object, want.Path[:depth])
+			value, exists := tree.At(e.Object.Object, want.Path[:depth])
 			named, same := f.Path[len(f.Path)-1] == want.Path[depth-1], exists && equal(value, f.Value)
 			switch {
 			case onPath && (same || named):

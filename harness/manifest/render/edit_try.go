@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/unidiff"
 	"reckon.dev/reckon/harness/util/yamledit"
 )
@@ -229,7 +230,7 @@ func hasEffect(e Edit, want, got map[string]any) bool {
 			trimmed, _ := yamledit.Change{Path: []string{"spec", "template", "metadata", "annotations"}, Op: yamledit.Delete}.ApplyToValue(object)
 			object, _ = trimmed.(map[string]any)
 		}
-		value, _ := valueAt(object, path)
+		value, _ := tree.At(object, path)
 		return value
 	}
 	return matches(compared(want), compared(got))

@@ -11,6 +11,7 @@ import (
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // missingDependency is a dependency of a chart that could not be loaded.
@@ -170,7 +171,7 @@ func (r *rendering) missingDependencies() []manifest.UnrenderedSource {
 			if !slices.ContainsFunc(c.Metadata.Dependencies, func(on *chart.Dependency) bool { return on.Name == name }) {
 				continue
 			}
-			own, _ := valueAt(cloneValue(values), append(strings.Split(c.ChartPath(), ".")[1:], name))
+			own, _ := tree.At(cloneValue(values), append(strings.Split(c.ChartPath(), ".")[1:], name))
 			source := d.cause.at(d.location, r.title(), d.detail, d.Name, d.Version, d.Repository, own, values["global"])
 			source.Chart = d.Name
 			out = append(out, source)

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/kustomize/api/types"
 
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -94,7 +95,7 @@ func (req kustomizeRequest) withFiles(files replacedFiles) (kustomizeRequest, er
 	if err != nil {
 		return req, err
 	}
-	block, _ := valueAt(by.Object, req.editsAt)
+	block, _ := tree.At(by.Object, req.editsAt)
 	var edits struct {
 		Patches  []types.Patch
 		Replicas []struct {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // cartBase is a base with a Rollout of two containers, its Service and a PodDisruptionBudget.
@@ -344,7 +345,7 @@ func TestKustomizeFieldOrigins(t *testing.T) {
 				}
 			}
 			for _, field := range []string{"spec.replicas", canary + "maxSurge", canary + "steps[0].setWeight"} {
-				if _, set := valueAt(ro.Object, strings.FieldsFunc(field, func(r rune) bool { return strings.ContainsRune(".[]", r) })); !set {
+				if _, set := tree.At(ro.Object, strings.FieldsFunc(field, func(r rune) bool { return strings.ContainsRune(".[]", r) })); !set {
 					continue
 				}
 				if _, err := s.TryEdits([]Edit{{Object: ro, Field: field, Value: int64(11)}}); err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // This file locates the fields of the Applications and other objects that a chart creates. Unlike
@@ -89,7 +90,7 @@ func (r *rendering) originInTemplate(at Origin, value []string) Origin {
 		return at
 	}
 	field := slices.Concat(r.declaredBy.at, []string{"helm", "valuesObject"}, value)
-	if _, isSet := valueAt(r.declaredBy.Object.Object, field); !isSet {
+	if _, isSet := tree.At(r.declaredBy.Object.Object, field); !isSet {
 		return at
 	}
 	found, _ := r.declaredBy.app.templateOrigin(field)

@@ -11,6 +11,7 @@ import (
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // trace finds the Helm values and template lines that determine the fields of one rendered object.
@@ -49,7 +50,7 @@ func (t *trace) begin() {
 // want.
 func (t *trace) originOf(want []string) Origin {
 	t.once.Do(t.begin)
-	there := existingDepth(t.object, want)
+	there := tree.ExistingDepth(t.object, want)
 	if from, depth := t.findCopySource(want[:there]); from != nil {
 		found, _ := t.lastWriter(slices.Concat(from, want[depth:]), len(from))
 		return found
@@ -67,13 +68,13 @@ func (t *trace) originOf(want []string) Origin {
 // values equal 2 but few equal a whole list.
 func (t *trace) findCopySource(want []string) ([]string, int) {
 	for depth := len(want); depth > 0; depth-- {
-		if v, _ := valueAt(t.object, want[:depth]); leafCount(v) > 1 {
+		if v, _ := tree.At(t.object, want[:depth]); tree.LeafCount(v) > 1 {
 			if from := t.findEqualValue(want[:depth], v); from != nil {
 				return from, depth
 			}
 		}
 	}
-	if v, _ := valueAt(t.object, want); len(want) > 0 && leafCount(v) <= 1 {
+	if v, _ := tree.At(t.object, want); len(want) > 0 && tree.LeafCount(v) <= 1 {
 		return t.findEqualValue(want, v), len(want)
 	}
 	return nil, 0
@@ -100,12 +101,12 @@ func (t *trace) findEqualValue(want []string, v any) []string {
 // findInputs finds the values that a field is computed from, or that make the template omit it. It
 // returns the path that encloses those with the highest precedence, or nil.
 func (t *trace) findInputs(want []string) []string {
-	_, there := valueAt(t.object, want)
+	_, there := tree.At(t.object, want)
 	var plain, switches [][]string
 	t.eachValue(func(path []string, value any) {
 		_, isSwitch := value.(bool)
 		switch {
-		case leafCount(value) != 1 || !there && !isFalsy(value): // a value that is set cannot be why a field is omitted
+		case tree.LeafCount(value) != 1 || !there && !isFalsy(value): // a value that is set cannot be why a field is omitted
 		case isSwitch:
 			switches = append(switches, path)
 		default:
@@ -131,12 +132,12 @@ func (t *trace) test(want []string, paths [][]string) int {
 	if err != nil {
 		return lost
 	}
-	before, was := valueAt(t.object, want)
+	before, was := tree.At(t.object, want)
 	found := manifest.Parse(t.template, []byte(files[t.template])).Objects
 	if len(found) <= t.item {
 		return lost
 	}
-	now, is := valueAt(found[t.item].Object, want)
+	now, is := tree.At(found[t.item].Object, want)
 	switch {
 	case is == was && equal(before, now):
 		return unchanged
@@ -150,7 +151,7 @@ func (t *trace) test(want []string, paths [][]string) int {
 func (t *trace) changedValues(paths [][]string) map[string]any {
 	values := cloneValue(t.seen)
 	for _, path := range paths {
-		values = replaceAt(values, path, perturb)
+		values = tree.ReplaceAt(values, path, perturb)
 	}
 	return values.(map[string]any)
 }
@@ -174,7 +175,7 @@ func (t *trace) eachValue(visit func(path []string, value any)) {
 		}
 	}
 	values := cloneValue(t.seen)
-	if value, ok := valueAt(values, t.subchartPath); ok {
+	if value, ok := tree.At(values, t.subchartPath); ok {
 		below(t.subchartPath, value)
 	}
 }

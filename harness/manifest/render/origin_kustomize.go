@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -95,13 +96,13 @@ func (b *builtObject) mergesLists(o manifest.Object) bool {
 // builtOrigin returns the line that determines a field of an object that Kustomize built. It follows the
 // field backwards through the edits of each kustomization, and then into the base.
 func (s *Result) builtOrigin(b *builtObject, o manifest.Object, want []string) Origin {
-	_, isSet := valueAt(o.Object, want)
+	_, isSet := tree.At(o.Object, want)
 	field := newFieldPath(o.Object, want)
 	if found, ok := b.lastEdit(o, field, false); ok {
 		return found
 	}
 	inBase := field.in(b.baseContent())
-	if there := existingDepth(o.Object, want); !isSet && len(inBase) < there || isSet && len(inBase) < len(want) {
+	if there := tree.ExistingDepth(o.Object, want); !isSet && len(inBase) < there || isSet && len(inBase) < len(want) {
 		// Patches created the field or its parent.
 		if found, ok := b.lastEdit(o, newFieldPath(o.Object, want[:there]), true); ok {
 			return found
@@ -156,7 +157,7 @@ func (b *builtObject) transformerOf(k *kustomization, o manifest.Object, field [
 			(name == b.base.GetName() || strings.Contains(o.GetName(), name))
 	}
 	var path []string
-	if value, _ := valueAt(o.Object, field); slices.Equal(field, []string{"spec", "replicas"}) {
+	if value, _ := tree.At(o.Object, field); slices.Equal(field, []string{"spec", "replicas"}) {
 		for i, r := range k.spec.Replicas {
 			if isNamed(r.Name) && value == r.Count {
 				path = []string{"replicas", strconv.Itoa(i), "count"}

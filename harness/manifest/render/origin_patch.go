@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // fieldPath is the path of a field in a built object, with what is needed to find the same field in a
@@ -36,7 +37,7 @@ func newFieldPath(object map[string]any, names []string) fieldPath {
 	for i, name := range names {
 		step := fieldStep{name: name}
 		_, step.isItem = parent.([]any)
-		step.value, _ = valueAt(parent, []string{name})
+		step.value, _ = tree.At(parent, []string{name})
 		if item, ok := step.value.(map[string]any); ok && step.isItem {
 			if at := slices.IndexFunc(mergeKeys[names[i-1]], func(key string) bool { return item[key] != nil }); at >= 0 {
 				step.mergeKey = mergeKeys[names[i-1]][at]
@@ -59,7 +60,7 @@ func (f fieldPath) in(value any) (path []string) {
 			name = strconv.Itoa(slices.IndexFunc(list, step.isSameItem))
 		}
 		var ok bool
-		if value, ok = valueAt(value, []string{name}); !ok {
+		if value, ok = tree.At(value, []string{name}); !ok {
 			break
 		}
 		path = append(path, name)
@@ -72,8 +73,8 @@ func (s fieldStep) isSameItem(item any) bool {
 	if s.mergeKey == "" {
 		return equal(s.value, item)
 	}
-	key, _ := valueAt(item, []string{s.mergeKey})
-	own, _ := valueAt(s.value, []string{s.mergeKey})
+	key, _ := tree.At(item, []string{s.mergeKey})
+	own, _ := tree.At(s.value, []string{s.mergeKey})
 	return equal(own, key)
 }
 
@@ -105,7 +106,7 @@ func mergeDecides(patch any, field fieldPath, mergesLists bool) (path []string, 
 	}
 	// The patch does not have the field. It still decides if it replaces something above it.
 	for depth := range len(path) + 1 {
-		switch value, _ := valueAt(patch, path[:depth]); value := value.(type) {
+		switch value, _ := tree.At(patch, path[:depth]); value := value.(type) {
 		case nil:
 			return path, true
 		case []any:
@@ -134,7 +135,7 @@ func operationDecides(operation map[string]any, field fieldPath, partly bool) (p
 		return nil, false
 	case len(target) > len(field): // it changes something below the field
 		isBelow := slices.Equal(target[:len(field)], names)
-		return nil, isBelow && (partly || op != "remove" && leafCount(field[len(field)-1].value) == 1)
+		return nil, isBelow && (partly || op != "remove" && tree.LeafCount(field[len(field)-1].value) == 1)
 	case !slices.Equal(target[:last], names[:last]):
 		return nil, false
 	}

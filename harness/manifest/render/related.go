@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // objectIndex finds objects of all kinds, including those that a manifest.Set leaves out.
@@ -73,17 +74,10 @@ func (s *Result) Related(workload manifest.Object) []manifest.Object {
 
 // namesIn appends the texts in a value that may name an object, also in the form "name.namespace".
 func namesIn(value any, to []string) []string {
-	switch v := value.(type) {
-	case string:
-		name, _, _ := strings.Cut(v, ".")
-		return append(to, v, name)
-	case []any:
-		for _, item := range v {
-			to = namesIn(item, to)
-		}
-	case map[string]any:
-		for _, below := range v {
-			to = namesIn(below, to)
+	for node := range tree.All(value) {
+		if s, ok := node.(string); ok {
+			name, _, _ := strings.Cut(s, ".")
+			to = append(to, s, name)
 		}
 	}
 	return to

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // commit commits everything in dir, creating the repository if needed, and returns the commit id.
@@ -55,7 +57,7 @@ func TestTwoStatesOfARepository(t *testing.T) {
 			t.Fatal(err)
 		}
 		cart := rollout(t, s.Objects, "cart")
-		replicas, _ := valueAt(cart.Object, []string{"spec", "replicas"})
+		replicas, _ := tree.At(cart.Object, []string{"spec", "replicas"})
 		got = append(got, append(names(s.Objects), describeOrigin(t, from, s.FieldOrigin(cart, "spec.replicas"))))
 		if want := map[string]int64{state.Dir: 3, here: 5}[from]; replicas != want || len(s.Objects.Unrendered) > 0 {
 			t.Errorf("%v replicas, want %d; problems %q", replicas, want, s.Objects.Unrendered)

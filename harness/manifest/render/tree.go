@@ -10,30 +10,9 @@ import (
 	"text/template"
 
 	"helm.sh/helm/v4/pkg/chart/common"
-)
 
-// valueAt returns the value at a path in an object or in values.
-func valueAt(value any, path []string) (any, bool) {
-	for _, name := range path {
-		switch v := value.(type) {
-		case map[string]any:
-			below, ok := v[name]
-			if !ok {
-				return nil, false
-			}
-			value = below
-		case []any:
-			i, err := strconv.Atoi(name)
-			if err != nil || i < 0 || i >= len(v) {
-				return nil, false
-			}
-			value = v[i]
-		default:
-			return nil, false
-		}
-	}
-	return value, true
-}
+	"reckon.dev/reckon/harness/util/text"
+)
 
 // cloneValue returns a deep copy of a value.
 func cloneValue(value any) any {
@@ -52,22 +31,6 @@ func cloneValue(value any) any {
 			out[i] = cloneValue(item)
 		}
 		return out
-	}
-	return value
-}
-
-// replaceAt applies change to the value at a path.
-func replaceAt(value any, path []string, change func(any) any) any {
-	if len(path) == 0 {
-		return change(value)
-	}
-	switch v := value.(type) {
-	case map[string]any:
-		v[path[0]] = replaceAt(v[path[0]], path[1:], change)
-	case []any:
-		if i, err := strconv.Atoi(path[0]); err == nil && i < len(v) {
-			v[i] = replaceAt(v[i], path[1:], change)
-		}
 	}
 	return value
 }
@@ -107,22 +70,6 @@ func perturb(value any) any {
 	return value
 }
 
-// leafCount returns the number of leaves in a value, at least 1.
-func leafCount(value any) int {
-	n := 0
-	switch v := value.(type) {
-	case map[string]any:
-		for _, below := range v {
-			n += leafCount(below)
-		}
-	case []any:
-		for _, item := range v {
-			n += leafCount(item)
-		}
-	}
-	return max(n, 1)
-}
-
 // isFalsy reports whether a template's "if" treats a value as false, or the value is the text "0".
 func isFalsy(value any) bool {
 	truth, _ := template.IsTrue(value)
@@ -149,20 +96,9 @@ func equal(a, b any) bool {
 // scalarText formats a scalar. Numbers get no exponent.
 func scalarText(value any) string {
 	if f, ok := value.(float64); ok {
-		return strconv.FormatFloat(f, 'f', -1, 64)
+		return text.Decimal(f)
 	}
 	return fmt.Sprint(value)
-}
-
-// existingDepth returns how many elements of a path exist in an object.
-func existingDepth(object map[string]any, path []string) int {
-	depth := len(path)
-	for ; depth > 0; depth-- {
-		if _, ok := valueAt(object, path[:depth]); ok {
-			break
-		}
-	}
-	return depth
 }
 
 // commonPrefixLength returns how many leading elements two paths share.

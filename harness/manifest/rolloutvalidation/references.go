@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // reference is a field of a Rollout that names another object.
@@ -229,14 +230,10 @@ func (r *rollout) routesHavePlaceholder(spec any, keys ...string) bool {
 }
 
 func hasPlaceholderAt(value any, keys []string) bool {
-	switch v := value.(type) {
-	case []any:
-		return slices.ContainsFunc(v, func(item any) bool { return hasPlaceholderAt(item, keys) })
-	case map[string]any:
-		for key, item := range v {
-			if slices.Contains(keys, key) && manifest.HasPlaceholder(item) || hasPlaceholderAt(item, keys) {
-				return true
-			}
+	for node := range tree.All(value) {
+		fields, _ := node.(map[string]any)
+		if slices.ContainsFunc(keys, func(key string) bool { return manifest.HasPlaceholder(fields[key]) }) {
+			return true
 		}
 	}
 	return false

@@ -4,6 +4,8 @@ package suggest
 import (
 	"fmt"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // DidYouMean returns `, did you mean "x"?` for the name that starts with got, or else for the most
@@ -50,9 +52,4 @@ func Distance(a, b string) int {
 }
 
 // List joins the first limit names and counts the rest, as in "a, b and 3 more".
-func List(names []string, limit int) string {
-	if len(names) > limit {
-		return strings.Join(names[:limit], ", ") + fmt.Sprintf(" and %d more", len(names)-limit)
-	}
-	return strings.Join(names, ", ")
-}
+func List(names []string, limit int) string { return text.JoinFirst(names, limit, ", ") }

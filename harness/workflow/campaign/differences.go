@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -24,11 +25,7 @@ type MismatchError struct {
 }
 
 func (e *MismatchError) Error() string {
-	more := ""
-	if n := len(e.Differences) - 1; n > 0 {
-		more = fmt.Sprintf(" (and %d more)", n)
-	}
-	return fmt.Sprintf("cannot resume campaign %s, so start a new one: %s%s", e.ID, e.Differences[0], more)
+	return fmt.Sprintf("cannot resume campaign %s, so start a new one: %s%s", e.ID, e.Differences[0], text.AndMore(len(e.Differences)))
 }
 
 // OverridesForResume returns the overrides that reproduce the campaign's plan. The campaign keeps
@@ -97,10 +94,10 @@ func plansDiffer(then, now []plan.Cell) []string {
 // cellsDiffer lists the differences between two cells, ignoring their estimated durations.
 func cellsDiffer(then, now plan.Cell) []string {
 	of := func(what string) string { return fmt.Sprintf("cell %s: %s", then.Name, what) }
-	out := changes(of(""), text(then.Versions), text(now.Versions))
+	out := changes(of(""), formatValues(then.Versions), formatValues(now.Versions))
 	was := withNewerDefaults(fieldsOf(then.Params), then)
 	out = append(out, changes(of("parameter "), was, withoutNewerFields(fieldsOf(now.Params), was))...)
-	out = append(out, changes(of("guard "), text(then.GuardLimits), text(now.GuardLimits))...)
+	out = append(out, changes(of("guard "), formatValues(then.GuardLimits), formatValues(now.GuardLimits))...)
 	return append(out, changes(of(""), settings(then), settings(now))...)
 }
 
@@ -113,7 +110,7 @@ func settings(c plan.Cell) map[string]string {
 	}
 }
 
-func text[V any](values map[string]V) map[string]string {
+func formatValues[V any](values map[string]V) map[string]string {
 	out := map[string]string{}
 	for name, v := range values {
 		out[name] = fmt.Sprint(v)

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -72,10 +73,10 @@ func (w *reportBuilder) selfHealFinding(ro manifest.Object, reset []routedField)
 	first, deployer := worst[0], worst[0].object.Deployer()
 	names := lists.Unique(lists.Map(worst, routedField.String))
 	summary := fmt.Sprintf("During an update, %s %s keeps resetting %s%s, so %s.", deployer.GetKind(), deployer.GetName(),
-		names[0], andMore(len(names)), first.role.harm)
+		names[0], text.AndMore(len(names)), first.role.harm)
 	if severity == findings.SeverityWarning {
 		summary = fmt.Sprintf("A sync of Application %s during an update resets %s%s, so %s until the controller corrects that.",
-			deployer.GetName(), names[0], andMore(len(names)), first.role.harm)
+			deployer.GetName(), names[0], text.AndMore(len(names)), first.role.harm)
 	}
 	if !first.differs && first.isDifference() {
 		summary += " Server-side apply removes what the controller adds there."

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/util/yamledit"
 )
 
@@ -103,17 +104,9 @@ func (w *reportBuilder) locate(f *findings.Finding, in manifest.Object, field st
 	}
 }
 
-// andMore returns the text that counts the problems after the first.
-func andMore(problems int) string {
-	if problems < 2 {
-		return ""
-	}
-	return fmt.Sprintf(" (and %d more)", problems-1)
-}
-
 func (w *reportBuilder) rejectionFinding(ro manifest.Object, problems []rolloutvalidation.Problem) ruleFinding {
 	out, problems := w.problemFinding(invalidSpecRuleID, ro, problems)
-	out.Summary = fmt.Sprintf("Argo Rollouts rejects this spec, so no update takes place: %s%s.", problems[0], andMore(len(problems)))
+	out.Summary = fmt.Sprintf("Argo Rollouts rejects this spec, so no update takes place: %s%s.", problems[0], text.AndMore(len(problems)))
 	if problems[0].Uncertain {
 		out.Summary = fmt.Sprintf("Argo Rollouts rejects this spec unless a pipeline sets the image: %s.", problems[0])
 		return out
@@ -223,9 +216,9 @@ func (w *reportBuilder) panicFinding(ro manifest.Object, p rolloutvalidation.Pro
 func (w *reportBuilder) referenceFinding(ro manifest.Object, problems []rolloutvalidation.Problem) ruleFinding {
 	out, problems := w.problemFinding(brokenReferenceRuleID, ro, problems)
 	messages := lists.Unique(lists.Map(problems, func(p rolloutvalidation.Problem) string { return p.Message }))
-	out.Summary = fmt.Sprintf("Updates of this Rollout cannot work: %s%s.", messages[0], andMore(len(messages)))
+	out.Summary = fmt.Sprintf("Updates of this Rollout cannot work: %s.", text.FirstAndMore(messages))
 	if problems[0].Uncertain {
-		out.Summary = fmt.Sprintf("%s%s, so updates work only if it comes from somewhere else.", messages[0], andMore(len(messages)))
+		out.Summary = fmt.Sprintf("%s, so updates work only if it comes from somewhere else.", text.FirstAndMore(messages))
 	}
 	if slices.ContainsFunc(problems, func(p rolloutvalidation.Problem) bool { return p.Replacement == "" }) {
 		return out

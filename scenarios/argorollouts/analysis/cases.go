@@ -3,7 +3,8 @@ package analysis
 import (
 	"fmt"
 	"slices"
-	"strconv"
+
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // A Case is a situation that the analyses have to judge.
@@ -62,5 +63,5 @@ func (c Case) Step() string { return "case " + string(c) }
 // search does not repeat the rate of an earlier CaseErrors, and is skipped if CaseHealthy was not
 // promoted or if a query selects unknown series.
 func SearchStep(errorPercent float64) string {
-	return fmt.Sprintf("try %s %% errors", strconv.FormatFloat(errorPercent, 'f', -1, 64))
+	return fmt.Sprintf("try %s %% errors", text.Decimal(errorPercent))
 }

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net"
 	"net/http"
-	"strconv"
 	"sync"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -134,7 +134,7 @@ func (l *KEDALoad) serveTriggers(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 	fmt.Fprintln(w, generationMetric, generation)
 	for i, t := range l.triggers {
-		fmt.Fprintf(w, "%s{trigger=\"%d\"} %s\n", userobjects.TriggerMetric, i, strconv.FormatFloat(t.value(demand, ready), 'f', -1, 64))
+		fmt.Fprintf(w, "%s{trigger=\"%d\"} %s\n", userobjects.TriggerMetric, i, text.Decimal(t.value(demand, ready)))
 	}
 }
 

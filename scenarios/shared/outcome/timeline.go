@@ -175,7 +175,7 @@ func (t *timeline) reconvergence() (out []judge.Reconvergence) {
 	t.forEachMove(func(move series.ScriptStep, state State, took time.Duration) {
 		r := judge.Reconvergence{Move: move.Name, State: string(state)}
 		if state.IsSettled() {
-			r.Seconds = new(seconds(took))
+			r.Seconds = new(judge.RoundSeconds(took))
 		}
 		out = append(out, r)
 	})
@@ -185,7 +185,7 @@ func (t *timeline) reconvergence() (out []judge.Reconvergence) {
 func (t *timeline) findSlowestMove() finding {
 	out := finding{skipReason: "no move was recorded"}
 	t.forEachMove(func(move series.ScriptStep, state State, took time.Duration) {
-		if value := seconds(took); value >= out.value {
+		if value := judge.RoundSeconds(took); value >= out.value {
 			out = finding{value: value, since: move.Begin + took, impact: fmt.Sprintf("%.1f s to reconverge after %q", value, move.Name)}
 			if !state.IsSettled() {
 				out.impact = "more than " + out.impact
@@ -194,5 +194,3 @@ func (t *timeline) findSlowestMove() finding {
 	})
 	return out
 }
-
-func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }

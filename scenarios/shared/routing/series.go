@@ -235,5 +235,5 @@ func extremes(states []series.JointState) (low, high, positiveSeconds float64) {
 			positive += s.Until - s.Since
 		}
 	}
-	return low, high, float64(positive.Milliseconds()) / 1000
+	return low, high, judge.RoundSeconds(positive)
 }

@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"reckon.dev/reckon/harness/infra/poll"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // ReadManifests reads all objects of a file of YAML documents.
@@ -133,18 +134,11 @@ func (c *Client) InstallCRDs(ctx context.Context, namespace string, crds []*unst
 // StripDescriptions removes the descriptions from a CRD schema. Only `kubectl explain` reads them,
 // and they are two thirds of the 3 MB that the API server processes repeatedly for Argo Rollouts v1.10. A
 // property named "description" is not a string, so it is kept.
-func StripDescriptions(node any) {
-	switch node := node.(type) {
-	case map[string]any:
-		if _, text := node["description"].(string); text {
-			delete(node, "description")
-		}
-		for _, child := range node {
-			StripDescriptions(child)
-		}
-	case []any:
-		for _, child := range node {
-			StripDescriptions(child)
+func StripDescriptions(schema any) {
+	for node := range tree.All(schema) {
+		fields, _ := node.(map[string]any)
+		if _, isText := fields["description"].(string); isText {
+			delete(fields, "description")
 		}
 	}
 }

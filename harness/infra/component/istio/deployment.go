@@ -25,6 +25,7 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // DeploymentConfig configures a ManagedDeployment.
@@ -144,7 +145,7 @@ func chartConfig(spec component.IstiodSpec) Config {
 		c.Resources.Limits[corev1.ResourceMemory] = *resource.NewQuantity(spec.MemoryLimitBytes, resource.BinarySI)
 	}
 	if spec.MaxStreamsPerSecond > 0 {
-		c.Env[requestLimit] = number(spec.MaxStreamsPerSecond)
+		c.Env[requestLimit] = text.Decimal(spec.MaxStreamsPerSecond)
 	}
 	return c
 }

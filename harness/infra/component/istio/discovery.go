@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // InstallCRDs applies Istio's CRDs and creates its namespace, which is all that an istiod process
@@ -69,7 +70,7 @@ func (p *ProcessSet) command(name string, at ports) process.Spec {
 		env = append(env, "GOMAXPROCS="+strconv.Itoa(cpus(p.spec)))
 	}
 	if p.spec.MaxStreamsPerSecond != 0 {
-		env = append(env, requestLimit+"="+number(p.spec.MaxStreamsPerSecond))
+		env = append(env, requestLimit+"="+text.Decimal(p.spec.MaxStreamsPerSecond))
 	}
 	// Set GOMEMLIMIT to 90 % of the memory limit, as istiod does in a pod through automemlimit
 	// (pilot/cmd/pilot-discovery/main.go:21, 1.31; automemlimit v0.7.5, memlimit.go:20).
@@ -92,8 +93,6 @@ func cpus(spec component.IstiodSpec) int {
 
 // requestLimit is the variable that limits the rate of new xDS streams.
 const requestLimit = "PILOT_MAX_REQUESTS_PER_SECOND"
-
-func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
 func (p *ProcessSet) writeMesh() error {
 	if err := os.WriteFile(filepath.Join(p.cfg.LogDir, meshFile), []byte(mesh), 0o600); err != nil {
