@@ -7,6 +7,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
+// AlwaysText starts the predicted text of an AlwaysHoldsCheck, and is its observed text if it held.
+const AlwaysText = "always"
+
 // AlwaysHoldsCheck checks that a condition holds throughout the window.
 type AlwaysHoldsCheck struct {
 	Cond   Cond
@@ -15,7 +18,7 @@ type AlwaysHoldsCheck struct {
 
 func (c AlwaysHoldsCheck) Series() []string { return []string{c.Cond.Series} }
 func (c AlwaysHoldsCheck) Predicted() string {
-	return fmt.Sprintf("always %s %s", c.Cond.Op, c.Cond.Value)
+	return fmt.Sprintf("%s %s %s", AlwaysText, c.Cond.Op, c.Cond.Value)
 }
 func (c AlwaysHoldsCheck) Expected() []series.Value {
 	return append(TextValues(c.Cond.Op), c.Cond.Value)
@@ -30,7 +33,7 @@ func (c AlwaysHoldsCheck) Eval(set *series.Set) (Finding, error) {
 	if len(points) == 0 {
 		return NoSampleInWindow(c.Cond.Series), nil
 	}
-	f := Finding{Status: StatusHeld, Observed: "always", SampleCount: len(points)}
+	f := Finding{Status: StatusHeld, Observed: AlwaysText, SampleCount: len(points)}
 	wrong := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool { return c.Cond.Holds(p.Value) })
 	if len(wrong) == 0 {
 		return CheckGaps(set, in, false, f, c.Cond.Series), nil

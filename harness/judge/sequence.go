@@ -8,6 +8,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
+// SequenceArrow separates the values of a sequence in predicted and observed texts.
+const SequenceArrow = " → "
+
 // SequenceCheck checks that a series takes exactly the given values, in order. An empty sequence of
 // events is inconclusive unless the series named by LivenessSeries has points, which shows that the
 // source was recorded.
@@ -101,5 +104,5 @@ func joinValues(vs []series.Value) string {
 	if len(vs) == 0 {
 		return "(nothing)"
 	}
-	return strings.Join(mapSlice(vs, series.Value.String), " → ")
+	return strings.Join(mapSlice(vs, series.Value.String), SequenceArrow)
 }

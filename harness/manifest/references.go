@@ -13,11 +13,14 @@ type Reference struct {
 	CanBeStubbed bool
 }
 
-func (r Reference) String() string {
+func (r Reference) String() string { return r.Kind + " " + r.QualifiedName() }
+
+// QualifiedName returns the namespace, if any, and the name, such as "shop/checkout".
+func (r Reference) QualifiedName() string {
 	if r.Namespace == "" {
-		return r.Kind + " " + r.Name
+		return r.Name
 	}
-	return r.Kind + " " + r.Namespace + "/" + r.Name
+	return r.Namespace + "/" + r.Name
 }
 
 // RolloutReferences returns the objects that a Rollout's strategy, steps, workloadRef and pod template

@@ -95,6 +95,11 @@ func (o Object) String() string {
 	return Reference{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName()}.String()
 }
 
+// QualifiedName returns the namespace, if any, and the name, such as "shop/checkout".
+func (o Object) QualifiedName() string {
+	return Reference{Namespace: o.GetNamespace(), Name: o.GetName()}.QualifiedName()
+}
+
 // Remark is a message about a file or a line of the user's manifests.
 type Remark struct {
 	Location string `json:"place"`

@@ -18,6 +18,7 @@ import (
 func Predict(s Scenario, params any, in PredictionInput) (judge.Prediction, error) {
 	out, err := s.Predict(params, in)
 	out.Substitutions = withShortenedTimes(params, out.Substitutions)
+	showStoredTexts(&out)
 	if err != nil || len(out.Claims) == 0 {
 		return out, err
 	}

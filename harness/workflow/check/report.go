@@ -3,7 +3,6 @@ package check
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
@@ -92,7 +91,17 @@ func (f *ruleFinding) identify() {
 	}
 }
 
-func nameOf(ro manifest.Object) string { return strings.TrimPrefix(ro.String(), "Rollout ") }
+func nameOf(o manifest.Object) string {
+	return workloadName(manifest.Reference{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName()})
+}
+
+// workloadName returns the name that identifies a workload in findings. Only a Rollout's has no kind.
+func workloadName(r manifest.Reference) string {
+	if r.Kind == "Rollout" {
+		return r.QualifiedName()
+	}
+	return r.Kind + " " + r.QualifiedName()
+}
 
 // uncheckedWorkload returns the finding for a workload for which no rule could be evaluated. Use
 // markPartial if some could.

@@ -2,7 +2,6 @@ package check
 
 import (
 	"fmt"
-	"strings"
 
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/plural"
@@ -18,25 +17,19 @@ type remedy struct {
 	propose func(podOwner) []proposedFix
 }
 
-// fieldOf returns the path of the field that sets a parameter, in the object that SourceOf returns.
-func (o podOwner) fieldOf(param string) string {
-	field, _, _ := strings.Cut(o.FieldPathByParam[param], " of ")
-	return field
-}
-
 func (o podOwner) surgeFixes() []proposedFix {
 	fix := proposedFix{description: "set maxUnavailable to 0", cost: "old and new pods run together during an update",
-		edits: []render.Edit{{Object: o.Object, Field: o.fieldOf("maxUnavailable"), Value: int64(0)}}}
+		edits: []render.Edit{{Object: o.Object, Field: o.FieldOf("maxUnavailable"), Value: int64(0)}}}
 	if o.hasNoSurge() {
 		fix.description += " and maxSurge to 1"
-		fix.edits = append(fix.edits, render.Edit{Object: o.Object, Field: o.fieldOf("maxSurge"), Value: int64(1)})
+		fix.edits = append(fix.edits, render.Edit{Object: o.Object, Field: o.FieldOf("maxSurge"), Value: int64(1)})
 	}
 	return []proposedFix{fix}
 }
 
 func (o podOwner) secondReplicaFixes() []proposedFix {
 	return []proposedFix{{description: "run 2 replicas", cost: "one more pod, and the application must support that",
-		edits: []render.Edit{{Object: o.SourceOf("replicas"), Field: o.fieldOf("replicas"), Value: int64(2)}}}}
+		edits: []render.Edit{{Object: o.SourceOf("replicas"), Field: o.FieldOf("replicas"), Value: int64(2)}}}}
 }
 
 func (o podOwner) allowEvictionFixes() []proposedFix {

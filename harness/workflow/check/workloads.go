@@ -129,7 +129,7 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, 
 		Severity: findings.SeverityWarning, Summary: h.summarize(m), ReproduceArgs: w.reproduceWorkloadArgs(h, s, m, len(sets))}}
 	if h.deliberateParam != nil && h.deliberateParam(m) != "" {
 		out.Severity = findings.SeverityInfo
-		w.locate(&out.Finding, m.Object, m.fieldOf(h.deliberateParam(m)))
+		w.locate(&out.Finding, m.Object, m.FieldOf(h.deliberateParam(m)))
 		return out, true
 	}
 	for _, r := range h.remedies {
@@ -139,7 +139,7 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, 
 		out.proposed = append(out.proposed, r.propose(m)...)
 		if out.SuggestedEdit == nil {
 			out.Severity = findings.SeverityError
-			out.SuggestedEdit = &findings.Edit{Field: m.FieldPathByParam[r.param], OffendingPath: m.fieldOf(r.param),
+			out.SuggestedEdit = &findings.Edit{Field: m.FieldPathByParam[r.param], OffendingPath: m.FieldOf(r.param),
 				CurrentValue: m.FormatValue(r.param), Instruction: r.do}
 			out.AcceptAnnotation = m.SourceOf(r.param).GetAnnotations()[findings.AcceptAnnotation]
 			w.locateFix(&out.Finding, m.SourceOf(r.param))

@@ -26,8 +26,8 @@ func setWrittenNames(r *findings.Report, v *revision) {
 			for _, at := range []findings.Location{f.Manifest, f.FixLocation} {
 				if o, ok := files.objectAt(at, deployed.GetKind()); ok {
 					namespace := cmp.Or(o.GetNamespace(), files.destinationOf(deployed.Application, at.File), "default")
-					name := manifest.Reference{Kind: o.GetKind(), Namespace: namespace, Name: o.GetName()}.String()
-					f.WrittenAs = findings.WorkloadRef{Name: strings.TrimPrefix(name, "Rollout "), Manifest: findings.Location{File: at.File}}
+					name := workloadName(manifest.Reference{Kind: o.GetKind(), Namespace: namespace, Name: o.GetName()})
+					f.WrittenAs = findings.WorkloadRef{Name: name, Manifest: findings.Location{File: at.File}}
 				}
 			}
 		}

@@ -181,8 +181,9 @@ func (p *Params) Remarks() []string {
 		switch {
 		case stored.IsAboutPause && p.UserRollout.IsPaused(), stored.IsAboutAnalysis && p.analyses() != nil:
 			// unlike other scenarios, a script simulates these fields
-		case stored.AutoscaledReplicas != "" && p.LoadsOwnHPA:
-			notes = append(notes, stored.AutoscaledReplicas+"; set replicas to a lower count to see it scale up")
+		case stored.Autoscaler != "" && p.LoadsOwnHPA:
+			notes = append(notes, "the test uses "+stored.MaxReplicas+" replicas, the maximum of "+stored.Autoscaler+
+				"; set replicas to a lower count to see it scale up")
 		default:
 			notes = append(notes, note)
 		}

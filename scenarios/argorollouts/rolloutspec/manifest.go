@@ -209,7 +209,7 @@ func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(pa
 	}
 	rejections := rolloutvalidation.Certain(problems.Rejections)
 	if i := slices.IndexFunc(rejections, func(p rolloutvalidation.Problem) bool { return p.FixedIn == "" }); i >= 0 {
-		return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout: %s", qualifiedName(ro), ro.Location(),
+		return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout: %s", ro.QualifiedName(), ro.Location(),
 			rejections[i])
 	}
 	isFile := params.(ManifestHolder).Source().File != ""
@@ -228,18 +228,15 @@ func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(pa
 		}
 		r.Rejections = rejections
 		for _, p := range problems.Panics {
-			r.note("%s. This result assumes that it does not", p.DescribePanic())
+			r.note(noteAssumesNoPanic, p.DescribePanic())
 		}
 		err = r.FillUnsetParams(params, func(param string) bool { _, ok := given(param); return ok })
 	}
 	if err != nil {
-		return scenario.NewFieldError(ManifestParam, "%s in %s: %v", qualifiedName(ro), ro.Location(), err)
+		return scenario.NewFieldError(ManifestParam, "%s in %s: %v", ro.QualifiedName(), ro.Location(), err)
 	}
 	return nil
 }
-
-// qualifiedName returns the Rollout's namespace and name, such as "shop/checkout".
-func qualifiedName(ro manifest.Object) string { return strings.TrimPrefix(ro.String(), "Rollout ") }
 
 // WithManifestLocation rewrites an error about a parameter that came from the manifest, so that it
 // points to the manifest's field. It returns other errors unchanged.
@@ -274,12 +271,12 @@ type manifestReader struct {
 	*UserRollout
 }
 
-func (r *manifestReader) note(format string, args ...any) {
-	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
+func (r *manifestReader) note(note *scenario.StoredText, args ...any) {
+	r.Notes = append(r.Notes, note.With(args...))
 }
 
-func (r *manifestReader) noteReplaced(format string, args ...any) {
-	r.ReplacementNotes = append(r.ReplacementNotes, fmt.Sprintf(format, args...))
+func (r *manifestReader) noteReplaced(note *scenario.StoredText, args ...any) {
+	r.ReplacementNotes = append(r.ReplacementNotes, note.With(args...))
 }
 
 // ParseRollout validates ro, extracts its parameter values, and reduces it to what the model covers.
@@ -302,7 +299,7 @@ func (s *UserRollout) CheckSimulated() error {
 // read implements ParseRollout. simulatesPingPong is true if the scenario passes pingPong to the model.
 func read(f *manifest.Set, ro manifest.Object, simulatesPingPong bool) (*ParsedRollout, error) {
 	r := &ParsedRollout{manifestReader: manifestReader{manifests: f, from: ro,
-		UserRollout: &UserRollout{Location: ro.Location(), Name: qualifiedName(ro)}}}
+		UserRollout: &UserRollout{Location: ro.Location(), Name: ro.QualifiedName()}}}
 	if flaw := manifest.InvalidReason(ro); flaw != "" {
 		return nil, errors.New(flaw)
 	}
@@ -361,14 +358,14 @@ func (r *manifestReader) fill(params any, values map[string]paramValue, given fu
 		}
 		r.FieldPathByParam[p.Name] = v.path
 		if v.note != "" {
-			r.note("%s", v.note)
+			r.Notes = append(r.Notes, v.note)
 		}
 		if value := r.clampDelay(p, v); !scenario.AssignParam(params, p.Name, value) {
 			set[p.Name] = value
 		}
 	}
 	if hasParam(known, "rollbackWindow") && !given("rollbackWindow") && r.typed.Spec.RollbackWindow == nil {
-		r.note("spec.rollbackWindow is not set, so a rollback runs every canary step")
+		r.note(noteNoRollbackWindow)
 	}
 	if !acceptsAnyRollout {
 		r.noteIgnored(known, values)
@@ -392,7 +389,7 @@ func (r *manifestReader) noteIgnored(known []scenario.Param, values map[string]p
 		}
 	}
 	if len(out) > 0 && !hasParam(known, "script") {
-		r.note("the prediction ignores %s", strings.Join(out, ", "))
+		r.note(noteIgnoredFields, strings.Join(out, ", "))
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"reckon.dev/reckon/harness/scenario"
 )
 
 // readinessGate is the pod readiness gate through which the script controls readiness.
@@ -23,11 +25,11 @@ func (r *manifestReader) prepare() error {
 	ro := r.typed.DeepCopy()
 	ro.ObjectMeta = metav1.ObjectMeta{Name: ro.Name, Labels: ro.Labels}
 	ro.Status = v1alpha1.RolloutStatus{}
-	dropField(r, "spec.minReadySeconds", &ro.Spec.MinReadySeconds, "simulated pods are available as soon as they are ready")
-	dropField(r, "spec.paused", &ro.Spec.Paused, "")
-	dropField(r, "spec.restartAt", &ro.Spec.RestartAt, "")
+	dropField(r, "spec.minReadySeconds", &ro.Spec.MinReadySeconds, noteAvailableAtOnce)
+	dropField(r, "spec.paused", &ro.Spec.Paused, noteNotSimulated)
+	dropField(r, "spec.restartAt", &ro.Spec.RestartAt, noteNotSimulated)
 	if limit := ro.Spec.RevisionHistoryLimit; limit != nil && *limit < historyLimit {
-		r.noteReplaced("spec.revisionHistoryLimit (%d) is not simulated: the prediction keeps every ReplicaSet", *limit)
+		r.noteReplaced(noteHistoryLimit, *limit)
 		ro.Spec.RevisionHistoryLimit = new(int32(historyLimit))
 	}
 	if err := r.prepareTemplate(ro); err != nil {
@@ -47,11 +49,11 @@ func (r *manifestReader) prepare() error {
 // historyLimit is the default revisionHistoryLimit of Argo Rollouts.
 const historyLimit = 10
 
-// dropField clears a field of the Rollout. If the manifest had set it, dropField adds a note with
-// the field's path and the optional reason.
-func dropField[T any](r *manifestReader, path string, field *T, why string) {
+// dropField clears a field of the Rollout. If the manifest had set it, dropField adds the note,
+// whose argument is the field's path.
+func dropField[T any](r *manifestReader, path string, field *T, note *scenario.StoredText) {
 	if value := reflect.ValueOf(field).Elem(); !value.IsZero() {
-		r.noteField(path, strings.TrimSuffix("is not simulated: "+why, ": "))
+		r.noteReplaced(note, path)
 		value.SetZero()
 	}
 }
@@ -77,7 +79,7 @@ func (r *manifestReader) prepareTemplate(ro *v1alpha1.Rollout) error {
 	}
 	workload.ObjectMeta = metav1.ObjectMeta{Name: workload.Name}
 	if intOrDefault(workload.Spec.Replicas, 1) != 0 {
-		r.noteReplaced("the prediction counts only the Rollout's pods, not those of Deployment %s", ref.Name)
+		r.noteReplaced(noteOnlyRolloutPods, ref.Name)
 	}
 	workload.Spec.Replicas = new(int32)
 	stripPodSpec(&workload.Spec.Template)
@@ -98,9 +100,9 @@ func stripPodSpec(template *corev1.PodTemplateSpec) {
 
 func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 	const at = "spec.strategy.canary."
-	dropField(r, at+"analysis", &c.Analysis, "the analysis is assumed to succeed")
-	dropField(r, at+"antiAffinity", &c.AntiAffinity, "simulated pods can run on any node")
-	dropField(r, at+"scaleDownDelayRevisionLimit", &c.ScaleDownDelayRevisionLimit, "")
+	dropField(r, at+"analysis", &c.Analysis, noteAnalysisSucceeds)
+	dropField(r, at+"antiAffinity", &c.AntiAffinity, noteAnyNode)
+	dropField(r, at+"scaleDownDelayRevisionLimit", &c.ScaleDownDelayRevisionLimit, noteNotSimulated)
 	c.CanaryMetadata, c.StableMetadata = nil, nil // no claim depends on them
 	if c.TrafficRouting == nil {
 		r.noteStableService(c.StableService)
@@ -111,7 +113,7 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 		return
 	}
 	if router := r.router(); router != "nginx" {
-		r.noteReplaced(at+"trafficRouting.%s is simulated as a router that applies each weight at once", router)
+		r.noteReplaced(noteInstantRouter, at+"trafficRouting."+router)
 		c.TrafficRouting = &v1alpha1.RolloutTrafficRouting{Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: r.from.GetName()}}
 	}
 	if len(c.TrafficRouting.Nginx.StableIngresses) > 0 {
@@ -119,7 +121,7 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 		c.TrafficRouting.Nginx.StableIngresses = nil
 	}
 	c.TrafficRouting.ManagedRoutes = nil
-	r.noteReplaced("the canary weight is read from the Rollout's status, because there is no VirtualService")
+	r.noteReplaced(noteWeightFromStatus)
 }
 
 // noteStableService records whether a canary without traffic routing gets its traffic through the
@@ -127,17 +129,15 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 func (r *manifestReader) noteStableService(name string) {
 	r.TrafficEntersStableService = r.manifests.TrafficEntersStableService(r.from)
 	if r.TrafficEntersStableService {
-		r.noteReplaced("all traffic enters through Service %s; without trafficRouting, the controller pins it to the stable pods "+
-			"while it scales them down", name)
+		r.noteReplaced(noteStableServiceEntry, name)
 	} else if name != "" {
-		r.noteReplaced("traffic is assumed to reach all pods, because the manifests do not show that it enters through Service %s, "+
-			"which selects only the stable pods", name)
+		r.noteReplaced(noteAllPodsEntry, name)
 	}
 }
 
 func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.IstioTrafficRouting) {
 	const at = "spec.strategy.canary.trafficRouting."
-	dropField(r, at+"managedRoutes", &c.TrafficRouting.ManagedRoutes, "header and mirror route steps are assumed to succeed")
+	dropField(r, at+"managedRoutes", &c.TrafficRouting.ManagedRoutes, noteRoutesSucceed)
 	services := VirtualServices(istio)
 	for i, vs := range services {
 		name, _, _ := strings.Cut(vs.Name, ".")
@@ -152,7 +152,7 @@ func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha
 		istio.VirtualService, istio.VirtualServices = &services[0], nil
 	}
 	if istio.DestinationRule != nil && c.CanaryService != "" && c.StableService != "" {
-		dropField(r, at+"istio.destinationRule", &istio.DestinationRule, "canaryService and stableService already separate the versions")
+		dropField(r, at+"istio.destinationRule", &istio.DestinationRule, noteServicesSeparate)
 	} else if istio.DestinationRule != nil {
 		c.CanaryService, c.StableService = "", ""
 	}
@@ -162,15 +162,15 @@ func (r *manifestReader) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	const at = "spec.strategy.blueGreen."
 	r.HasPrePromotionAnalysis = b.PrePromotionAnalysis != nil
 	if r.HasPrePromotionAnalysis {
-		r.noteField(at+"prePromotionAnalysis", "takes no measurements: it succeeds unless the script has \"analysis fails\"")
+		r.noteReplaced(noteNoMeasurements, at+"prePromotionAnalysis")
 		b.PrePromotionAnalysis = nil
 	}
-	dropField(r, at+"postPromotionAnalysis", &b.PostPromotionAnalysis, "the analysis is assumed to succeed")
-	dropField(r, at+"antiAffinity", &b.AntiAffinity, "simulated pods can run on any node")
-	dropField(r, at+"scaleDownDelayRevisionLimit", &b.ScaleDownDelayRevisionLimit, "")
+	dropField(r, at+"postPromotionAnalysis", &b.PostPromotionAnalysis, noteAnalysisSucceeds)
+	dropField(r, at+"antiAffinity", &b.AntiAffinity, noteAnyNode)
+	dropField(r, at+"scaleDownDelayRevisionLimit", &b.ScaleDownDelayRevisionLimit, noteNotSimulated)
 	b.ActiveMetadata, b.PreviewMetadata = nil, nil // no claim depends on them
 	if b.PreviewService == "" {
 		b.PreviewService = b.ActiveService + "-preview"
-		r.noteReplaced(at + "previewService is not set, so the predicted preview Service does not exist")
+		r.noteReplaced(noteNoPreviewService, at+"previewService")
 	}
 }

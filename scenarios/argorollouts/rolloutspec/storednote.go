@@ -1,39 +1,79 @@
 package rolloutspec
 
-import "strings"
+import (
+	"strings"
 
-// Stored format: plans and recordings hold the notes of a UserRollout only as sentences, which are part of
-// a plan's hash. ParseStoredNote reads them back, so neither afterFieldPath nor AutoscalerNotSimulated may change.
-//
-// afterFieldPath follows the path with which a note on a replaced field starts.
-const afterFieldPath = " "
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// Stored format: plans and recordings hold the notes of a UserRollout as these sentences. To reword one,
+// set its Shown.
+var (
+	noteNotSimulated    = scenario.RegisterText(scenario.StoredText{Stored: "%s is not simulated"})
+	noteAvailableAtOnce = scenario.RegisterText(scenario.StoredText{
+		Stored: "%s is not simulated: simulated pods are available as soon as they are ready"})
+	noteAnalysisSucceeds = scenario.RegisterText(scenario.StoredText{
+		Stored: "%s is not simulated: the analysis is assumed to succeed"})
+	noteAnyNode = scenario.RegisterText(scenario.StoredText{
+		Stored: "%s is not simulated: simulated pods can run on any node"})
+	noteRoutesSucceed = scenario.RegisterText(scenario.StoredText{
+		Stored: "%s is not simulated: header and mirror route steps are assumed to succeed"})
+	noteServicesSeparate = scenario.RegisterText(scenario.StoredText{
+		Stored: "%s is not simulated: canaryService and stableService already separate the versions"})
+	noteNoMeasurements = scenario.RegisterText(scenario.StoredText{
+		Stored: "%s takes no measurements: it succeeds unless the script has \"analysis fails\""})
+	noteInstantRouter = scenario.RegisterText(scenario.StoredText{
+		Stored: "%s is simulated as a router that applies each weight at once"})
+	noteNoPreviewService = scenario.RegisterText(scenario.StoredText{
+		Stored: "%s is not set, so the predicted preview Service does not exist"})
+	noteHistoryLimit = scenario.RegisterText(scenario.StoredText{
+		Stored: "spec.revisionHistoryLimit (%s) is not simulated: the prediction keeps every ReplicaSet"})
+	noteOnlyRolloutPods = scenario.RegisterText(scenario.StoredText{
+		Stored: "the prediction counts only the Rollout's pods, not those of Deployment %s"})
+	noteWeightFromStatus = scenario.RegisterText(scenario.StoredText{
+		Stored: "the canary weight is read from the Rollout's status, because there is no VirtualService"})
+	noteStableServiceEntry = scenario.RegisterText(scenario.StoredText{
+		Stored: "all traffic enters through Service %s; without trafficRouting, the controller pins it to the stable " +
+			"pods while it scales them down"})
+	noteAllPodsEntry = scenario.RegisterText(scenario.StoredText{
+		Stored: "traffic is assumed to reach all pods, because the manifests do not show that it enters through " +
+			"Service %s, which selects only the stable pods"})
+	noteAssumesNoPanic = scenario.RegisterText(scenario.StoredText{
+		Stored: "%v. This result assumes that it does not"})
+	noteNoRollbackWindow = scenario.RegisterText(scenario.StoredText{
+		Stored: "spec.rollbackWindow is not set, so a rollback runs every canary step"})
+	noteIgnoredFields      = scenario.RegisterText(scenario.StoredText{Stored: "the prediction ignores %v"})
+	noteClampedDelay       = scenario.RegisterText(scenario.StoredText{Stored: "the test sets %s to %s instead of %s"})
+	noteAutoscaledReplicas = scenario.RegisterText(scenario.StoredText{
+		Stored: "the test uses %s replicas, the maximum of %v; the autoscaler itself is not simulated"})
+	noteDefaultReplicas = scenario.RegisterText(scenario.StoredText{
+		Stored: "spec.replicas is not set, so the test uses 1 replica"})
+)
+
+// AutoscalerNotSimulated ends noteAutoscaledReplicas.
+const AutoscalerNotSimulated = "; the autoscaler itself is not simulated"
 
 // A StoredNote holds the facts in one of the Notes or ReplacementNotes of a UserRollout.
 type StoredNote struct {
 	// IsAboutPause reports that the note is about spec.paused, and IsAboutAnalysis that it is about the
 	// background, pre-promotion or post-promotion analysis.
 	IsAboutPause, IsAboutAnalysis bool
-	// AutoscaledReplicas is the part of the note that says which autoscaler the replica count comes from.
-	// It is empty in any other note.
-	AutoscaledReplicas string
+	// Autoscaler is the kind and name of the autoscaler that the replica count comes from, and MaxReplicas
+	// is its maximum. Both are empty in any other note.
+	Autoscaler, MaxReplicas string
 }
 
 // ParseStoredNote returns the facts in a note.
 func ParseStoredNote(note string) StoredNote {
-	var out StoredNote
-	switch field, _, _ := strings.Cut(note, afterFieldPath); field {
+	if args, ok := noteAutoscaledReplicas.Parse(note); ok {
+		return StoredNote{MaxReplicas: args[0], Autoscaler: args[1]}
+	}
+	// A note on a replaced field starts with its path.
+	switch field, _, _ := strings.Cut(note, " "); field {
 	case "spec.paused":
-		out.IsAboutPause = true
+		return StoredNote{IsAboutPause: true}
 	case canaryPath + ".analysis", blueGreenPath + ".prePromotionAnalysis", blueGreenPath + ".postPromotionAnalysis":
-		out.IsAboutAnalysis = true
+		return StoredNote{IsAboutAnalysis: true}
 	}
-	if start, ok := strings.CutSuffix(note, AutoscalerNotSimulated); ok {
-		out.AutoscaledReplicas = start
-	}
-	return out
-}
-
-// noteField adds a replacement note about the field at path. text continues the sentence.
-func (r *manifestReader) noteField(path, text string) {
-	r.noteReplaced("%s", path+afterFieldPath+text)
+	return StoredNote{}
 }

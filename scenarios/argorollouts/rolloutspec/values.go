@@ -216,9 +216,6 @@ func (r *manifestReader) blueGreen(out map[string]paramValue, blue v1alpha1.Blue
 
 func intOrDefault(n *int32, fallback int32) int { return int(ptr.Deref(n, fallback)) }
 
-// AutoscalerNotSimulated ends the note on a replica count that comes from an autoscaler.
-const AutoscalerNotSimulated = "; the autoscaler itself is not simulated"
-
 // replicas returns the maximum of the Rollout's autoscaler if it has one, and spec.replicas
 // otherwise. The maximum is the worst case, because a new version's first pods are then the
 // smallest fraction of the total.
@@ -226,11 +223,11 @@ func (r *manifestReader) replicas() paramValue {
 	if by := r.manifests.AutoscalerFor(r.from); by != nil {
 		called := by.GetKind() + " " + by.GetName()
 		return paramValue{path: by.MaxField + " of " + called, of: by.MaxReplicas, set: true,
-			note: fmt.Sprintf("the test uses %d replicas, the maximum of %s", by.MaxReplicas, called) + AutoscalerNotSimulated}
+			note: noteAutoscaledReplicas.With(by.MaxReplicas, called)}
 	}
 	out := paramValue{path: "spec.replicas", of: intOrDefault(r.typed.Spec.Replicas, 1), set: true}
 	if r.typed.Spec.Replicas == nil {
-		out.note = "spec.replicas is not set, so the test uses 1 replica"
+		out.note = noteDefaultReplicas.With()
 	}
 	return out
 }
@@ -244,7 +241,7 @@ func (r *manifestReader) clampDelay(p scenario.Param, v paramValue) any {
 	}
 	got := min(max(n, int(*p.Min)), int(*p.Max))
 	if got != n {
-		r.note("the test sets %s to %d instead of %d", v.path, got, n)
+		r.note(noteClampedDelay, v.path, got, n)
 	}
 	return got
 }

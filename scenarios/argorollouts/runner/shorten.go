@@ -59,17 +59,18 @@ func shortenTimes[P DrillParams](params P, defaults func() P, in scenario.Shorte
 	changes := slices.Concat(scenario.ShortenedTimes(out), ramp)
 	if len(changes) > 0 && slices.ContainsFunc(real, (*RolloutPlan).hasFailingReconciles) {
 		changes = append(changes, judge.Substitution{Object: "Rollout " + path.Base(user.Name),
-			Field: wakeField, Reason: wakeReason})
+			Field: wakeField, Reason: wakeReason.With()})
 	}
 	out.Shortening().ShortenedTimes = changes
 	return out
 }
 
 // Stored format: these describe the substitution that allows skipBackoff. Plans hold both, so they are part
-// of a plan's hash. Only wakeField identifies the substitution.
-const (
+// of a plan's hash. Only wakeField identifies the substitution. To reword the reason, set its Shown.
+var (
 	wakeField  = "metadata.annotations." + wakeAnnotation
-	wakeReason = "time is shortened, so an annotation may trigger a reconcile that the controller's retry backoff would delay"
+	wakeReason = scenario.RegisterText(scenario.StoredText{
+		Stored: "time is shortened, so an annotation may trigger a reconcile that the controller's retry backoff would delay"})
 )
 
 // maySkipBackoff reports whether shortenTimes allowed a run with params to use skipBackoff.

@@ -157,13 +157,16 @@ func addPendingMove(c *canary.Timeline, next rollouts.RolloutMove) {
 	case next.Kind == rollouts.MoveAllowReadyPods: // the controller sees the pods become ready one by one
 		c.MakePodsReady("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
 	case next.Kind == rollouts.MoveAdvanceClock:
-		c.AddPhase("abort delay", next)
+		c.AddPhase(phaseAbortDelay, next)
 	// An analysis that is no longer running needs no result: the update has restarted from its first
 	// step.
 	case next.Kind == rollouts.MovePromote, next.Kind == rollouts.MoveAnalysisPasses && c.Machine.IsWaitingForAnalysis():
 		c.AddPhase(string(next.Kind), next)
 	}
 }
+
+// Stored format: recordings identify a step by the title of its phase.
+const phaseAbortDelay = "abort delay"
 
 // maxPhases limits the phases that finishUpdate simulates, in case the update makes no progress.
 const maxPhases = 20
@@ -177,10 +180,10 @@ func finishUpdate(c *canary.Timeline) {
 			c.MakeAllPodsReady("v1 becomes whole"+suffix, rollouts.V1)
 		case c.Machine.HasUnavailablePods(rollouts.V2):
 			c.MakeAllPodsReady("v2 becomes whole"+suffix, rollouts.V2)
-		case s.Abort && delayed && c.PhaseTitle == "abort delay"+suffix: // the new controller has set its own deadline
+		case s.Abort && delayed && c.PhaseTitle == phaseAbortDelay+suffix: // the new controller has set its own deadline
 			c.WaitForScaleDown(c.PhaseTitle + ", again")
 		case s.Abort && delayed:
-			c.WaitForScaleDown("abort delay" + suffix)
+			c.WaitForScaleDown(phaseAbortDelay + suffix)
 		case c.Machine.IsWaitingForAnalysis():
 			c.AddPhase("analysis passes"+suffix, rollouts.MoveOfKind(rollouts.MoveAnalysisPasses))
 		case s.Paused:

@@ -87,16 +87,17 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 			LivenessSeries: seriesStatusCodes, Window: EvictionWindow},
 	}}
 	if refused > 0 {
+		count := judge.EventCountCheck{SeriesName: seriesRefusedEvictions, Min: refused, Max: k.maxRefusals(),
+			LivenessSeries: seriesStatusCodes, Window: EvictionWindow}
 		out = append(out, judge.Claim{
 			ID: "refusals", Title: "Refused evictions",
 			Sentence: "the API server refuses at least the evictions that exceed the PDB, and each pod at most once per retry interval",
 			Basis:    k.responseSourceRefs(),
 			Check: workload.FormattedCheck{
-				Check: refusalCountCheck{judge.EventCountCheck{SeriesName: seriesRefusedEvictions, Min: refused, Max: k.maxRefusals(),
-					LivenessSeries: seriesStatusCodes, Window: EvictionWindow}, k.Replicas},
+				Check: refusalCountCheck{count, k.Replicas},
 				Format: func(value string) string { // omit the maximum, which only reflects the timeout
-					if lower, _, ok := strings.Cut(value, " to "); ok {
-						return "at least " + lower
+					if count.Min != count.Max && value == count.Predicted() {
+						return fmt.Sprintf("at least %d", count.Min)
 					}
 					return value
 				},

@@ -30,15 +30,13 @@ func (w FormattedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	return f, err
 }
 
-const arrow = " → "
-
 // formatSequence formats each value of an arrow-separated sequence.
 func (w FormattedCheck) formatSequence(text string) string {
-	values := strings.Split(text, arrow)
+	values := strings.Split(text, judge.SequenceArrow)
 	for i, v := range values {
 		values[i] = w.Format(v)
 	}
-	return strings.Join(values, arrow)
+	return strings.Join(values, judge.SequenceArrow)
 }
 
 // FormatBool returns a formatter that prints the text zero for the value 0, and the text one for
@@ -77,7 +75,7 @@ func FormatCount[N int | float64](n N, units string) string {
 // if it does, and otherwise insert the observed value into the format string brokenFormat.
 func ExpectAlways(cond judge.Cond, in series.Window, held, brokenFormat string) judge.Check {
 	return FormattedCheck{judge.AlwaysHoldsCheck{Cond: cond, Window: in}, func(value string) string {
-		if strings.HasPrefix(value, "always") {
+		if strings.HasPrefix(value, judge.AlwaysText) {
 			return held
 		}
 		return fmt.Sprintf(brokenFormat, value)
@@ -94,5 +92,5 @@ func ToFloats(values []int) (out []float64) {
 
 // FormatSequence formats numbers as in "4 → 3 → 2".
 func FormatSequence(values []int) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(values), "[]"), " ", arrow)
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(values), "[]"), " ", judge.SequenceArrow)
 }

@@ -49,13 +49,23 @@ type Origin struct {
 	Objects *userobjects.Set `json:"objects,omitempty"`
 }
 
+// Stored format: storedOf separates the name from the file in an Origin's Description, and a field's path
+// from the related object that has the field in FieldPathByParam.
+const storedOf = " of "
+
+// FieldOf returns the path of the field that sets param, without the object that has the field.
+func (o *Origin) FieldOf(param string) string {
+	field, _, _ := strings.Cut(o.FieldPathByParam[param], storedOf)
+	return field
+}
+
 // WorkloadName returns the object's namespace and name. If o is nil, it describes a sample workload
 // of the given kind and size instead.
 func (o *Origin) WorkloadName(kind string, replicas int) string {
 	if o == nil {
 		return fmt.Sprintf("sample %s (%s)", kind, FormatCount(replicas, "replicas"))
 	}
-	name, _, _ := strings.Cut(o.Description, " of ")
+	name, _, _ := strings.Cut(o.Description, storedOf)
 	return name
 }
 
@@ -68,15 +78,17 @@ func (o *Origin) PredictionNotes() []string {
 	return append([]string{"parameter values were read from " + o.Description}, o.Notes...)
 }
 
-// Notes on fields that a model ignores.
-const (
-	notePaused   = "spec.paused is true; the result shows what happens after the Deployment is resumed"
-	noteOrdinals = "ordinals in this result start at 0, which corresponds to your pod with ordinal"
+// Stored format: plans hold these notes on fields that a model ignores. To reword one, set its Shown.
+var (
+	notePaused = scenario.RegisterText(scenario.StoredText{
+		Stored: "spec.paused is true; the result shows what happens after the Deployment is resumed"})
+	noteOrdinals = scenario.RegisterText(scenario.StoredText{
+		Stored: "ordinals in this result start at 0, which corresponds to your pod with ordinal %s"})
 )
 
 // IsModelNote reports whether a note applies only to a result that comes from the model.
 func IsModelNote(note string) bool {
-	return note == notePaused || strings.HasPrefix(note, noteOrdinals)
+	return notePaused.Matches(note) || noteOrdinals.Matches(note)
 }
 
 // manifestParams is implemented by parameters that can be read from a manifest.
@@ -174,7 +186,7 @@ type Manifest struct {
 // ReadWorkload reads parameter values from the workload o, its pod template, and the
 // PodDisruptionBudgets and autoscaler in others that apply to it.
 func ReadWorkload(o manifest.Object, template map[string]any, others []manifest.Object) (*Manifest, error) {
-	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Location())
+	of := o.QualifiedName() + storedOf + o.Location()
 	m := &Manifest{Origin: Origin{Description: of, FieldPathByParam: map[string]string{}}, object: o, objects: others,
 		ValuesByParam: map[string]any{}, from: map[string]manifest.Object{}}
 	if err := cmp.Or(m.readSpec(), m.readPodTemplate(template), m.readAutoscaler()); err != nil {
@@ -254,10 +266,10 @@ func (m *Manifest) readSpec() error {
 		return err
 	}
 	if w.deployment.Spec.Paused {
-		m.Notes = append(m.Notes, notePaused)
+		m.Notes = append(m.Notes, notePaused.With())
 	}
 	if o := w.statefulSet.Spec.Ordinals; o != nil && o.Start > 0 {
-		m.Notes = append(m.Notes, fmt.Sprintf("%s %d", noteOrdinals, o.Start))
+		m.Notes = append(m.Notes, noteOrdinals.With(o.Start))
 	}
 	for _, f := range paramFields[kind] {
 		if value := f.read(&w); value != nil || !f.keepsParamDefault {
@@ -314,7 +326,7 @@ func (m *Manifest) readPDBs(of map[string]string) error {
 		}
 		found++
 		m.from["limit"], m.from["budgets"] = o, o
-		at := " of PodDisruptionBudget " + o.GetName()
+		at := storedOf + "PodDisruptionBudget " + o.GetName()
 		for field, limit := range map[string]*intstr.IntOrString{"minAvailable": b.Spec.MinAvailable,
 			"maxUnavailable": b.Spec.MaxUnavailable} {
 			if limit != nil {
@@ -341,8 +353,8 @@ func (m *Manifest) readAutoscaler() error {
 		if s.MaxReplicas < lower {
 			return fmt.Errorf("%s of %s: expected a number of at least %d", s.MaxField, by, lower)
 		}
-		m.set("minReplicas", s.MinField+" of "+by, lower)
-		m.set("maxReplicas", s.MaxField+" of "+by, s.MaxReplicas)
+		m.set("minReplicas", s.MinField+storedOf+by, lower)
+		m.set("maxReplicas", s.MaxField+storedOf+by, s.MaxReplicas)
 		m.from["maxReplicas"] = o
 		switch {
 		case manifest.MapAt(m.object.Object, "spec")["replicas"] == nil || m.object.ExportedFromCluster:
