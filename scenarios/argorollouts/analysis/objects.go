@@ -163,7 +163,7 @@ func (p *Params) limitReplicas(func(string) string) error {
 	if canary := p.rollout().Spec.Strategy.Canary; canary == nil || canary.TrafficRouting != nil {
 		p.Replicas = min(p.Replicas, maxRoutedReplicas)
 		p.UserRollout.Notes = slices.DeleteFunc(p.UserRollout.Notes, func(note string) bool {
-			return strings.HasSuffix(note, rolloutspec.AutoscalerNotSimulated)
+			return rolloutspec.ParseStoredNote(note).Autoscaler != ""
 		})
 	}
 	p.Replicas = max(p.Replicas, 1)

@@ -50,9 +50,6 @@ var (
 		Stored: "spec.replicas is not set, so the test uses 1 replica"})
 )
 
-// AutoscalerNotSimulated ends noteAutoscaledReplicas.
-const AutoscalerNotSimulated = "; the autoscaler itself is not simulated"
-
 // A StoredNote holds the facts in one of the Notes or ReplacementNotes of a UserRollout.
 type StoredNote struct {
 	// IsAboutPause reports that the note is about spec.paused, and IsAboutAnalysis that it is about the

@@ -107,7 +107,7 @@ func collectObjects(manifests *manifest.Set, w manifest.Object, params any) *use
 		}
 	}
 	if userobjects.Get(o, "spec.strategy.type") == Recreate {
-		set.Replace(o, "spec.strategy.rollingUpdate", nil, reasonParam("strategy"))
+		set.Replace(o, "spec.strategy.rollingUpdate", nil, reasonParam.With("strategy"))
 	}
 	if slices.Contains(names, "linger") {
 		setTerminationDelay(set, scenario.ParamValue(params, "linger").(scenario.Duration).AsTimeDuration())
@@ -122,19 +122,26 @@ func collectObjects(manifests *manifest.Set, w manifest.Object, params any) *use
 
 // byParam starts the reason of each substitution in the workload that a parameter causes.
 //
-// Stored format: plans record that cause only in the reason, so this text must not change.
+// Stored format: plans record that cause only in the reason, so this text must not change. To reword a
+// reason, set its Shown.
 const byParam = "the parameter "
 
-func isCausedByParam(s judge.Substitution) bool { return strings.HasPrefix(s.Reason, byParam) }
+var (
+	reasonParam         = scenario.RegisterText(scenario.StoredText{Stored: byParam + "%s has this value"})
+	reasonKeepRevisions = scenario.RegisterText(scenario.StoredText{
+		Stored: byParam + "script needs the old revisions; the scenario revisions tests their cleanup"})
+	reasonLinger = scenario.RegisterText(scenario.StoredText{
+		Stored: byParam + "linger sets how long pods take to terminate"})
+)
 
-func reasonParam(name string) string { return byParam + name + " has this value" }
+func isCausedByParam(s judge.Substitution) bool { return strings.HasPrefix(s.Reason, byParam) }
 
 // KeepRevisions raises the workload's revisionHistoryLimit to n if it is lower.
 func KeepRevisions(set *userobjects.Set, n int) {
 	const field = "spec.revisionHistoryLimit"
 	limit, isSet := userobjects.Get(set.Workload(), field).(int64)
 	if isSet && int(limit) < n || !isSet && revisionHistoryLimit < n {
-		set.Replace(set.Workload(), field, n, byParam+"script needs the old revisions; the scenario revisions tests their cleanup")
+		set.Replace(set.Workload(), field, n, reasonKeepRevisions.With())
 	}
 }
 
@@ -171,7 +178,7 @@ func (f paramField) apply(set *userobjects.Set, value any) {
 			value = nil
 		}
 	}
-	set.Replace(set.Workload(), f.field, value, reasonParam(f.param))
+	set.Replace(set.Workload(), f.field, value, reasonParam.With(f.param))
 }
 
 func setTerminationDelay(set *userobjects.Set, delay time.Duration) {
@@ -179,7 +186,7 @@ func setTerminationDelay(set *userobjects.Set, delay time.Duration) {
 		return
 	}
 	const graceField = "spec.template.spec.terminationGracePeriodSeconds"
-	o, reason := set.Workload(), byParam+"linger sets how long pods take to terminate"
+	o, reason := set.Workload(), reasonLinger.With()
 	set.Replace(o, yamlpos.JoinPath([]string{"spec", "template", "metadata", "annotations", cluster.TerminationDelayAnnotation}),
 		delay.String(), reason)
 	grace, isSet := userobjects.Get(o, graceField).(int64)
