@@ -57,9 +57,15 @@ func (p *reconciler) scaleBlueGreen() {
 	if v.Status.Inconclusive { // rollout/bluegreen.go:206 (v1.8.2)
 		return
 	}
+	delayed, limit := 0, v.Spec.BlueGreen.ScaleDownDelayRevisionLimit
 	for _, rs := range p.others(v) {
 		if live := p.live(&rs); !p.selected(rs.Version) && live.SpecReplicas > 0 {
-			if size := p.delayedSize(live, v.Spec.Replicas); size != live.SpecReplicas {
+			size := 0 // beyond the limit, with or without a deadline: rollout/replicaset.go:287 and :299 (v1.8.2)
+			if limit == nil || delayed < *limit {
+				size = p.delayedSize(live, v.Spec.Replicas)
+				delayed++
+			}
+			if size != live.SpecReplicas {
 				p.resize(&rs, size)
 			}
 		}

@@ -184,6 +184,9 @@ type BlueGreen struct {
 	// AutoPromotionSeconds is how long an update waits before it is promoted by itself, 0
 	// for unset.
 	AutoPromotionSeconds int
+	// ScaleDownDelayRevisionLimit is the maximum number of old ReplicaSets that get a scale-down
+	// delay, nil for no limit. rollout/bluegreen.go:254 (v1.8.2)
+	ScaleDownDelayRevisionLimit *int
 }
 
 // pauses reports whether a blue-green update pauses before promotion (upstream's

@@ -92,6 +92,11 @@ var fieldTable = []Field{
 		coversEdit: isCountOrUnset,
 	},
 	{
+		param: "scaleDownDelayRevisionLimit", path: blueGreenPath + ".scaleDownDelayRevisionLimit", unsetParam: -1, alwaysMatters: true,
+		api:   optional(func(s *apiSpec) **int32 { return &s.Strategy.BlueGreen.ScaleDownDelayRevisionLimit }),
+		model: optional(func(m *modelSpec) **int { return &m.BlueGreen.ScaleDownDelayRevisionLimit }),
+	},
+	{
 		param: "previewReplicaCount", path: blueGreenPath + ".previewReplicaCount", unsetParam: 0,
 		api:   optional(func(s *apiSpec) **int32 { return &s.Strategy.BlueGreen.PreviewReplicaCount }),
 		model: optional(func(m *modelSpec) **int { return &m.BlueGreen.PreviewReplicas }),

@@ -167,7 +167,6 @@ func (r *manifestReader) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	}
 	dropField(r, at+"postPromotionAnalysis", &b.PostPromotionAnalysis, noteAnalysisSucceeds)
 	dropField(r, at+"antiAffinity", &b.AntiAffinity, noteAnyNode)
-	dropField(r, at+"scaleDownDelayRevisionLimit", &b.ScaleDownDelayRevisionLimit, noteNotSimulated)
 	b.ActiveMetadata, b.PreviewMetadata = nil, nil // no claim depends on them
 	if b.PreviewService == "" {
 		b.PreviewService = b.ActiveService + "-preview"

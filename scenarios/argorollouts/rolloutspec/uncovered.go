@@ -10,7 +10,7 @@ import (
 // model does not cover.
 var uncoveredPaths = []string{
 	"spec.minReadySeconds", "spec.restartAt",
-	canaryPath + ".scaleDownDelayRevisionLimit", blueGreenPath + ".scaleDownDelayRevisionLimit",
+	canaryPath + ".scaleDownDelayRevisionLimit",
 	routingPath + ".istio.destinationRule.additionalSubsetNames",
 }
 

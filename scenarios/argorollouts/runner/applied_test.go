@@ -73,6 +73,8 @@ func TestAppliedObjectsDifferFromTheManifestsOnlyByListedSubstitutions(t *testin
 		{"bluegreen", "rollout", `{script: [update, promote]}`, simulated, []string{}, ""},
 		{"bluegreen", "blue-green", `{}`, simulated, []string{}, ""},
 		{"bluegreen", "blue-green", `{approval: none}`, simulated, []string{strategy + "blueGreen.autoPromotionEnabled"}, ""},
+		{"revisionlimit", "rollout", `{script: [update, update]}`, simulated, []string{}, ""},
+		{"revisionlimit", "blue-green", `{}`, simulated, []string{}, "blueGreen.scaleDownDelayRevisionLimit"},
 		{"plugin", "rollout", `{script: [update]}`, simulated, nil, "maxTrafficWeight, spec.minReadySeconds"},
 		{"istio", "rollout", `{script: [update, scale 8]}`, simulated, nil, ""},
 		{"istio", "rollout", `{script: [restart]}`, simulated, nil, "PodDisruptionBudget cart"},
