@@ -7,6 +7,8 @@ type Injection struct {
 	Event InjectionEvent `json:"event"`
 	// Text names the fault in an InjectionArmed event, and says what it did in an InjectionEffect event.
 	Text string `json:"text,omitempty"`
+	// Node is set in InjectionNodeOff and InjectionNodeOn events.
+	Node string `json:"node,omitempty"`
 }
 
 // InjectionEvent is the type of an Injection record.
@@ -19,6 +21,11 @@ const (
 	InjectionEffect InjectionEvent = "effect"
 	// InjectionEnded means that the fault no longer applies.
 	InjectionEnded InjectionEvent = "ended"
+	// InjectionNodeOff means that a node was switched off. Its pods no longer answer, although they stay
+	// ready until Kubernetes notices.
+	InjectionNodeOff InjectionEvent = "node-off"
+	// InjectionNodeOn means that such a node was switched on again.
+	InjectionNodeOn InjectionEvent = "node-on"
 )
 
 // ControllerWrite is a write request of a controller that passed through the API proxy. Writes of

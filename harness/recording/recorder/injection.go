@@ -27,6 +27,16 @@ func (f *InjectedFault) RecordEffect(format string, args ...any) {
 	f.record(recording.InjectionEffect, fmt.Sprintf(format, args...))
 }
 
+// RecordNodeOff records that the fault has switched a node off.
+func (f *InjectedFault) RecordNodeOff(node string) { f.recordNode(recording.InjectionNodeOff, node) }
+
+// RecordNodeOn records that a node of RecordNodeOff runs again.
+func (f *InjectedFault) RecordNodeOn(node string) { f.recordNode(recording.InjectionNodeOn, node) }
+
+func (f *InjectedFault) recordNode(event recording.InjectionEvent, node string) {
+	f.recorder.emit(recording.Record{Injection: &recording.Injection{ID: f.id, Event: event, Node: node}})
+}
+
 // RecordEnd records that the fault no longer applies. Without it, the fault lasts until the run ends.
 func (f *InjectedFault) RecordEnd() {
 	f.end.Do(func() { f.record(recording.InjectionEnded, "") })

@@ -16,9 +16,10 @@ type Replay struct {
 	// Decode returns what Run needs of an object version, or nil to ignore it. It must not keep o.Body.
 	Decode func(o *recording.Object, view *ObjectView) (any, error)
 	// Run returns the series, with points in resourceVersion order. A series supplies the points of
-	// the definition with the same name. If there is none, it is added to the Set. end is when the
-	// recording ended. If Run is nil, Set.ChangesOf returns the changes instead.
-	Run func(changes []ObjectChange, end time.Duration) []*Series
+	// the definition with the same name. If there is none, it is added to the Set. set has the
+	// recording's steps, faults and end, but its series are incomplete. If Run is nil, Set.ChangesOf
+	// returns the changes instead.
+	Run func(changes []ObjectChange, set *Set) []*Series
 }
 
 // ObjectChange is one write to an object, as passed to Replay.Run.
@@ -83,7 +84,7 @@ func (r *replayInput) finish(set *Set) {
 		set.changes[r.Replay] = r.changes
 		return
 	}
-	for _, s := range r.Run(r.changes, set.End) {
+	for _, s := range r.Run(r.changes, set) {
 		if defined := set.byName[s.Name]; defined != nil {
 			defined.Points = s.Points
 			continue

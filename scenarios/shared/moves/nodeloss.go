@@ -3,6 +3,7 @@ package moves
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -35,6 +36,7 @@ func (t *Target) loseNodes(ctx context.Context, m Move) error {
 		if err := t.mergeInto(ctx, nodeNamed(node), `{"metadata":{"labels":{%q:"true"}}}`, cluster.NodeLostLabel); err != nil {
 			return err
 		}
+		fault.RecordNodeOff(node)
 	}
 	noticed := map[string]bool{}
 	return t.awaitNodes(ctx, "Kubernetes to evict the pods of "+group.name, nodeReactionLimit, func(pods []corev1.Pod) (bool, error) {
@@ -104,11 +106,13 @@ func isEvictedSoon(p corev1.Pod) bool {
 
 // regainNodes switches lost nodes on again, and waits until the nodes accept pods again.
 func (t *Target) regainNodes(ctx context.Context, m Move) error {
+	faults := maps.Clone(t.lostNodes)
 	return t.restoreNodes(ctx, m, t.lostNodes, func(nodes []string) error {
 		for _, node := range nodes {
 			if err := t.mergeInto(ctx, nodeNamed(node), `{"metadata":{"labels":{%q:null}}}`, cluster.NodeLostLabel); err != nil {
 				return err
 			}
+			faults[node].RecordNodeOn(node)
 		}
 		return t.awaitNodes(ctx, "the nodes to become ready", nodeReactionLimit, func([]corev1.Pod) (bool, error) {
 			for _, name := range nodes {

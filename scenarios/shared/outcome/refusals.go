@@ -2,7 +2,6 @@ package outcome
 
 import (
 	"strings"
-	"time"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
@@ -81,7 +80,7 @@ const RefusedPodsDescription = "number of pods that are missing at once because 
 func AddRefusedPodsGuard(p *judge.Prediction, limits map[string]float64, predicted *float64) {
 	replay := &series.Replay{Resources: RefusalResources,
 		Decode: func(_ *recording.Object, v *series.ObjectView) (any, error) { return new(*v), nil },
-		Run: func(changes []series.ObjectChange, _ time.Duration) []*series.Series {
+		Run: func(changes []series.ObjectChange, _ *series.Set) []*series.Series {
 			s, refusals := &series.Series{Name: GuardRefusedPods, Points: []series.Point{{}}}, Refusals{}
 			for _, c := range changes {
 				v := c.Decoded.(*series.ObjectView)

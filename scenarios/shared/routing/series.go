@@ -64,8 +64,8 @@ type meter struct {
 }
 
 // run implements series.Replay.Run.
-func (o Options) run(changes []series.ObjectChange, end time.Duration) []*series.Series {
-	h := newHistory(o.Workload, changes, end)
+func (o Options) run(changes []series.ObjectChange, set *series.Set) []*series.Series {
+	h := newHistory(o.Workload, changes, set.End)
 	if h == nil {
 		return nil
 	}
