@@ -40,7 +40,7 @@ export RECKON_TEST_TIER = $(TIER)
 
 # Builds the binaries for the integration tests, or takes them from the cache.
 components: build
-	$(RECKON) build --into $(COMPONENTS) etcd kwok kubernetes argo-rollouts $(if $(filter quick,$(TIER)),,istiod prometheus traffic)
+	$(RECKON) build --into $(COMPONENTS) etcd kwok kubernetes argo-rollouts $(if $(filter quick,$(TIER)),,istiod prometheus traefik traffic)
 	$(if $(filter quick,$(TIER)),,$(RECKON) build argo-rollouts@v1.9.2)
 
 # The additional components that kind clusters need.

@@ -44,6 +44,8 @@ type Component struct {
 
 	// ReleaseRefusal explains why Reckon does not use the binaries that upstream publishes.
 	ReleaseRefusal string `json:"-"`
+	// ModuleRefusal explains why the component cannot be compiled from its published Go module.
+	ModuleRefusal string `json:"-"`
 	// CondaPackages maps conda-forge packages to the programs that they provide.
 	CondaPackages map[string][]string `json:"-"`
 
@@ -93,7 +95,7 @@ type Program struct {
 // Catalogue returns a new list of all components that can be built.
 func Catalogue() []Component {
 	return append([]Component{kubernetes(), kubeControllerManager(), etcd(), kwok(), kwokctl(), argoRollouts(), istiod(), keda(),
-		prometheus(), gatewayAPI(), traffic()}, nodeComponents()...)
+		prometheus(), traefik(), gatewayAPI(), traffic()}, nodeComponents()...)
 }
 
 // ComponentByName returns the named component from the catalogue, or the zero Component.

@@ -75,7 +75,7 @@ func TestCommittedPinsBelongToTheDefaultVersions(t *testing.T) {
 	for _, c := range Catalogue() {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			if c.Recipe != "" && c.Pin == "" || c.Sources != nil {
+			if c.Recipe != "" && c.Pin == "" || c.Sources != nil || c.ModuleRefusal != "" {
 				t.Skip("not compiled from a module")
 			}
 			p, err := committedPin(c.Pin)

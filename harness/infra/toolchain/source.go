@@ -102,7 +102,12 @@ func (s *session) sources(c Component, req Request, m *progressReporter) ([]sour
 	if err := checkVersion(c, req.Version); err != nil {
 		return nil, err
 	}
-	return s.published(job, req.ipv4Only), nil
+	published := s.published(job, req.ipv4Only)
+	if len(published) == 0 {
+		return nil, fmt.Errorf("%w: %s %s cannot be compiled, because %s; choose a release, and allow the source %s or %s in RECKON_SOURCE",
+			ErrVersionUnavailable, c.Name, req.Version, c.ModuleRefusal, FromRelease, FromConda)
+	}
+	return published, nil
 }
 
 // allows reports whether the user permits a kind of source.
@@ -122,11 +127,11 @@ func (s *session) published(job compilation, ipv4Only bool) []source {
 			out = append(out, &releaseSource{job})
 		case kind == FromConda && len(c.CondaPackages) > 0:
 			out = append(out, &condaSource{job})
-		case kind == FromModule:
+		case kind == FromModule && c.ModuleRefusal == "":
 			out = append(out, &moduleSource{job})
 		}
 	}
-	if len(out) == 0 { // no allowed source has it, so compile it
+	if len(out) == 0 && job.component.ModuleRefusal == "" { // no allowed source has it, so compile it
 		out = append(out, &moduleSource{job})
 	}
 	return out
