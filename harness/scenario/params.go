@@ -195,6 +195,10 @@ func NewFieldError(field, format string, args ...any) error {
 }
 
 func checkField(f *paramField, v reflect.Value) error {
+	if v.IsZero() && (v.Kind() == reflect.Pointer || f.Enum != nil && strings.HasSuffix(f.Tag.Get("json"), ",omitempty")) {
+		return nil // an optional parameter that is not set
+	}
+	v = reflect.Indirect(v)
 	name := f.Param.Name
 	small, large := "small", "large"
 	if isDuration(v.Type()) {
@@ -277,7 +281,9 @@ func fieldName(f reflect.StructField) string {
 	return name
 }
 
-func isDuration(t reflect.Type) bool { return t == reflect.TypeFor[Duration]() }
+func isDuration(t reflect.Type) bool {
+	return t == reflect.TypeFor[Duration]() || t == reflect.TypeFor[*Duration]()
+}
 
 // limit parses a field's min or max tag. It returns durations in nanoseconds.
 func limit(f reflect.StructField, key string) (int64, bool) {

@@ -23,6 +23,8 @@ const (
 	Prometheus = "prometheus"
 	// KEDA serves an API for the whole cluster, so a run that has it needs a dedicated one.
 	KEDA = "keda"
+	// Traefik carries real requests to simulated pods.
+	Traefik = "traefik"
 )
 
 // ControllerManagerVersion returns the kube-controller-manager version in versions, or the

@@ -148,7 +148,7 @@ func NonDefaultSettings(defaults, params any) []string {
 
 // formatValue formats v for --set, using its String method if it has one.
 func formatValue(v reflect.Value) string {
-	if short, ok := v.Interface().(fmt.Stringer); ok {
+	if short, ok := v.Interface().(fmt.Stringer); ok && (v.Kind() != reflect.Pointer || !v.IsNil()) {
 		return short.String()
 	}
 	text, err := json.Marshal(v.Interface())

@@ -29,6 +29,18 @@ type TrafficConfig struct {
 	// OnRequests, if set, is called about ten times a second with the requests that have finished since
 	// the last call. It must return quickly.
 	OnRequests func([]recording.PodRequests)
+
+	// The remaining fields apply to simulated pods, for which Reckon answers. Real pods have a TestAppConfig.
+
+	// Workload is the owner of the pods that the requests must reach.
+	Workload recording.Workload
+	// Concurrency is the maximum number of requests that a pod serves at once. Zero means no limit.
+	Concurrency    int
+	WorkPerRequest time.Duration
+	// Shutdown is OnTermDrain or OnTermExit.
+	Shutdown string
+	// PreStop, if it is not nil, replaces the preStop sleep of every pod.
+	PreStop *time.Duration
 }
 
 // Traffic sends requests to the workload from a pod and records the outcome of each.

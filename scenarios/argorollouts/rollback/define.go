@@ -15,6 +15,7 @@ import (
 // rollbackParams is implemented by parameters that embed Params.
 type rollbackParams interface {
 	runner.DrillParams
+	scenario.RequestSender
 	shared() *Params
 }
 
@@ -27,6 +28,7 @@ func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d.MaxPods = func(p P) int { return 2 * p.shared().Replicas } // both versions at full size
 	d.IsHeavy = func(p P) bool { return scenario.IsLargeWorkload(p.shared().Replicas) }
 	d.Components, d.Guards, d.Script = components, defaultGuards.Descriptions(), runScript[P]
+	d.OptionalComponents = map[string]func(P) bool{scenario.Traefik: scenario.NeedsTraefik[P]}
 	maps.Copy(d.Guards, requestGuardDescriptions)
 	return d
 }

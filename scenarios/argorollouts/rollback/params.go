@@ -30,6 +30,13 @@ type Params struct {
 	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"interval at which pods of the old version become ready"`
 	QuietPeriod      scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long the Rollout must stay unchanged after the last move"`
 	scenario.RequestParams
+	scenario.ProxyParams
+	scenario.ShutdownParams
+}
+
+// RequestSettings implements scenario.RequestSender.
+func (p *Params) RequestSettings() scenario.RequestSettings {
+	return scenario.NewRequestSettings(p.ProxyParams, p.RequestParams, p.ShutdownParams)
 }
 
 // Values of the oldReplicaSet parameter, which selects whether the previous version still has pods
@@ -81,7 +88,7 @@ func (p *Params) Check(on runner.Environment) error {
 		return scenario.NewFieldError("oldReplicaSet",
 			"dynamicStableScale leaves no old pods running; set oldReplicaSet=gone or dynamicStableScale=false")
 	}
-	return cmp.Or(p.Steps.Check(), p.RequestParams.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
+	return cmp.Or(p.Steps.Check(), p.RequestSettings().Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
 }
 
 // spec returns the Rollout spec for the model.

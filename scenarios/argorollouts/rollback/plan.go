@@ -25,7 +25,7 @@ func (p *Params) planWithIntervention(on runner.Environment, opts rollouts.Rollb
 	opts.OldPodsStillRunning, opts.PromotePauses = p.OldReplicaSetState == oldReplicaSetRunning, true
 	plan := runner.NewPlan(rollouts.SimulateRollback(on.Rules, p.spec(), opts), p.QuietPeriod)
 	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards
-	plan.Event = "a rollback"
+	plan.Event, plan.Requests = "a rollback", p.RequestSettings()
 	if plan.SetUpError != "" {
 		plan.ValidationErr = scenario.NewFieldError("steps", "the rollback cannot be set up on Argo Rollouts %s: %s",
 			on.Version, plan.SetUpError)

@@ -23,10 +23,11 @@ import (
 // reports it to istiod.
 const sidecarIP = "192.0.2.2"
 
-// optionalComponents lets a drill choose the versions of KEDA and istiod.
+// optionalComponents lets a drill choose the versions of KEDA, istiod and Traefik.
 func optionalComponents() map[string]func(*Params) bool {
 	out := moves.KEDAComponents((*Params).UserObjects)
 	out[scenario.Istiod] = func(p *Params) bool { return p.needs().Has(cluster.CapabilityScriptedMesh) }
+	out[scenario.Traefik] = scenario.NeedsTraefik[*Params]
 	return out
 }
 

@@ -53,6 +53,14 @@ type Params struct {
 	LoadsOwnHPA bool `json:"loadsOwnHPA,omitempty" derived:"yes"`
 	// LiveRollout is set if the Rollout already existed on a user's cluster.
 	LiveRollout *LiveRollout `json:"found,omitempty" derived:"yes"`
+	scenario.ProxyParams
+	scenario.OptionalRequestParams
+	scenario.ShutdownParams
+}
+
+// RequestSettings implements scenario.RequestSender.
+func (p *Params) RequestSettings() scenario.RequestSettings {
+	return scenario.NewRequestSettings(p.ProxyParams, p.OptionalRequestParams.WithDefaults(), p.ShutdownParams)
 }
 
 // steps returns the canary steps that the test uses.
@@ -212,7 +220,7 @@ func (p *Params) Check(on runner.Environment) error {
 				move)
 		}
 	}
-	if err := cmp.Or(p.Script.shared().Check(recording.KindRollout), p.checkIstiod()); err != nil {
+	if err := cmp.Or(p.Script.shared().Check(recording.KindRollout), p.checkIstiod(), p.RequestSettings().Check()); err != nil {
 		return err
 	}
 	if err := p.Steps.Check(); err != nil || p.LiveRollout == nil {
@@ -250,6 +258,7 @@ func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
 	plan.UserRollout, plan.NoOpMoves, plan.MoveAppliers = p.UserRollout, len(c.noOpMoves), sendFuncs()
 	plan.SimulatesAnalyses, plan.Fast, plan.HasSidecar = true, p.Fast, p.WithIstiod
+	plan.Requests = p.RequestSettings()
 	if p.LiveRollout != nil {
 		plan.TemplateHashByVersion, plan.SoleRouteName = p.LiveRollout.TemplateHashByVersion, p.LiveRollout.SoleRouteName
 	}

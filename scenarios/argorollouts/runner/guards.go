@@ -121,6 +121,7 @@ func (p *RolloutPlan) AddTrafficGuards(out *judge.Prediction, limits map[string]
 	guards := p.Guards.selected(limits)
 	o := routing.Options{Workload: recording.Workload{Kind: recording.KindRollout, Name: p.names().rollout},
 		Window: window, Guards: guards, Limits: p.withManifestLimits(guards, limits), Services: p.serviceNames(), HasSidecar: p.HasSidecar}
+	o.RequestSettings = p.Requests
 	if p.Spec.TrafficEntersStableService {
 		o.EntryService = p.names().stable
 	}

@@ -67,6 +67,8 @@ type RolloutPlan struct {
 	TestsUpgrade bool
 	// App configures the application on clusters with real pods.
 	App driver.TestAppConfig
+	// Requests describes the requests to simulated pods.
+	Requests scenario.RequestSettings
 	// UserRollout, if set, replaces the built-in Rollout.
 	UserRollout *rolloutspec.UserRollout
 	// CreatesAutoscaler reports that the script creates an HPA, and NeedsBuiltInRoutes that it depends on

@@ -26,8 +26,8 @@ var DeploymentScenario = define(scenario.Definition[*deploymentParams]{
 	Summary: "run your own sequence of updates, failed updates, rollbacks and scaling on a Deployment",
 
 	Defaults: func() *deploymentParams {
-		return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(moves.BadUpdate, "scale 15", moves.RollBack),
-			workload.DefaultServing()}
+		return &deploymentParams{DeploymentParams: workload.DefaultDeployment(10),
+			ScriptParams: defaultScriptParams(moves.BadUpdate, "scale 15", moves.RollBack), ServingParams: workload.DefaultServing()}
 	},
 })
 
@@ -35,6 +35,17 @@ type deploymentParams struct {
 	workload.DeploymentParams
 	ScriptParams
 	workload.ServingParams
+	scenario.ProxyParams
+}
+
+// RequestSettings implements scenario.RequestSender. A preStop that only repeats the manifest replaces
+// nothing, because a script may apply a manifest with another one.
+func (p *deploymentParams) RequestSettings() scenario.RequestSettings {
+	stop := scenario.ShutdownParams{Shutdown: p.SIGTERMBehavior}
+	if p.PreStopSleep > 0 && !p.IsFromManifest("preStop") {
+		stop.PreStop = new(p.PreStopSleep)
+	}
+	return scenario.NewRequestSettings(p.ProxyParams, p.RequestParams, stop)
 }
 
 func (p *deploymentParams) size() (int, time.Duration) {

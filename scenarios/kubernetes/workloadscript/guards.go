@@ -164,6 +164,7 @@ func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Wind
 		return err
 	}
 	o := routing.Options{Workload: b.Workload(), Window: window, Limits: b.in.Guards, EntryService: b.entryService()}
+	o.RequestSettings = b.RequestSettings()
 	// With a ScaledObject, the recording shows whether there is traffic at zero replicas.
 	hasNoTraffic := len(services) == 0 || slices.Min(sizes) == 0 && b.origin().UserObjects().ScaledObject() == nil
 	add := func(id string, byDefault bool, predict func(replicas, ready int) float64) {

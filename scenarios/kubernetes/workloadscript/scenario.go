@@ -46,6 +46,7 @@ func (*ScriptParams) RunsAnySpec() {}
 // scenarioParams is implemented by the parameters of the deployment and statefulset scenarios.
 type scenarioParams interface {
 	workload.ShortenableParams
+	scenario.RequestSender
 	Workload() recording.Workload
 	scriptParams() *ScriptParams
 	origin() *workload.Origin
@@ -111,7 +112,7 @@ func simulateUnless(obstacle error, s scenarioParams, versions map[string]string
 		return nil, nil, scenario.NewFieldError("script", "the script has %d actions; expected 1 to %d", n, maxMoves)
 	}
 	m, err := s.model(versions)
-	if err := cmp.Or(err, script.Check(s.Workload().Kind)); err != nil {
+	if err := cmp.Or(err, script.Check(s.Workload().Kind), s.RequestSettings().Check()); err != nil {
 		return nil, nil, err
 	}
 	c := newSimulation(m)
@@ -159,6 +160,7 @@ func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
 	}
 	d.PredictClaimsAndGuards = func(p P, in scenario.PredictionInput) (judge.Prediction, error) { return predict(p, in, nil) }
 	d.OptionalComponents = moves.KEDAComponents(func(p P) *userobjects.Set { return p.origin().UserObjects() })
+	d.OptionalComponents[scenario.Traefik] = scenario.NeedsTraefik[P]
 	d.LoadParamFiles, d.ShortenTimes = loadManifests[P], workload.Shortener(d.Defaults)
 	return d
 }

@@ -22,7 +22,8 @@ var StatefulSetScenario = define(scenario.Definition[*statefulParams]{
 	Summary: "run your own sequence of updates, rollbacks, scaling, partition changes and pod deletions on a StatefulSet",
 
 	Defaults: func() *statefulParams {
-		return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(moves.BadUpdate, moves.RollBack, "delete 2")}
+		return &statefulParams{StatefulSetParams: workload.DefaultStatefulSet(3),
+			ScriptParams: defaultScriptParams(moves.BadUpdate, moves.RollBack, "delete 2")}
 	},
 })
 
@@ -32,6 +33,14 @@ const maxOrdinals = 100
 type statefulParams struct {
 	workload.StatefulSetParams
 	ScriptParams
+	scenario.ProxyParams
+	scenario.OptionalRequestParams
+	scenario.ShutdownParams
+}
+
+// RequestSettings implements scenario.RequestSender.
+func (p *statefulParams) RequestSettings() scenario.RequestSettings {
+	return scenario.NewRequestSettings(p.ProxyParams, p.OptionalRequestParams.WithDefaults(), p.ShutdownParams)
 }
 
 func (p *statefulParams) size() (int, time.Duration) {

@@ -32,6 +32,8 @@ type Options struct {
 	EntryService string
 	// HasSidecar is set if the run records what istiod delivers to a sidecar. It enables GuardNoHealthyUpstream.
 	HasSidecar bool
+	// RequestSettings holds the proxy's delay, the pods' shutdown, and whether Traefik carries real requests.
+	scenario.RequestSettings
 }
 
 // GuardAlias maps the name that a scenario gives a guard to the ID of the metric that it measures.
