@@ -24,10 +24,11 @@ const (
 	ReasonVersionLabel       = "the script identifies versions by this label, and changes it to start an update"
 	ReasonReadinessGate      = "pods are simulated, and the script decides when they are ready"
 	ReasonRedacted           = "literal values may be credentials, and would be recorded"
+	ReasonPreStop            = "pods are simulated, and this notes how long their preStop hook takes"
 )
 
 var routineReasons = []string{ReasonOwnNamespace, ReasonNamespaceReference, ReasonServedVersion, ReasonAllocatedAddress,
-	ReasonVersionLabel, ReasonReadinessGate, ReasonRedacted}
+	ReasonVersionLabel, ReasonReadinessGate, ReasonRedacted, ReasonPreStop}
 
 // IsRoutine reports whether a brief report may count the substitution instead of listing it.
 func (s Substitution) IsRoutine() bool { return slices.Contains(routineReasons, s.Reason) }

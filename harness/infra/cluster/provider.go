@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/model/podstop"
 )
 
 // ErrNotFound is returned for a cluster that a provider does not know.
@@ -21,7 +22,7 @@ const ReadinessGate = "reckon.dev/ready"
 
 // TerminationDelayAnnotation sets how long a simulated pod stays Terminating after deletion, such as "5s".
 // Without it, the pod is removed immediately.
-const TerminationDelayAnnotation = "reckon.dev/linger"
+const TerminationDelayAnnotation = podstop.LingerAnnotation
 
 // Options configures a new cluster. A provider ignores options that do not apply to it and rejects
 // values that it cannot support.

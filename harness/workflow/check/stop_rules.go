@@ -3,19 +3,17 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/harness/model/podstop"
 )
 
 const stopEvent = "a pod is stopped"
@@ -43,7 +41,7 @@ func newStopFinding(o podOwner, container int, outcome, instruction string) rule
 }
 
 func gracePeriod(pod corev1.PodSpec) int64 {
-	return ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
+	return int64(podstop.GracePeriod(&pod) / time.Second)
 }
 
 // checkGracePeriod reports the preStop hooks that sleep for the whole grace period. The period starts
@@ -59,7 +57,7 @@ func checkGracePeriod(o podOwner) (out []ruleFinding) {
 		f := newStopFinding(o, i,
 			fmt.Sprintf("the preStop hook uses the whole grace period of %d s, so the process is killed 2 s after SIGTERM", grace),
 			fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus the time that the process needs to exit", seconds))
-		if onlySleeps(c) && !workload.IsSidecar(c) {
+		if podstop.OnlySleeps(c) && !podstop.IsSidecar(c) {
 			f.Severity = findings.SeverityError
 		}
 		enough := seconds + corev1.DefaultTerminationGracePeriodSeconds
@@ -85,7 +83,7 @@ func checkGracePeriod(o podOwner) (out []ruleFinding) {
 func checkSidecars(o podOwner) (out []ruleFinding) {
 	containers, app, sleep := o.PodSpec.Containers, 0, int64(0)
 	for i, c := range containers {
-		if seconds := min(sleepOf(c), gracePeriod(o.PodSpec)); seconds > sleep && !workload.IsSidecar(c) {
+		if seconds := min(sleepOf(c), gracePeriod(o.PodSpec)); seconds > sleep && !podstop.IsSidecar(c) {
 			app, sleep = i, seconds
 		}
 	}
@@ -137,7 +135,7 @@ var drainDuration = regexp.MustCompile(`terminationDrainDuration["']?\s*:\s*["']
 // proxyLifetime returns for how many seconds a proxy keeps running after its pod is deleted. known is
 // false for other containers, and for proxies that wait for something.
 func proxyLifetime(c corev1.Container, podMetadata map[string]any) (seconds int64, known bool) {
-	if !onlySleeps(c) {
+	if !podstop.OnlySleeps(c) {
 		return 0, false
 	}
 	settings := fmt.Sprint(c.Command, c.Args, c.Env)
@@ -161,42 +159,5 @@ func proxyLifetime(c corev1.Container, podMetadata map[string]any) (seconds int6
 
 var sqlProxyDelay = regexp.MustCompile(`(?i)sigterm.delay|term_timeout|config.file|\btrap\b|\bsh\b|\bbash\b`)
 
-// sleepCommand matches a sleep in a shell command.
-var sleepCommand = regexp.MustCompile(`\bsleep +([\d.]+)([smh]?)\b`)
-
-func preStopOf(c corev1.Container) corev1.LifecycleHandler {
-	return ptr.Deref(ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop, corev1.LifecycleHandler{})
-}
-
-// sleepOf returns for how long a container's preStop hook sleeps.
-func sleepOf(c corev1.Container) (seconds int64) {
-	hook := preStopOf(c)
-	if hook.Sleep != nil {
-		return hook.Sleep.Seconds
-	}
-	for _, m := range sleepCommand.FindAllStringSubmatch(strings.Join(ptr.Deref(hook.Exec, corev1.ExecAction{}).Command, " "), -1) {
-		d, _ := time.ParseDuration(m[1] + cmp.Or(m[2], "s"))
-		seconds += int64(d.Seconds())
-	}
-	return seconds
-}
-
-// onlySleeps reports whether a container has no preStop hook, or one that does nothing but sleep and print.
-func onlySleeps(c corev1.Container) bool {
-	hook := preStopOf(c)
-	if hook.Exec == nil {
-		return hook.HTTPGet == nil
-	}
-	command := hook.Exec.Command
-	if len(command) > 2 && strings.HasSuffix(command[0], "sh") && strings.HasPrefix(command[1], "-") {
-		command = command[2:]
-	}
-	script := strings.ReplaceAll(strings.Join(command, " "), ">&", ">")
-	for statement := range strings.FieldsFuncSeq(script, func(r rune) bool { return strings.ContainsRune(";&|\n", r) }) {
-		if words := strings.Fields(statement); len(words) > 0 &&
-			!slices.Contains([]string{"sleep", "echo", "true", "exit", "set"}, path.Base(words[0])) {
-			return false
-		}
-	}
-	return true
-}
+// sleepOf returns for how many whole seconds a container's preStop hook sleeps.
+func sleepOf(c corev1.Container) int64 { return int64(podstop.Sleep(c) / time.Second) }

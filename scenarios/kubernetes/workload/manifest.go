@@ -19,6 +19,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -292,16 +293,10 @@ func (m *Manifest) readPodTemplate(template map[string]any) error {
 	return m.readPDBs(t.Labels)
 }
 
-// readPreStop reads the preStop sleep of the container that serves requests. The kubelet stops each
-// container after its own hook, so a sidecar's sleep does not keep the server running. The sleep
-// affects real pods only.
+// readPreStop reads the preStop sleep of the container that serves requests, in whole seconds.
 func (m *Manifest) readPreStop(pod corev1.PodSpec) {
-	if len(pod.Containers) == 0 {
-		return
-	}
-	if hooks := pod.Containers[servingContainer(pod)].Lifecycle; hooks != nil && hooks.PreStop != nil && hooks.PreStop.Sleep != nil {
-		m.set("preStop", "spec.template.spec.containers.lifecycle.preStop",
-			scenario.Duration(time.Duration(hooks.PreStop.Sleep.Seconds)*time.Second))
+	if sleep, _ := podstop.PreStop(&pod); sleep >= time.Second {
+		m.set("preStop", "spec.template.spec.containers.lifecycle.preStop", scenario.Duration(sleep.Truncate(time.Second)))
 	}
 }
 

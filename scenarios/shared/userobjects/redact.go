@@ -8,9 +8,12 @@ import (
 	"slices"
 	"strconv"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -26,16 +29,35 @@ var (
 // RedactLiterals replaces the literal values that may be credentials in an object or a patch, in
 // place. A short digest takes their place, so that a changed value still changes the pod template.
 func RedactLiterals(o map[string]any) {
+	if value := preStopAnnotation(o); value != "" {
+		setValue(o, preStopPath, value)
+	}
 	findLiteralLists(o["spec"], nil, func(path []string, items []any) { redactItems(path[len(path)-1], items, nil) })
 }
 
 // redactLiterals is like RedactLiterals, and lists the changes.
 func (s *Set) redactLiterals(o *unstructured.Unstructured, keptArgs []string) {
+	if value := preStopAnnotation(o.Object); value != "" {
+		s.Replace(o, yamlpos.JoinPath(preStopPath), value, judge.ReasonPreStop)
+	}
 	findLiteralLists(o.Object["spec"], []string{"spec"}, func(path []string, items []any) {
 		items = toUnstructured(items).([]any)
 		redactItems(path[len(path)-1], items, keptArgs)
 		s.Redact(o, yamlpos.JoinPath(path), items, judge.ReasonRedacted)
 	})
+}
+
+var preStopPath = []string{"spec", "template", "metadata", "annotations", podstop.PreStopAnnotation}
+
+// preStopAnnotation returns the annotation that preserves the preStop time of a pod template, whose
+// commands are about to be redacted. It returns "" if the template needs none or already has it.
+func preStopAnnotation(o map[string]any) string {
+	var pod corev1.PodSpec
+	spec := manifest.MapAt(o, "spec", "template", "spec")
+	if spec == nil || valueAt(o, preStopPath) != nil || manifest.ConvertUnstructured(spec, &pod) != nil {
+		return "" // the API server reports an invalid pod spec
+	}
+	return podstop.FormatPreStop(&pod)
 }
 
 func findLiteralLists(value any, path []string, visit func(path []string, items []any)) {

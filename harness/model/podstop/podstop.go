@@ -1,0 +1,91 @@
+// Package podstop computes for how long a deleted pod still accepts requests.
+//
+// The kubelet runs a container's preStop hook, for at most the grace period, and then sends SIGTERM
+// (pkg/kubelet/kuberuntime/kuberuntime_container.go, killContainer). The application is assumed to
+// stop listening on SIGTERM.
+package podstop
+
+import (
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+)
+
+// Annotations of the pods in a run. Recordings keep them, but not the pod spec.
+const (
+	// PreStopAnnotation holds the result of PreStop for the user's pod spec, such as "5s". A trailing
+	// "+" marks a lower bound. The applied spec cannot replace it, because its commands are redacted.
+	PreStopAnnotation = "reckon.dev/pre-stop"
+	// LingerAnnotation sets how long a simulated pod stays Terminating after deletion, such as "5s".
+	LingerAnnotation = "reckon.dev/linger"
+)
+
+// Shutdown is what an application does with its requests in flight on SIGTERM.
+type Shutdown string
+
+const (
+	// Drain finishes them. The zero value means the same.
+	Drain Shutdown = "drain"
+	// Exit drops them.
+	Exit Shutdown = "exit"
+)
+
+// Settings holds the parameters of a run that affect how its pods stop.
+type Settings struct {
+	Shutdown Shutdown
+	// PreStop, if set, replaces the preStop time of every pod.
+	PreStop *time.Duration
+}
+
+// GracePeriod returns a pod's terminationGracePeriodSeconds, or the default.
+func GracePeriod(pod *corev1.PodSpec) time.Duration {
+	return time.Duration(ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)) * time.Second
+}
+
+// PreStop returns for how long the preStop hook delays SIGTERM for the container that serves requests,
+// which is at most the grace period. A sidecar's hook does not count, because the kubelet stops each
+// container after its own hook. If the hook does more than sleep, known is false and d is a lower bound.
+func PreStop(pod *corev1.PodSpec) (d time.Duration, known bool) {
+	if len(pod.Containers) == 0 {
+		return 0, true
+	}
+	c, grace := pod.Containers[servingContainer(*pod)], max(0, GracePeriod(pod))
+	if sleep := Sleep(c); sleep < grace {
+		return sleep, OnlySleeps(c)
+	}
+	return grace, true
+}
+
+// FormatPreStop returns the value of PreStopAnnotation for a pod spec, or "" if it needs none.
+func FormatPreStop(pod *corev1.PodSpec) string {
+	switch d, known := PreStop(pod); {
+	case !known:
+		return d.String() + "+"
+	case d > 0:
+		return d.String()
+	}
+	return ""
+}
+
+// ServingTime returns for how long a pod with the given annotations accepts requests after its
+// deletion. A pod that lingers serves until it is gone, like the test application in real pods, unless it
+// exits on SIGTERM. If known is false, d is a lower bound.
+func ServingTime(annotations map[string]string, s Settings) (d time.Duration, known bool) {
+	text, isLowerBound := strings.CutSuffix(annotations[PreStopAnnotation], "+")
+	d = parseDuration(text)
+	if s.PreStop != nil {
+		d, isLowerBound = *s.PreStop, false
+	}
+	if s.Shutdown != Exit {
+		d += parseDuration(annotations[LingerAnnotation])
+	}
+	return d, !isLowerBound
+}
+
+// parseDuration returns 0 for a duration that is absent, invalid or negative.
+func parseDuration(text string) time.Duration {
+	d, _ := time.ParseDuration(text)
+	return max(0, d)
+}
