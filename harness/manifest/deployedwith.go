@@ -29,6 +29,16 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 		}
 	}
 	resolve(slices.Concat(RolloutReferences(w), AdmissionReferences(f.TemplateSource(w))))
+	if o := f.TraefikServiceOf(w); o != nil {
+		add(*o)
+	}
+	addRoutes := func(routes []Object) {
+		for _, route := range routes {
+			if f.sameEnvironment(route, w) {
+				add(route)
+			}
+		}
+	}
 	podLabels := f.possiblePodLabels(w)
 	for _, o := range f.Dependencies {
 		if o.GetKind() == "Service" && o.GetNamespace() == w.GetNamespace() && f.sameEnvironment(o, w) && mayMatch(o, podLabels) {
@@ -42,11 +52,9 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 			r.templates(MapAt(o.Object, "spec"))
 			resolve(r.out)
 		case "Service":
-			for _, route := range f.routesTo(o) {
-				if f.sameEnvironment(route, w) {
-					add(route)
-				}
-			}
+			addRoutes(f.routesTo(o))
+		case KindTraefikService:
+			addRoutes(f.routesToTraefikService(o))
 		}
 	}
 	for _, o := range f.AutoscalerAndPDBsOf(w) {

@@ -7,7 +7,8 @@ import (
 )
 
 // routeKinds are the kinds that send traffic to Services.
-var routeKinds = []string{"Ingress", "HTTPRoute", "GRPCRoute", "VirtualService", "Route", "IngressRoute", "HTTPProxy"}
+var routeKinds = []string{"Ingress", "HTTPRoute", "GRPCRoute", "VirtualService", "Route", "HTTPProxy", KindIngressRoute,
+	KindTraefikService}
 
 // entryPoints indexes the objects through which traffic reaches pods.
 type entryPoints struct {

@@ -17,6 +17,11 @@ const (
 	ResourceHTTPRoutes       = "httproutes.gateway.networking.k8s.io"
 	ResourceGRPCRoutes       = "grpcroutes.gateway.networking.k8s.io"
 	ResourceTrafficSplits    = "trafficsplits.split.smi-spec.io"
+	ResourceTraefikServices  = "traefikservices.traefik.io"
+	ResourceIngressRoutes    = "ingressroutes.traefik.io"
+	// These are the same two kinds in the API group of Traefik 2.
+	ResourceOldTraefikServices = "traefikservices.traefik.containo.us"
+	ResourceOldIngressRoutes   = "ingressroutes.traefik.containo.us"
 )
 
 // LoadAnnotation is set on a ScaledObject to the percentage of the script's last load move. "0" means that

@@ -21,7 +21,8 @@ var kinds = map[string]string{
 	recording.ResourceAnalysisRuns: "AnalysisRun", recording.ResourceExperiments: "Experiment",
 	recording.ResourceVirtualServices: "VirtualService", recording.ResourceDestinationRules: "DestinationRule",
 	recording.ResourceIngresses: "Ingress", recording.ResourceHTTPRoutes: "HTTPRoute", recording.ResourceGRPCRoutes: "GRPCRoute",
-	recording.ResourceTrafficSplits: "TrafficSplit",
+	recording.ResourceTrafficSplits: "TrafficSplit", recording.ResourceTraefikServices: "TraefikService",
+	recording.ResourceOldTraefikServices: "TraefikService",
 }
 
 // An object is one recorded version of an API object.

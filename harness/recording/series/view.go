@@ -46,6 +46,13 @@ type ObjectView struct {
 		} `json:"updateStrategy"`
 		// Fields of a VirtualService.
 		HTTP []HTTPRoute `json:"http"`
+		// Fields of a TraefikService.
+		Weighted struct {
+			Services []struct {
+				Name   string `json:"name"`
+				Weight *int   `json:"weight"`
+			} `json:"services"`
+		} `json:"weighted"`
 		// Fields of a DestinationRule.
 		Subsets []Subset `json:"subsets"`
 		// Fields of a Lease.

@@ -101,7 +101,7 @@ func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder
 	config := argorollouts.Config{
 		Binary: binary, Version: scenario.ModelVersion(version), Kubeconfig: r.cluster.Kubeconfig(),
 		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: instance > 0, InstanceNumber: instance,
-		OnLogLine: s.logLineHandler(rec, instance), Clock: r.engine.Clock,
+		OnLogLine: s.logLineHandler(rec, instance), Clock: r.engine.Clock, ExtraArgs: r.traefikFlags(),
 	}
 	if r.shares() {
 		config.WatchNamespace, config.LogDir = r.namespace, r.dir.FilePath(LogDir)
@@ -145,6 +145,7 @@ func (s *podRuntime) startRollouts(ctx context.Context, fail context.CancelCause
 		REST: r.cluster.RESTConfig(), Namespace: s.controllerNamespace(), WatchNamespace: r.namespace,
 		Image:        s.images[scenario.ArgoRollouts].Ref,
 		ManifestsDir: r.parts[scenario.ArgoRollouts].AssetsDir, Version: r.parts.versions(r.cell)[scenario.ArgoRollouts],
+		Args: r.traefikFlags(),
 	})
 	if err != nil {
 		return controllerHooks{}, err

@@ -3,17 +3,46 @@ package engine
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
-// customRoutes returns the custom resources that the user's manifests need for routing.
-func (r *run) customRoutes() []userobjects.CustomResource {
+// userManifests returns the objects that the run starts with, and then those that its script applies. An
+// item may be nil.
+func (r *run) userManifests() (out []*userobjects.Set) {
 	if holder, ok := r.params.(userobjects.Holder); ok {
-		return holder.UserObjects().CustomResources()
+		out = append(out, holder.UserObjects())
+	}
+	if applier, ok := r.params.(userobjects.Applier); ok {
+		applied := applier.AppliedObjects()
+		for _, path := range slices.Sorted(maps.Keys(applied)) {
+			out = append(out, applied[path])
+		}
+	}
+	return out
+}
+
+// customRoutes returns the custom resources that the user's manifests need for routing.
+func (r *run) customRoutes() (out []userobjects.CustomResource) {
+	for _, objects := range r.userManifests() {
+		out = append(out, objects.CustomResources()...)
+	}
+	return lists.Unique(out)
+}
+
+// traefikFlags returns the flags that Argo Rollouts needs to find the user's TraefikService.
+func (r *run) traefikFlags() []string {
+	for _, objects := range r.userManifests() {
+		if flags := rolloutspec.TraefikFlags(objects); flags != nil {
+			return flags
+		}
 	}
 	return nil
 }

@@ -33,6 +33,7 @@ func GenerateMissingObjects(s *userobjects.Set) {
 			g.add(istioAPIVersion, ref.Kind, ref.Name, fields{"host": g.subsetHost(), "subsets": []fields{{"name": stable}, {"name": canary}}})
 		}
 	}
+	g.addTraefikService()
 	for _, o := range s.OfKind("Rollout", "AnalysisTemplate") {
 		for _, ref := range templateReferences(o) {
 			name := stringAt(o, ref+".templateName")

@@ -27,7 +27,7 @@ var ArgReference = regexp.MustCompile(`\{\{\s*args\.([^\s{}]+)\s*\}\}`)
 // CollectMeasuredObjects is like CollectObjects, but keeps the queries and conditions of Prometheus
 // metrics, and the literal arguments that they use. Every other metric gets a web provider and a
 // condition that always holds. The caller must set the addresses of both providers.
-func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object) *userobjects.Set {
+func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object, plugins ...Plugin) *userobjects.Set {
 	var used []string
 	for _, o := range f.ObjectsDeployedWith(ro) {
 		for _, metric := range manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "metrics") {
@@ -39,7 +39,7 @@ func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object) *userobjects.Se
 			}
 		}
 	}
-	return adaptObjects(userobjects.Collect(f, ro, used...), redirectProviders)
+	return adaptObjects(userobjects.Collect(f, ro, used...), plugins, redirectProviders)
 }
 
 // redirectProviders removes every address and credential from the metrics of an AnalysisTemplate.

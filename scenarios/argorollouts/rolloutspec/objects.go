@@ -3,7 +3,6 @@ package rolloutspec
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -22,16 +21,16 @@ const (
 )
 
 // CollectObjects returns a Rollout and the objects that are deployed with it, for a test cluster. The
-// result makes the controller contact no address and load no plugin.
-func CollectObjects(f *manifest.Set, ro manifest.Object) *userobjects.Set {
-	return adaptObjects(userobjects.Collect(f, ro), replaceProviders)
+// result makes the controller contact no address, and load only the given plugins.
+func CollectObjects(f *manifest.Set, ro manifest.Object, plugins ...Plugin) *userobjects.Set {
+	return adaptObjects(userobjects.Collect(f, ro), plugins, replaceProviders)
 }
 
 // adaptObjects adapts what is specific to a Rollout. adaptMetrics is called for each AnalysisTemplate.
-func adaptObjects(s *userobjects.Set, adaptMetrics func(*userobjects.Set, *unstructured.Unstructured)) *userobjects.Set {
+func adaptObjects(s *userobjects.Set, plugins []Plugin, adaptMetrics func(*userobjects.Set, *unstructured.Unstructured)) *userobjects.Set {
 	s.Replace(s.Workload(), yamlpos.JoinPath([]string{"metadata", "labels", "argo-rollouts.argoproj.io/controller-instance-id"}), nil,
 		"the test cluster has one controller, without an instance ID")
-	replaceRouters(s)
+	replaceRouters(s, plugins)
 	const noPlugins = "the controller loads no plugins"
 	for _, step := range userobjects.Items(s.Workload(), canaryPath+".steps") {
 		s.Redact(s.Workload(), step+".plugin.config", nil, noPlugins)
@@ -43,6 +42,7 @@ func adaptObjects(s *userobjects.Set, adaptMetrics func(*userobjects.Set, *unstr
 		replaceSecretArgs(s, template)
 	}
 	GenerateMissingObjects(s)
+	listTraefikFlags(s)
 	return s
 }
 
@@ -55,34 +55,6 @@ func withoutCredentials(ro manifest.Object) manifest.Object {
 		delete(plugin, "config")
 	}
 	return ro
-}
-
-// runnableRouters need nothing but the API server.
-var runnableRouters = []string{"istio", "nginx", "alb", "smi"}
-
-// replaceRouters replaces the traffic routers that cannot run on a test cluster. If none is left, it
-// adds NGINX, which gets the same weights.
-func replaceRouters(s *userobjects.Set) {
-	ro := s.Workload()
-	for _, vs := range VirtualServicePaths(ro) {
-		if name, _, inOtherNamespace := strings.Cut(stringAt(ro, vs+".name"), "."); inOtherNamespace {
-			s.Replace(ro, vs+".name", name, "the VirtualService is created in the run's namespace")
-		}
-	}
-	routers := func() []string { return manifest.TrafficRouters(manifest.Object{Unstructured: ro}) }
-	written := routers()
-	for _, router := range written {
-		if !slices.Contains(runnableRouters, router) {
-			s.Replace(ro, routingPath+"."+router, nil, "this traffic router cannot run on the test cluster")
-		}
-	}
-	if len(written) > 0 && len(routers()) == 0 {
-		s.Replace(ro, routingPath+".nginx", fields{"stableIngress": ro.GetName() + "-stand-in"},
-			"it receives the weights in place of "+strings.Join(written, " and "))
-		const reason = "NGINX has no managed routes"
-		s.Replace(ro, routingPath+".managedRoutes", nil, reason)
-		skipSteps(s, reason, "setHeaderRoute", "setMirrorRoute")
-	}
 }
 
 // skipSteps removes the given kinds of step. A step that becomes empty repeats the current weight, so

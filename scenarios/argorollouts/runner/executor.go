@@ -292,15 +292,12 @@ func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differ
 	})
 }
 
-// WaitForWeight waits until the VirtualService has a matching canary weight. It does not wait for
+// WaitForWeight waits until the route has a matching canary weight. It does not wait for
 // the rest of the reconcile.
 func (s *Executor) WaitForWeight(ctx context.Context, limit time.Duration, is func(weight int) bool) error {
-	resource, read := recording.ResourceVirtualServices, s.weightReader(s.names().virtualService)
-	if s.names().ingress != "" {
-		resource, read = recording.ResourceRollouts, DefineStatusWeight("").Object.Value
-	}
-	return s.Driver.WaitFor(ctx, "the expected canary weight", resource, limit, func(v *series.ObjectView) bool {
-		weight, ok := read(v)
+	source := s.weightSource()
+	return s.Driver.WaitFor(ctx, "the expected canary weight", source.Resource, limit, func(v *series.ObjectView) bool {
+		weight, ok := source.Value(v)
 		return ok && is(int(weight.Num))
 	})
 }

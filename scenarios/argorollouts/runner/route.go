@@ -19,7 +19,7 @@ type objectNames struct {
 	route, secondRoute         string
 	destinationRule            string
 	canarySubset, stableSubset string
-	// ingress is set if the Rollout routes through NGINX instead of a VirtualService.
+	// ingress is set if the Rollout has a router other than Istio, all of which the model treats as NGINX.
 	ingress string
 }
 
@@ -101,7 +101,8 @@ func (p *RolloutPlan) weightedRoute(virtualService string) (name string) {
 
 // ReadRouting fills the routing fields of the model state w from Services, VirtualServices and
 // DestinationRules. The each function iterates over the objects of a resource, and version maps a pod
-// template hash to a version name. Without Istio, the weights come from the Rollout's status.
+// template hash to a version name. The weight comes from the Rollout's status unless a route
+// object has it.
 func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, yield func(*series.ObjectView)),
 	version func(hash string) string) {
 	names, noted := p.names(), w.Status.Weights
@@ -126,6 +127,13 @@ func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, 
 			w.SecondCanaryWeight = int(weight.Num)
 		}
 	})
+	if source, ok := p.routerWeightSource(); ok {
+		each(source.Resource, func(v *series.ObjectView) {
+			if weight, ok := source.Value(v); ok {
+				w.CanaryWeight = int(weight.Num)
+			}
+		})
+	}
 	each(recording.ResourceDestinationRules, func(v *series.ObjectView) {
 		if v.Metadata.Name == names.destinationRule {
 			canary, _ := subsetHash(v, names.canarySubset)

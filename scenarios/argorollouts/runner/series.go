@@ -165,8 +165,7 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 		return nil
 	}
 	defs := []series.Definition{
-		{Name: SeriesCanaryWeight, Unit: "%", Description: "canary weight of the VirtualService",
-			Object: &series.FromObject{Resource: recording.ResourceVirtualServices, Value: p.weightReader(names.virtualService)}},
+		p.weightSource().series(),
 		{Name: SeriesSecondCanaryWeight, Unit: "%", Description: "canary weight of the second VirtualService",
 			Object: &series.FromObject{Resource: recording.ResourceVirtualServices, Value: p.weightReader(names.second)}},
 		{Name: SeriesHeaderRoute, Description: "1 while the VirtualService has the managed header route",
@@ -175,7 +174,7 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 			}}},
 	}
 	if names.ingress != "" {
-		defs = []series.Definition{DefineStatusWeight(SeriesCanaryWeight)}
+		defs = defs[:1]
 	}
 	if p.Spec.PingPong {
 		defs[0].Name = "weight-ping"

@@ -77,8 +77,8 @@ func TestInvalidScriptsAreRejected(t *testing.T) {
 		"[{patch: {kind: Secret, metadata: {name: a}, data: {}}}]":                 `cannot change the kind "Secret"`,
 		"[{patch: {kind: AnalysisTemplate, metadata: {name: a}, spec: {}}}]":       `cannot change the kind "AnalysisTemplate"`,
 		"[{patch: {kind: Service, metadata: {name: a}, spec: {}}}]":                "has no Service a; expected one of Deployment web",
-		"[{patch: {spec: {strategy: {canary: {steps: [{plugin: {name: a}}]}}}}}]":  "steps[0].plugin: the test controller loads no plugins",
-		"[{patch: {spec: {strategy: {canary: {trafficRouting: {plugins: {}}}}}}}]": "plugins: the test controller loads no plugins",
+		"[{patch: {spec: {strategy: {canary: {steps: [{plugin: {name: a}}]}}}}}]":  "steps[0].plugin: a patch cannot configure plugins",
+		"[{patch: {spec: {strategy: {canary: {trafficRouting: {plugins: {}}}}}}}]": "plugins: a patch cannot configure plugins",
 	} {
 		var script moves.Script
 		err := yaml.Unmarshal([]byte(text), &script)

@@ -60,7 +60,7 @@ func checkPatch(patch fields) error {
 // Secrets and ConfigMaps, whose data would be recorded; and analyses, whose providers the controller
 // would contact.
 var patchableKinds = []string{"Rollout", "Deployment", "StatefulSet", "ReplicaSet", "Pod", "Service", "Ingress", "VirtualService",
-	"DestinationRule", "HTTPRoute", "GRPCRoute", "TrafficSplit", "HorizontalPodAutoscaler", "PodDisruptionBudget"}
+	"DestinationRule", "HTTPRoute", "GRPCRoute", "TrafficSplit", "TraefikService", "IngressRoute", "HorizontalPodAutoscaler", "PodDisruptionBudget"}
 
 func checkPatchedSpec(changes *object) error {
 	if spec, isSet := changes.Object["spec"]; isSet && manifest.MapAt(changes.Object, "spec") == nil {
@@ -77,7 +77,7 @@ func checkPatchedSpec(changes *object) error {
 	}
 	for _, field := range plugins {
 		if userobjects.Get(changes, field) != nil {
-			return fmt.Errorf("patch: %s: the test controller loads no plugins; remove this field", field)
+			return fmt.Errorf("patch: %s: a patch cannot configure plugins; remove this field", field)
 		}
 	}
 	return nil

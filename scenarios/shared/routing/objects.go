@@ -16,6 +16,7 @@ var resources = []string{
 	recording.ResourcePods, recording.ResourceReplicaSets, recording.ResourceServices, series.EndpointSlices,
 	recording.ResourceIngresses, recording.ResourceVirtualServices, recording.ResourceDestinationRules,
 	recording.ResourceHTTPRoutes, recording.ResourceGRPCRoutes, recording.ResourceTrafficSplits,
+	recording.ResourceTraefikServices, recording.ResourceOldTraefikServices, recording.ResourceIngressRoutes, recording.ResourceOldIngressRoutes,
 }
 
 // podGroup is a pod, or a ReplicaSet that represents its available pods if no pod was recorded.
@@ -84,6 +85,7 @@ type canaryStrategy struct {
 type trafficRouting struct {
 	ManagedRoutes   []struct{ Name string }
 	Nginx, ALB, SMI *struct{}
+	Traefik         *struct{ WeightedTraefikServiceName string }
 	Plugins         map[string]struct{}
 	Istio           *struct {
 		VirtualService  virtualServiceRef
@@ -155,6 +157,10 @@ func decode(w recording.Workload, o *recording.Object, v *series.ObjectView) (an
 		return decodeSpec[gatewayRoute](o)
 	case recording.ResourceTrafficSplits:
 		return decodeSpec[trafficSplit](o)
+	case recording.ResourceTraefikServices, recording.ResourceOldTraefikServices:
+		return decodeSpec[traefikService](o)
+	case recording.ResourceIngressRoutes, recording.ResourceOldIngressRoutes:
+		return decodeSpec[ingressRoute](o)
 	case recording.ResourceIngresses:
 		out, err := decodeSpec[ingress](o)
 		out.annotations = v.Metadata.Annotations

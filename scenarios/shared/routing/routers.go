@@ -83,6 +83,8 @@ func (t *trafficRouting) writes(kind string) bool {
 		return t.Nginx != nil || t.ALB != nil
 	case kindTrafficSplit:
 		return t.SMI != nil
+	case kindTraefikService, kindIngressRoute:
+		return t.Traefik != nil
 	}
 	_, hasPlugin := t.Plugins["argoproj-labs/gatewayAPI"]
 	return hasPlugin

@@ -19,6 +19,7 @@ import (
 var relatedResources = []string{
 	recording.ResourceReplicaSets, recording.ResourcePods, recording.ResourceDeployments, recording.ResourceServices, series.EndpointSlices,
 	recording.ResourceAnalysisRuns, recording.ResourceExperiments, recording.ResourceVirtualServices, recording.ResourceDestinationRules,
+	recording.ResourceTraefikServices, recording.ResourceOldTraefikServices,
 }
 
 type objectsByResource = map[string][]recorder.ObjectState

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -80,7 +81,7 @@ func (s *Set) CustomResources() (out []CustomResource) {
 			out = append(out, r)
 		}
 	}
-	for _, o := range s.OfKind("VirtualService", "DestinationRule", "HTTPRoute", "GRPCRoute") {
+	for _, o := range s.OfKind("VirtualService", "DestinationRule", "HTTPRoute", "GRPCRoute", manifest.KindTraefikService, manifest.KindIngressRoute) {
 		add(o.GroupVersionKind().GroupVersion(), o.GetKind())
 	}
 	if Get(s.Workload(), "spec.strategy.canary.trafficRouting.smi") != nil { // the controller creates the TrafficSplit
@@ -94,4 +95,11 @@ func (s *Set) CustomResources() (out []CustomResource) {
 type Holder interface {
 	// UserObjects returns nil if the run uses no manifest.
 	UserObjects() *Set
+}
+
+// Applier is implemented by scenario parameters whose script applies further manifests. The engine also
+// prepares the cluster for those.
+type Applier interface {
+	// AppliedObjects returns the objects of each manifest, by its path.
+	AppliedObjects() map[string]*Set
 }

@@ -61,6 +61,13 @@ var servedVersions = map[string]string{
 	"autoscaling/v2beta1": "", "extensions/v1beta1": "", "networking.k8s.io/v1beta1": "",
 }
 
+const reasonUnknownRoute = "the test cluster does not have this kind of route"
+
+// UseRunNamespace sets a field of o to the name of the run's namespace.
+func (s *Set) UseRunNamespace(o *unstructured.Unstructured, field, reason string) {
+	s.Replace(o, field, namespacePlaceholder, reason)
+}
+
 func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []string) {
 	if served, isRemoved := servedVersions[o.GetAPIVersion()]; isRemoved {
 		reason := "Kubernetes no longer serves " + o.GetAPIVersion()
@@ -73,8 +80,10 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 	switch o.GetKind() {
 	case KindScaledObject:
 		s.leaveOutScaledObject(o)
-	case "Route", "IngressRoute", "HTTPProxy":
-		s.Remove(o, "the test cluster does not have this kind of route")
+	case "Route", "HTTPProxy":
+		s.Remove(o, reasonUnknownRoute)
+	case manifest.KindTraefikService, manifest.KindIngressRoute:
+		s.adaptTraefikRoute(o, namespace)
 	case "Rollout", "Deployment", "StatefulSet", "AnalysisTemplate", "ClusterAnalysisTemplate":
 		s.redactLiterals(o, keptArgs)
 	case "Service":
