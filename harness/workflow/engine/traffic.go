@@ -49,18 +49,23 @@ func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) er
 		return errors.New("the traffic client is already running")
 	}
 	var err error
-	w := s.run.newTrafficReader(s.ctx, s.fail, load.Client, func(r recording.Record) {
-		if load.OnRequests != nil && r.Traffic != nil {
-			load.OnRequests(r.Traffic.ByPod)
-		}
-		s.rec.RecordExternal(r)
-	})
+	w := s.run.newLoadReader(s.ctx, s.fail, s.rec, load)
 	if s.pod, err = startPod(ctx, s.client, s.podOf(load), w); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, sendingTimeout, fmt.Errorf("no request was sent within %s", sendingTimeout))
 	defer cancel()
 	return s.pod.await(ctx, s.pod.tap.Started())
+}
+
+// newLoadReader returns a reader that records a load generator's output and passes it to load.OnRequests.
+func (r *run) newLoadReader(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, load driver.TrafficConfig) *trafficReader {
+	return r.newTrafficReader(ctx, fail, load.Client, func(record recording.Record) {
+		if load.OnRequests != nil && record.Traffic != nil {
+			load.OnRequests(record.Traffic.ByPod)
+		}
+		rec.RecordExternal(record)
+	})
 }
 
 // Stop deletes the load generator pod and waits until all of its output is recorded.

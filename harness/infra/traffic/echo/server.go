@@ -126,12 +126,12 @@ func (s *Server) mux() http.Handler {
 		}
 		fmt.Fprintln(w, "ok")
 	})
-	mux.HandleFunc("/", s.echo)
+	mux.Handle("/", s)
 	return mux
 }
 
-// echo responds to an HTTP request with the pod's name, version and template hash.
-func (s *Server) echo(w http.ResponseWriter, r *http.Request) {
+// ServeHTTP responds to an HTTP request with the pod's name, version and template hash.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set(PodKey, s.cfg.Pod)
 	h.Set(VersionKey, s.cfg.Version)

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -43,6 +45,23 @@ func httpFailure(err error) recording.Failure {
 		f.Cause = recording.CauseTimedOut
 	}
 	return f
+}
+
+// proxyFailure classifies a response that a proxy sent in place of a pod. Its 502 does not tell a refused
+// connection from one that was closed.
+func proxyFailure(status int) recording.Failure {
+	cause, reason := recording.CauseOther, "no pod sent this response"
+	switch status {
+	case http.StatusNotFound:
+		cause, reason = recording.CauseNoRoute, "the proxy has no route"
+	case http.StatusBadGateway:
+		cause, reason = recording.CauseRefused, "the pod refused or closed the proxy's connection"
+	case http.StatusServiceUnavailable:
+		cause, reason = recording.CauseNoEndpoint, "the proxy has no ready endpoint"
+	case http.StatusGatewayTimeout:
+		cause, reason = recording.CauseTimedOut, "the pod did not respond to the proxy"
+	}
+	return recording.Failure{Cause: cause, FirstError: fmt.Sprintf("HTTP status %d: %s", status, reason)}
 }
 
 // causeOf classifies an error by its text, because grpc and net/http have no types for these

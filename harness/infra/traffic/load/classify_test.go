@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"reckon.dev/reckon/harness/infra/traffic/echo"
 	"reckon.dev/reckon/harness/recording"
 )
 
@@ -90,5 +93,32 @@ func TestLongErrorTextsAreTruncated(t *testing.T) {
 	got := rpcFailure(status.Error(codes.Unavailable, strings.Repeat("ä", maxText)), "", "")
 	if len(got.FirstError) > maxText+4 || !strings.HasSuffix(got.FirstError, " ...") || strings.ContainsRune(got.FirstError, '\uFFFD') {
 		t.Errorf("%d bytes: %s", len(got.FirstError), got.FirstError)
+	}
+}
+
+func TestResponsesOfAProxyAreClassifiedByStatus(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		status int
+		pod    string
+		want   recording.Cause
+	}{
+		{http.StatusOK, "app-1", ""},
+		{http.StatusOK, "", recording.CauseOther},
+		{http.StatusNotFound, "", recording.CauseNoRoute},
+		{http.StatusBadGateway, "", recording.CauseRefused},
+		{http.StatusServiceUnavailable, "", recording.CauseNoEndpoint},
+		{http.StatusServiceUnavailable, "app-1", recording.CauseOther},
+		{http.StatusGatewayTimeout, "", recording.CauseTimedOut},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set(echo.PodKey, c.pod)
+			w.WriteHeader(c.status)
+		}))
+		pod, failure := Probe(t.Context(), httpConfig(server.Listener.Addr().String(), 1))
+		server.Close()
+		if pod != c.pod || failure.Cause != c.want {
+			t.Errorf("status %d from pod %q: got pod %q and %+v, want cause %q", c.status, c.pod, pod, failure, c.want)
+		}
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"time"
 
+	"google.golang.org/grpc/resolver"
+
 	"reckon.dev/reckon/harness/infra/traffic"
 )
 
@@ -17,6 +19,12 @@ import (
 const (
 	TransportGRPC = "grpc" // proxyless gRPC, routed by istiod
 	TransportHTTP = "http" // plain HTTP to a Service address
+)
+
+// Defaults of the command line.
+const (
+	DefaultMaxInFlight    = 1000
+	DefaultReportInterval = 100 * time.Millisecond
 )
 
 // Config specifies the target and the rate of the load. ParseFlags builds it from a command line.
@@ -45,6 +53,9 @@ type Config struct {
 	IstiodAddress string
 	// Namespace, Pod and IP identify the client to istiod.
 	Namespace, Pod, IP string
+	// NewXDSResolver creates gRPC's xDS resolver from a bootstrap file. Only TransportGRPC needs it. The
+	// caller supplies it, so that a program that sends only HTTP does not link gRPC's xDS packages.
+	NewXDSResolver func(bootstrap []byte) (resolver.Builder, error)
 }
 
 // ParseFlags parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
@@ -59,8 +70,8 @@ func ParseFlags(args []string, getenv func(string) string, usage io.Writer) (Con
 	f.Float64Var(&c.RequestsPerSecond, "rate", 50, "requests per second")
 	f.DurationVar(&c.Duration, "duration", 0, "how long to send requests; 0 means until SIGTERM")
 	f.DurationVar(&c.Timeout, "timeout", time.Second, "timeout for each request")
-	f.IntVar(&c.MaxInFlight, "max-in-flight", 1000, "maximum concurrent requests; further requests fail with the cause client-limit")
-	f.DurationVar(&c.ReportInterval, "bin", 100*time.Millisecond, "time interval that each output line covers")
+	f.IntVar(&c.MaxInFlight, "max-in-flight", DefaultMaxInFlight, "maximum concurrent requests; further requests fail with the cause client-limit")
+	f.DurationVar(&c.ReportInterval, "bin", DefaultReportInterval, "time interval that each output line covers")
 	f.BoolVar(&c.KeepAlive, "keep-alive", false, "http: reuse connections (default: a new connection for each request)")
 	f.BoolVar(&c.ReportByPod, "by-pod", false, "also report the latencies and failures of each pod")
 	f.StringVar(&c.IstiodAddress, "istiod", getenv("ISTIOD"), "grpc: HOST:PORT of istiod's plaintext xDS server (env ISTIOD)")

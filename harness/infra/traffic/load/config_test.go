@@ -2,6 +2,7 @@ package load
 
 import (
 	"io"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -17,7 +18,7 @@ func TestParseFlags(t *testing.T) {
 		Timeout: time.Second, MaxInFlight: 1000,
 		ReportInterval: 100 * time.Millisecond, IstiodAddress: "istiod:15010", Namespace: "demo", Pod: "load-0", IP: "10.1.0.9",
 	}
-	if err != nil || got != want {
+	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	if got, err := ParseFlags([]string{"-transport=http", "-target=http://app.demo.svc/", "-client=web"},

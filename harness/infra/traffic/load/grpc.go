@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/xds"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"reckon.dev/reckon/harness/infra/traffic/echo"
@@ -55,7 +54,7 @@ func newGRPC(cfg Config) (*grpcTransport, error) {
 	if err != nil {
 		return nil, err
 	}
-	resolver, err := xds.NewXDSResolverWithConfigForTesting(config)
+	resolver, err := cfg.NewXDSResolver(config)
 	if err != nil {
 		return nil, err
 	}

@@ -117,9 +117,26 @@ func httpOutcome(resp *http.Response) outcome {
 	if resp.StatusCode == http.StatusOK && who.Pod != "" {
 		return outcome{response: who}
 	}
+	if who.Pod == "" {
+		return outcome{failure: proxyFailure(resp.StatusCode)}
+	}
 	cause := cmp.Or(recording.Cause(resp.Header.Get(echo.CauseKey)), recording.CauseOther)
 	return outcome{response: who, failure: recording.Failure{Cause: cause, Version: who.Version,
 		FirstError: fmt.Sprintf("HTTP status %s from pod %q", resp.Status, who.Pod)}}
+}
+
+// Probe sends one HTTP request that is not recorded. It returns the pod that responded, if any, and the
+// failure, whose Cause is empty on success.
+func Probe(ctx context.Context, cfg Config) (pod string, failure recording.Failure) {
+	ctx, cancel := context.WithTimeout(ctx, cfg.Timeout)
+	defer cancel()
+	t := newHTTP(cfg)
+	defer t.close()
+	if err := t.find(ctx); err != nil {
+		return "", recording.Failure{Cause: recording.CauseNoRoute, FirstError: truncate(err.Error())}
+	}
+	o := t.send(ctx)
+	return o.response.Pod, o.failure
 }
 
 func (t *httpTransport) close() { t.transport.CloseIdleConnections() }

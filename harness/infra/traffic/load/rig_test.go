@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/xds"
+
 	"reckon.dev/reckon/harness/infra/traffic"
 	"reckon.dev/reckon/harness/infra/traffic/echo"
 	"reckon.dev/reckon/harness/infra/traffic/xdstest"
@@ -95,6 +97,7 @@ func (i *istiod) config(rate float64) Config {
 		ClientName: TransportGRPC, Transport: TransportGRPC, Target: net.JoinHostPort(testHost, testPort),
 		RequestsPerSecond: rate, Timeout: longTimeout, MaxInFlight: 10_000,
 		ReportInterval: 100 * time.Millisecond, IstiodAddress: i.address, Namespace: "demo", Pod: "load-0", IP: "127.0.0.1",
+		NewXDSResolver: xds.NewXDSResolverWithConfigForTesting,
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 	"runtime/debug"
 	"syscall"
 
+	"google.golang.org/grpc/xds"
+
 	"reckon.dev/reckon/harness/infra/traffic/echo"
 	"reckon.dev/reckon/harness/infra/traffic/load"
 	"reckon.dev/reckon/harness/infra/traffic/xdsfleet"
@@ -95,6 +97,7 @@ func send(ctx context.Context, args []string, getenv func(string) string, stdout
 	if err != nil {
 		return usageError{err}
 	}
+	cfg.NewXDSResolver = xds.NewXDSResolverWithConfigForTesting
 	return load.Run(ctx, cfg, stdout)
 }
 
