@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/util/unidiff"
 )
 
@@ -66,7 +65,11 @@ func compare(w io.Writer, before, after string) error {
 	}
 	slices.SortStableFunc(changes, func(a, b *change) int { return cmp.Compare(len(b.commands), len(a.commands)) })
 	for _, c := range changes[:min(len(changes), maxChanges)] {
-		fmt.Fprintf(w, "reckon %s%s\n%s\n", c.commands[0], text.AndMore(len(c.commands)), c.lines)
+		others := ""
+		if n := len(c.commands) - 1; n > 0 {
+			others = fmt.Sprintf(" (and %d more)", n)
+		}
+		fmt.Fprintf(w, "reckon %s%s\n%s\n", c.commands[0], others, c.lines)
 	}
 	fmt.Fprintf(w, "DIFFERENT  %d of %d outputs, in %d ways. For all of it, run: diff -ru -x snapshot %s %s\n",
 		differing, len(all), len(changes), before, after)
