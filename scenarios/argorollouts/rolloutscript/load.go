@@ -110,10 +110,14 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 	if !l.HPA.HasPerPodTarget() {
 		return
 	}
+	demand := runner.SeriesReplicas
+	if p.Demand != nil {
+		demand = routing.SeriesDemand
+	}
 	out.SeriesDefinitions = append(out.SeriesDefinitions,
 		runner.DefineDerivedSeries(podUsageGuardID, "%", usageDescription, func(in []float64) float64 {
 			return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1)))
-		}, routing.GuardOverload, runner.SeriesReplicas))
+		}, routing.GuardOverload, demand))
 	out.Guards = append(out.Guards,
 		judge.Guard{ID: podUsageGuardID, Title: "Usage of the busiest pod", Sentence: usageDescription,
 			Basis: []string{"load x overload"}, Series: podUsageGuardID, Impact: usageImpact,

@@ -261,8 +261,20 @@ func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	plan.Requests = p.RequestSettings()
 	if p.LiveRollout != nil {
 		plan.TemplateHashByVersion, plan.SoleRouteName = p.LiveRollout.TemplateHashByVersion, p.LiveRollout.SoleRouteName
+	} else {
+		plan.Demand = plan.SharedMoves.Demand(p.Script.stepName, p.UserObjects())
 	}
 	return plan
+}
+
+// stepName returns the name of the step that starts with the i-th move, or "" if none does.
+func (s Script) stepName(i int) string {
+	for _, phase := range s.Phases(nil) {
+		if phase.firstIndex == i {
+			return phase.Title
+		}
+	}
+	return ""
 }
 
 // predictQuickly validates the parameters and returns the claims and guards, using a single

@@ -121,7 +121,7 @@ func (p *RolloutPlan) AddTrafficGuards(out *judge.Prediction, limits map[string]
 	guards := p.Guards.selected(limits)
 	o := routing.Options{Workload: recording.Workload{Kind: recording.KindRollout, Name: p.names().rollout},
 		Window: window, Guards: guards, Limits: p.withManifestLimits(guards, limits), Services: p.serviceNames(), HasSidecar: p.HasSidecar}
-	o.RequestSettings = p.Requests
+	o.RequestSettings, o.Demand = p.Requests, p.Demand
 	if p.Spec.TrafficEntersStableService {
 		o.EntryService = p.names().stable
 	}
@@ -146,10 +146,12 @@ func (p *RolloutPlan) serviceNames() []string {
 // outlive the routing update of a reconcile that follows immediately.
 func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 	l, sure := &trafficLoad{share: make([]float64, len(p.Versions)), available: make([]float64, len(p.Versions))}, true
+	demands, shownRows := p.demandsByRow(), 0
 	show := func(r *rollouts.Row) {
 		for i, v := range p.Versions {
 			l.replicas, l.share[i], l.available[i] = float64(r.Replicas), 0, float64(r.AvailableByVersion.Of(v))
 		}
+		demands.apply(l, shownRows)
 		to := p.targets(r)
 		l.experiment = r.RoutedExperiment
 		l.route(&p.Spec, p.versionNumber(r.ActiveSelector)-1, p.versionNumber(to.Canary)-1, p.versionNumber(to.Stable)-1, r.CanaryWeight)
@@ -175,6 +177,7 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 		}
 		sure = i+1 == len(p.Rows) || p.Rows[i+1].Trigger != rollouts.TriggerOwnWrite ||
 			slices.Equal(mid.AvailableByVersion, r.AvailableByVersion)
+		shownRows = i + 1
 		show(r)
 		mid = *r
 	}

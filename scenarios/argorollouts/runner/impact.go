@@ -21,7 +21,7 @@ func (p *RolloutPlan) workloadName() string {
 // summary returns the numbers from which the impact of a predicted violation is described.
 func (l *trafficLoad) summary() routing.Load {
 	out := routing.Load{
-		Replicas: l.replicas, ReadyPods: l.totalAvailable(), ServingPods: l.replicas - l.missingPods(),
+		Replicas: l.replicas, Withdrawn: l.withdrawn, ReadyPods: l.totalAvailable(), ServingPods: l.replicas - l.withdrawn - l.missingPods(),
 		Busiest: routing.Share{Percent: 100, Pods: l.totalAvailable()}, Canary: routing.Share{Percent: l.weight, Pods: l.available[0]},
 		NoEndpointPercent: l.noReadyPodTraffic(),
 	}

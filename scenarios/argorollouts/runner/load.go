@@ -11,8 +11,9 @@ import (
 // trafficLoad holds each version's percentage of the traffic and its number of available pods in a
 // simulated state. Package routing measures recorded states.
 type trafficLoad struct {
-	replicas, weight float64
-	share, available []float64
+	// replicas and withdrawn are as in routing.Load.
+	replicas, withdrawn, weight float64
+	share, available            []float64
 	// spreadsEvenly is set without traffic routing, where every available pod gets the same share.
 	spreadsEvenly bool
 	// experiment is the Experiment that takes traffic from the stable version, or nil.
@@ -46,7 +47,7 @@ func (l *trafficLoad) canaryOverload() float64 {
 }
 
 func (l *trafficLoad) missingPercent() float64 {
-	return max(0, l.replicas-l.totalAvailable()) / max(l.replicas, 1) * 100
+	return max(0, l.replicas-l.withdrawn-l.totalAvailable()) / max(l.replicas-l.withdrawn, 1) * 100
 }
 
 func (l *trafficLoad) overload() float64 {
@@ -76,7 +77,7 @@ func (l *trafficLoad) missingPods() float64 {
 			serving += l.available[i]
 		}
 	}
-	return max(0, l.replicas-serving)
+	return max(0, l.replicas-l.withdrawn-serving)
 }
 
 func (l *trafficLoad) noReadyPodTraffic() float64 {

@@ -18,6 +18,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // RolloutPlan is a scenario simulated with specific parameters on one Argo Rollouts release. It is
@@ -62,6 +63,8 @@ type RolloutPlan struct {
 	// SharedMoves is the user's script as package moves sees it, and Manifests what it applies.
 	SharedMoves moves.Script
 	Manifests   moves.Manifests
+	// Demand is nil if the traffic always follows spec.replicas.
+	Demand routing.Demand
 	// TestsUpgrade keeps the claims for a release that the model does not cover, because they state
 	// what an upgrade of the controller must preserve.
 	TestsUpgrade bool

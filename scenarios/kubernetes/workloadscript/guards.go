@@ -60,7 +60,7 @@ func (b guardBuilder) addTo(out *judge.Prediction) error {
 	}
 	sizes, changesStrategy := b.sizes()
 	b.addPodGuards(out, serving, slices.Min(sizes), changesStrategy)
-	if err := b.addTrafficGuards(out, serving, sizes); err != nil {
+	if err := b.addTrafficGuards(out, serving, b.demands(sizes)); err != nil {
 		return err
 	}
 	b.addRequestGuards(out, all)
@@ -114,6 +114,17 @@ func (b guardBuilder) sizes() (out []int, changesStrategy bool) {
 	return out, changesStrategy
 }
 
+// demands returns how many pods the traffic needs at each of the replica counts that sizes returned.
+func (b guardBuilder) demands(sizes []int) []int {
+	out := slices.Clone(sizes)
+	for i, m := range b.scriptParams().Script {
+		if !m.SetsDemand() && out[i] > 0 {
+			out[i+1] = out[i]
+		}
+	}
+	return out
+}
+
 const zeroReplicas = "the script asks for 0 replicas, so a moment without a ready pod is intended"
 
 func (b guardBuilder) addPodGuards(out *judge.Prediction, window series.Window, lowestSize int, changesStrategy bool) {
@@ -150,8 +161,8 @@ func (b guardBuilder) addPodGuards(out *judge.Prediction, window series.Window, 
 		Sentence: shortfallDescription}, floor, skipShortfall)
 }
 
-// addTrafficGuards adds the guards that follow the traffic through the workload's Services. The load
-// is measured against spec.replicas, so a scale-up would count as an overload until its pods are ready.
+// addTrafficGuards adds the guards that follow the traffic through the workload's Services. sizes is
+// the result of demands. A scale-up would count as an overload until its pods are ready.
 func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Window, sizes []int) error {
 	var services []string
 	for _, set := range append(slices.Collect(maps.Values(b.scriptParams().Manifests)), b.origin().UserObjects()) {
@@ -165,6 +176,8 @@ func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Wind
 	}
 	o := routing.Options{Workload: b.Workload(), Window: window, Limits: b.in.Guards, EntryService: b.entryService()}
 	o.RequestSettings = b.RequestSettings()
+	script := b.scriptParams().Script
+	o.Demand = script.Demand(func(i int) string { return moveStep(script, i) }, b.origin().UserObjects())
 	// With a ScaledObject, the recording shows whether there is traffic at zero replicas.
 	hasNoTraffic := len(services) == 0 || slices.Min(sizes) == 0 && b.origin().UserObjects().ScaledObject() == nil
 	add := func(id string, byDefault bool, predict func(replicas, ready int) float64) {
@@ -181,7 +194,7 @@ func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Wind
 		}
 		o.Guards, out.Guards = append(o.Guards, alias), append(out.Guards, g)
 	}
-	neverGrows := slices.IsSortedFunc(sizes, func(a, b int) int { return b - a }) && !b.scriptParams().Script[len(b.phases):].HasLoad()
+	neverGrows := slices.IsSortedFunc(sizes, func(a, b int) int { return b - a }) && !script[len(b.phases):].HasLoad()
 	add(routing.GuardOverload, neverGrows, func(replicas, ready int) float64 { return float64(replicas) / float64(max(ready, 1)) })
 	add(routing.GuardNoReadyPodTraffic, true, func(_, ready int) float64 { return 100 * workload.BoolValue(ready == 0).Num })
 	if len(services)+len(o.Guards) > 0 {

@@ -48,6 +48,8 @@ func busier(a, b Share) Share {
 type Load struct {
 	// Replicas is the number of pods that the traffic needs.
 	Replicas float64
+	// Withdrawn is how many of them spec.replicas no longer asks for. They add load, but are not missing.
+	Withdrawn float64
 	// ReadyPods counts all ready pods, and ServingPods those that receive traffic.
 	ReadyPods, ServingPods float64
 	Busiest, Canary        Share
@@ -55,18 +57,21 @@ type Load struct {
 	NoEndpointPercent float64
 }
 
+// desired returns the number of pods that both the traffic and spec.replicas ask for.
+func (l *Load) desired() float64 { return l.Replicas - l.Withdrawn }
+
 // loadField is a field of a Load and the name of its series.
 type loadField struct {
 	series string
 	value  *float64
 }
 
-func (l *Load) fields() [8]loadField {
+func (l *Load) fields() [9]loadField {
 	return [...]loadField{
-		{seriesReplicas, &l.Replicas}, {"routing.ready", &l.ReadyPods}, {"routing.serving", &l.ServingPods},
+		{SeriesDemand, &l.Replicas}, {"routing.ready", &l.ReadyPods}, {"routing.serving", &l.ServingPods},
 		{"routing.busiest-percent", &l.Busiest.Percent}, {"routing.busiest-pods", &l.Busiest.Pods},
 		{"routing.canary-percent", &l.Canary.Percent}, {"routing.canary-pods", &l.Canary.Pods},
-		{"routing.no-endpoint-percent", &l.NoEndpointPercent},
+		{"routing.no-endpoint-percent", &l.NoEndpointPercent}, {"routing.withdrawn", &l.Withdrawn},
 	}
 }
 
@@ -107,7 +112,7 @@ var metrics = map[string]metric{
 		impactOfValue: valueImpact(judge.VerbRaise, "the load per canary pod to %gx normal"),
 	},
 	GuardMissingPods: {
-		value: func(l *Load) float64 { return max(0, l.Replicas-l.ServingPods) },
+		value: func(l *Load) float64 { return max(0, l.desired()-l.ServingPods) },
 		limit: MissingPodsLimit, title: "Replica shortfall", unit: "pods",
 		doc:     "number of desired pods that are not serving traffic",
 		formula: "replicas - available pods of the versions that receive traffic",
@@ -120,12 +125,12 @@ var metrics = map[string]metric{
 		},
 	},
 	GuardMissingPodsPercent: {
-		value: func(l *Load) float64 { return max(0, l.Replicas-l.ReadyPods) / max(l.Replicas, 1) * 100 },
+		value: func(l *Load) float64 { return max(0, l.desired()-l.ReadyPods) / max(l.desired(), 1) * 100 },
 		limit: missingPercentLimit, title: "Unavailable replicas", unit: "%",
 		doc:     "percentage of the desired pods that are unavailable",
 		formula: "100 x (replicas - available pods of all versions) / replicas",
 		impactOfLoad: func(l *Load) judge.Impact {
-			object := l.ofReplicas(l.Replicas-l.ReadyPods) + " unavailable"
+			object := l.ofReplicas(l.desired()-l.ReadyPods) + " unavailable"
 			return judge.Impact{Verb: judge.VerbLeave, Object: object, ObservedObject: "up to " + object}
 		},
 		impactOfValue: shareImpact(judge.VerbLeave, "%g %% of the desired pods unavailable"),

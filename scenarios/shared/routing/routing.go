@@ -30,6 +30,8 @@ type Options struct {
 	Services []string
 	// EntryService optionally names the Service that clients use if no recorded route points to the workload.
 	EntryService string
+	// Demand says which changes of spec.replicas are changes of the traffic. If it is nil, all are.
+	Demand Demand
 	// HasSidecar is set if the run records what istiod delivers to a sidecar. It enables GuardNoHealthyUpstream.
 	HasSidecar bool
 	// RequestSettings holds the proxy's delay, the pods' shutdown, and whether Traefik carries real requests.
@@ -48,6 +50,9 @@ func AddGuards(p *judge.Prediction, o Options) {
 		Run:       o.run,
 	}
 	defs := []series.Definition{{Name: seriesEntry, Description: "how production traffic reaches the pods", Replay: replay}}
+	if o.Demand != nil {
+		defs = append(defs, series.Definition{Name: SeriesDemand, Unit: "pods", Description: "pods that the traffic needs", Replay: replay})
+	}
 	add := func(g judge.Guard, m metric) {
 		defs = append(defs, series.Definition{Name: g.Series, Unit: m.unit, Description: m.doc, Replay: replay})
 		i := slices.IndexFunc(p.Guards, func(existing judge.Guard) bool { return existing.ID == g.ID })

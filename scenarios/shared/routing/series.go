@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/utils/ptr"
-
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
@@ -18,7 +16,6 @@ import (
 // are in the series that have the IDs of its guards.
 const (
 	seriesEntry      = "routing.entry"
-	seriesReplicas   = "routing.replicas"
 	prefixNote       = "routing.note/"
 	prefixEndpoints  = "routing.endpoints/"
 	prefixProduction = "routing.production/"
@@ -58,9 +55,7 @@ type meter struct {
 	unrouted tracks
 	// isRouted has an entry for every target that is reported.
 	isRouted map[target]bool
-	// capacity is the highest number of ready pods so far, while a new workload is starting.
-	capacity   float64
-	isStarting bool
+	demand   demandMeter
 }
 
 // run implements series.Replay.Run.
@@ -69,7 +64,8 @@ func (o Options) run(changes []series.ObjectChange, set *series.Set) []*series.S
 	if h == nil {
 		return nil
 	}
-	m := meter{guards: o.Guards, out: tracks{}, unrouted: tracks{}, isRouted: map[target]bool{}, isStarting: h.isNew,
+	m := meter{guards: o.Guards, out: tracks{}, unrouted: tracks{}, isRouted: map[target]bool{},
+		demand:  demandMeter{DemandTracker: DemandTracker{Rules: o.Demand}, steps: set.Steps, isStarting: h.isNew},
 		network: newNetwork(h, o.EntryService)}
 	endpointsChanged, routesChanged := false, false
 	for i := range h.changes {
@@ -141,28 +137,10 @@ func (m *meter) updateRoutes(at *series.ObjectChange) {
 	}
 }
 
-// neededReplicas returns how many pods the traffic needs. A new workload needs only as many as it has
-// had so far, because it has no clients yet, or only those of the pods that it replaces. A
-// simulated load needs a pod even while the workload is scaled to zero, and a load of 0 needs none.
-func (m *meter) neededReplicas(l *Load) float64 {
-	replicas := float64(ptr.Deref(m.workload.Spec.Replicas, 1))
-	if m.load == "0" {
-		replicas = 0
-	} else if m.load != "" {
-		replicas = max(replicas, 1)
-	}
-	m.capacity = max(m.capacity, l.ReadyPods, l.ServingPods)
-	m.isStarting = m.isStarting && m.capacity < replicas
-	if m.isStarting {
-		return m.capacity
-	}
-	return replicas
-}
-
 // record adds the current state to all series.
 func (m *meter) record(at *series.ObjectChange) {
 	l, targets := m.measure(m.routes)
-	l.Replicas = m.neededReplicas(&l)
+	m.setDemand(&l, at)
 	if l.Replicas == 0 {
 		l.NoEndpointPercent = 0
 	}

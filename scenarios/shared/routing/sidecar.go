@@ -102,7 +102,7 @@ func (o Options) followSidecar(set *series.Set, changes []series.ObjectChange) (
 		return nil, errors.New("istiod did not run; use the scenario rollout with --set withIstiod=true")
 	}
 	h := newHistory(o.Workload, changes, set.End)
-	replicas, err := set.Get(seriesReplicas)
+	replicas, err := set.Get(SeriesDemand)
 	if err != nil || h == nil || set.XDS == nil || set.XDS.Proxy(SidecarName) == nil {
 		return nil, errors.New("the recording does not contain the workload and the sidecar's configuration")
 	}
