@@ -1,0 +1,36 @@
+package userobjects
+
+import (
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/model/podstop"
+)
+
+func TestThePreStopTimeSurvivesRedaction(t *testing.T) {
+	t.Parallel()
+	shell := fields{"exec": fields{"command": []any{"sh", "-c", "echo secret; sleep 7"}}}
+	for name, tt := range map[string]struct {
+		hook  any
+		grace int64
+		want  any
+	}{
+		"no hook":      {nil, 30, nil},
+		"sleep action": {fields{"sleep": fields{"seconds": int64(5)}}, 30, "5s"},
+		"shell sleep":  {shell, 30, "7s"},
+		"short grace":  {shell, 3, "3s"},
+		"script":       {fields{"exec": fields{"command": []any{"/drain", "secret"}}}, 30, "0s+"},
+	} {
+		workload := New("apps/v1", "Deployment", "shop", fields{"template": fields{"spec": fields{"terminationGracePeriodSeconds": tt.grace,
+			"containers": []any{fields{"name": "app", "lifecycle": fields{"preStop": tt.hook}}}}}})
+		patch := workload.DeepCopy().Object
+		(&Set{}).redactLiterals(workload, nil)
+		RedactLiterals(patch)
+		RedactLiterals(patch) // a stored patch is decoded again
+		for _, o := range []fields{workload.Object, patch} {
+			if got := valueAt(o, preStopPath); got != tt.want || strings.Contains(encode(o), "secret") {
+				t.Errorf("%s: %s is %v, want %v and no secret in %s", name, podstop.PreStopAnnotation, got, tt.want, encode(o))
+			}
+		}
+	}
+}
