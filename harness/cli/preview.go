@@ -50,6 +50,9 @@ func describeBuildWait(missing []toolchain.Request, processors int) string {
 		names = append(names, req.Component+" "+cmp.Or(req.SourceDir, req.Version, c.Default))
 		compiling += c.CompileTime
 	}
-	return fmt.Sprintf("%s (first run only): a few minutes to download, or up to about %s to compile",
-		strings.Join(names, ", "), progress.FormatDuration(compiling/time.Duration(processors)))
+	text := strings.Join(names, ", ") + " (first run only): a few minutes to download"
+	if compiling == 0 {
+		return text
+	}
+	return fmt.Sprintf("%s, or up to about %s to compile", text, progress.FormatDuration(compiling/time.Duration(processors)))
 }
