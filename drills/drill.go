@@ -62,6 +62,8 @@ type Spec struct {
 	Releases  map[string][]any `json:"releases,omitempty"`
 	Scenarios []Scenario       `json:"scenarios"`
 	Gate      judge.Gate       `json:"gate,omitempty"`
+	// Plugins maps the names of traffic router plugins to their programs, relative to the drill file.
+	Plugins map[string]string `json:"plugins,omitempty"`
 }
 
 // ClusterSpec describes the cluster that a drill runs on.

@@ -32,6 +32,11 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 	if o := f.TraefikServiceOf(w); o != nil {
 		add(*o)
 	}
+	for _, ref := range PluginHTTPRoutes(w) {
+		if o := f.Find(w, ref); o != nil {
+			add(*o)
+		}
+	}
 	addRoutes := func(routes []Object) {
 		for _, route := range routes {
 			if f.sameEnvironment(route, w) {

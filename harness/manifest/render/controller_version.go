@@ -68,6 +68,7 @@ func (p *planner) pinRelease(tag, location string) bool {
 // pinChart records the release that a version, or a range of versions, of the Helm chart installs.
 // The values may select another image.
 func (p *planner) pinChart(version string, values map[string]any, location string) {
+	p.findTraefikGroup(values["controller"])
 	if p.pinRelease(manifest.StringAt(values, "controller", "image", "tag"), location) {
 		return
 	}
@@ -96,6 +97,9 @@ func (p *planner) findPinInObject(o manifest.Object) {
 		containers, _ := manifest.MapAt(o.Object, "spec", "template", "spec")["containers"].([]any)
 		for i, c := range containers {
 			fields, _ := c.(map[string]any)
+			if args := fields["args"]; args != nil {
+				p.findTraefikGroup(args)
+			}
 			if image := manifest.StringAt(fields, "image"); controllerImage.MatchString(image) {
 				p.pinImage(o, image, []string{"spec", "template", "spec", "containers", fmt.Sprint(i), "image"})
 			}
@@ -195,6 +199,7 @@ func (p *planner) findPinInKustomization(file string) {
 	if err != nil || !strings.Contains(string(text), controllerName) || yaml.Unmarshal(text, &k) != nil {
 		return
 	}
+	p.findTraefikGroupInPatches(file, text)
 	find := textFinder(text, 1)
 	at := func(list string, i int, field ...string) string {
 		return fmt.Sprintf("%s:%d", file, find(append([]string{list, fmt.Sprint(i)}, field...)...).Line)

@@ -22,17 +22,18 @@ type planner struct {
 	free   []*loadedChart
 	// files caches values files, and taken holds the charts that are already planned or used as
 	// dependencies, both by real path.
-	files     map[string]*values
-	taken     map[string]bool
-	planned   []unit
-	names     map[string]bool       // of all planned renderings
-	releases  map[string]*rendering // the planned Helm releases, by name
-	rounds    int
-	argo      argoState
-	flux      fluxState
-	pins      []ControllerPin
-	kustomize *kustomizePlan
-	mesh      *Mesh // nil except in ReadMesh
+	files         map[string]*values
+	taken         map[string]bool
+	planned       []unit
+	names         map[string]bool       // of all planned renderings
+	releases      map[string]*rendering // the planned Helm releases, by name
+	rounds        int
+	argo          argoState
+	flux          fluxState
+	pins          []ControllerPin
+	traefikGroups []string
+	kustomize     *kustomizePlan
+	mesh          *Mesh // nil except in ReadMesh
 	// stages are the planning steps that have not run yet.
 	stages []func() error
 }

@@ -70,6 +70,8 @@ type Result struct {
 	Objects *manifest.Set
 	// ControllerPins lists where the files fix the version of Argo Rollouts, oldest version first.
 	ControllerPins []ControllerPin
+	// TraefikGroups lists the values that the files give to the --traefik-api-group of Argo Rollouts.
+	TraefikGroups []string
 
 	// input holds the arguments of Read, and namesakes caches sourcesByName.
 	input     WorkloadReference
@@ -203,7 +205,7 @@ func (s *Result) renderAll(ctx context.Context, paths []string, o Options) (*pla
 		p.addObjects(made)
 	}
 	p.finishApplications()
-	s.ControllerPins = p.sortedPins()
+	s.ControllerPins, s.TraefikGroups = p.sortedPins(), slices.Sorted(slices.Values(p.traefikGroups))
 	p.finishKustomizations()
 	p.reportSkippedObjects()
 	p.reportUnusedValues()

@@ -82,7 +82,7 @@ func TestUncheckableInputIsAFinding(t *testing.T) {
 	good := manifest("good", 3, "", "steps: []")
 	for text, want := range map[string]string{
 		manifest("text", 3, "", `steps: [{setWeight: "${WEIGHT}"}]`):          "it is not valid: spec.strategy.canary.steps.setWeight is a string, expected int32",
-		manifest("pong", 3, "", "pingPong: {pingService: a, pongService: b}"): "spec.strategy.canary.pingPong: supported only by the scenario rollout, with Istio",
+		manifest("pong", 3, "", "pingPong: {pingService: a, pongService: b}"): "spec.strategy.canary.pingPong: supported only with ALB or one Istio",
 		"kind: Rollout\na: [\n": "yaml: ",
 		"apiVersion: argoproj.io/v1alpha1\nkind: rollout\nmetadata: {name: x}\n":                            `did you mean "Rollout"?`,
 		"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: patch}\nspec: {replicas: 300}\n": "render it first",

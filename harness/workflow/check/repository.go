@@ -149,6 +149,7 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 		FixSource: fixSource, Progress: q.Render.Progress}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
+		o.TraefikGroups = v.source.TraefikGroups
 	}
 	r := Run(v.objects, o)
 	if len(r.Rollouts) > 0 {

@@ -73,7 +73,7 @@ func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (ou
 	if broken := rolloutvalidation.Affecting(version, rolloutvalidation.ValidateReferences(f, ro)); len(broken) > 0 {
 		out = append(out, w.referenceFinding(ro, broken))
 	}
-	return append(out, w.conditionFindings(f, ro)...), false
+	return slices.Concat(out, w.traefikGroupFindings(f, ro), w.conditionFindings(f, ro)), false
 }
 
 // problemFinding returns one finding for problems of one kind, and the problems that it reports. It

@@ -213,7 +213,7 @@ func (v *fixVerifier) checkCopies(objects []manifest.Object) ([]ruleFinding, err
 	if err != nil {
 		return nil, err
 	}
-	o := Options{ArgoRolloutsVersion: v.ArgoRolloutsVersion, VersionSource: v.VersionSource,
+	o := Options{ArgoRolloutsVersion: v.ArgoRolloutsVersion, VersionSource: v.VersionSource, TraefikGroups: v.TraefikGroups,
 		LocateField: func(manifest.Object, string) render.Origin { return render.Origin{} }}
 	return newReportBuilder(o, v.evaluator).evaluateRules(set), nil
 }

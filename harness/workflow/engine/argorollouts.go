@@ -109,6 +109,9 @@ func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder
 	for _, apply := range options {
 		apply(&config)
 	}
+	if err := s.configurePlugins(ctx, host, &config); err != nil {
+		return nil, err
+	}
 	started, err := argorollouts.Start(ctx, host.Supervisor(), config)
 	if err == nil {
 		s.track(started.Process)

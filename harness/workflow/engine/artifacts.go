@@ -82,8 +82,12 @@ func artifactKey(cell plan.Cell, component, version string) string {
 	return upgradeKey(component, version)
 }
 
-// BuildComponents builds the components that a cell needs, or takes them from the cache.
+// BuildComponents builds the components that a cell needs, or takes them from the cache. It also checks
+// that the user's plugins start.
 func (e *Engine) BuildComponents(ctx context.Context, cell plan.Cell) (Artifacts, error) {
+	if err := e.probePlugins(ctx, cell); err != nil {
+		return nil, err
+	}
 	parts := Artifacts{}
 	for _, w := range buildTargets(cell) {
 		a, err := e.Builder.Build(ctx, w.Request)

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/utils/clock"
@@ -52,6 +53,8 @@ type Engine struct {
 	OnProgress    func(Progress)
 
 	clusters clusterPool
+	// probedPlugins holds each argorollouts.Plugin that is known to start.
+	probedPlugins sync.Map
 }
 
 // RegisterUpcomingCells declares the cells that will run, so that a shared cluster is removed after the

@@ -3,8 +3,6 @@ package engine
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -14,24 +12,9 @@ import (
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
-// userManifests returns the objects that the run starts with, and then those that its script applies. An
-// item may be nil.
-func (r *run) userManifests() (out []*userobjects.Set) {
-	if holder, ok := r.params.(userobjects.Holder); ok {
-		out = append(out, holder.UserObjects())
-	}
-	if applier, ok := r.params.(userobjects.Applier); ok {
-		applied := applier.AppliedObjects()
-		for _, path := range slices.Sorted(maps.Keys(applied)) {
-			out = append(out, applied[path])
-		}
-	}
-	return out
-}
-
 // customRoutes returns the custom resources that the user's manifests need for routing.
 func (r *run) customRoutes() (out []userobjects.CustomResource) {
-	for _, objects := range r.userManifests() {
+	for _, objects := range userobjects.SetsOf(r.params) {
 		out = append(out, objects.CustomResources()...)
 	}
 	return lists.Unique(out)
@@ -39,7 +22,7 @@ func (r *run) customRoutes() (out []userobjects.CustomResource) {
 
 // traefikFlags returns the flags that Argo Rollouts needs to find the user's TraefikService.
 func (r *run) traefikFlags() []string {
-	for _, objects := range r.userManifests() {
+	for _, objects := range userobjects.SetsOf(r.params) {
 		if flags := rolloutspec.TraefikFlags(objects); flags != nil {
 			return flags
 		}

@@ -47,6 +47,9 @@ func CheckRunnableInPod(c plan.Cell) error {
 	if cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) {
 		return fmt.Errorf("%s needs provider %s, but the Job's pods have no container engine; %s one", c.Name, c.Provider, instead)
 	}
+	if len(c.PluginPaths) > 0 {
+		return fmt.Errorf("%s needs a plugin, which the Job's pods cannot access; %s it", c.Name, instead)
+	}
 	var params struct{ Fleet string }
 	if json.Unmarshal(c.Params, &params) == nil && params.Fleet != "" {
 		return fmt.Errorf("%s reads manifests from %s, which the Job's pods cannot access; %s them", c.Name, params.Fleet, instead)

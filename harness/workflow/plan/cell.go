@@ -52,6 +52,8 @@ type Cell struct {
 	Repetitions   int                `json:"repeat"`
 	// ExpectedDurationSec is the duration of one run, in seconds, if everything goes as predicted.
 	ExpectedDurationSec float64 `json:"expectedSeconds"`
+	// PluginPaths locates the programs of the traffic router plugins, by name. Params has their checksums.
+	PluginPaths map[string]string `json:"plugins,omitempty"`
 }
 
 // ExpectedDuration returns the estimated duration of one run, including starting a dedicated

@@ -55,7 +55,7 @@ func (p *Params) Remarks() []string {
 func (p *Params) ModelSpec(abortDelay int) rollouts.Spec {
 	return rollouts.Spec{
 		Replicas: p.Replicas, MinPodsPerReplicaSet: p.MinPodsPerReplicaSet, Steps: p.Steps.ModelSteps(),
-		Routing:               rollouts.Routing(p.Routing),
+		Routing: rollouts.Routing(p.Routing), PingPong: p.UserRollout.SimulatesPingPong(),
 		ScaleDownDelaySeconds: 1, AbortScaleDownDelaySeconds: runner.NilIfNegative(abortDelay), DynamicStableScale: p.DynamicStableScale,
 	}
 }

@@ -96,6 +96,6 @@ func (p *Params) spec() rollouts.Spec {
 	return rollouts.Spec{
 		Replicas: p.Replicas, MinPodsPerReplicaSet: p.MinPodsPerReplicaSet, Routing: rollouts.Routing(p.Routing),
 		RollbackWindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
-		Steps: p.Steps.ModelSteps(),
+		Steps: p.Steps.ModelSteps(), PingPong: p.UserRollout.SimulatesPingPong(),
 	}
 }

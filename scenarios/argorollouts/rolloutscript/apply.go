@@ -43,16 +43,16 @@ func (p *Params) loadManifests(dir func(param string) string) (err error) {
 		qualified = p.UserRollout.Name
 	}
 	p.Manifests, err = p.Script.shared().LoadManifests(workload, func(reference string) (*userobjects.Set, error) {
-		set, err := rolloutspec.ReadObjects(reference, dir("script"))
+		set, err := rolloutspec.ReadObjects(reference, dir("script"), p.Plugins...)
 		if err != nil && qualified != "" && !strings.Contains(reference, "#") { // the manifest may hold several Rollouts
-			if named, _ := rolloutspec.ReadObjects(reference+"#"+qualified, dir("script")); named != nil {
+			if named, _ := rolloutspec.ReadObjects(reference+"#"+qualified, dir("script"), p.Plugins...); named != nil {
 				return named, nil
 			}
 		}
 		return set, err
 	})
 	if p.Manifests != nil && p.File != "" && p.File != "-" { // standard input cannot be read twice
-		p.Manifests[moves.InitialManifest], err = rolloutspec.ReadObjects(p.File, dir(rolloutspec.ManifestParam))
+		p.Manifests[moves.InitialManifest], err = rolloutspec.ReadObjects(p.File, dir(rolloutspec.ManifestParam), p.Plugins...)
 	}
 	return err
 }

@@ -34,6 +34,7 @@ func GenerateMissingObjects(s *userobjects.Set) {
 		}
 	}
 	g.addTraefikService()
+	g.addHTTPRoutes()
 	for _, o := range s.OfKind("Rollout", "AnalysisTemplate") {
 		for _, ref := range templateReferences(o) {
 			name := stringAt(o, ref+".templateName")

@@ -31,6 +31,8 @@ type Manifest struct {
 	File string `json:"rollout,omitempty" doc:"your Rollout, which supplies unset parameters: PATH, PATH#NAMESPACE/NAME, or - for standard input"`
 	// UserRollout holds what was read from File when the run was planned.
 	UserRollout *UserRollout `json:"subject,omitempty" derived:"yes"`
+	// Plugins lists the supplied traffic router plugins that the manifests keep. The planner sets it.
+	Plugins []Plugin `json:"plugins,omitempty" derived:"yes"`
 	scenario.TimeShortening
 }
 
@@ -281,11 +283,20 @@ func (r *manifestReader) noteReplaced(note *scenario.StoredText, args ...any) {
 
 // ParseRollout validates ro, extracts its parameter values, and reduces it to what the model covers.
 func ParseRollout(f *manifest.Set, ro manifest.Object) (*ParsedRollout, error) {
-	r, err := read(f, ro, false)
+	r, err := read(f, ro, true)
 	if err != nil {
 		return nil, err
 	}
 	return r, r.CheckSimulated()
+}
+
+// SimulatesPingPong reports whether the Rollout has pingPong in a form that the model covers. s may be nil.
+func (s *UserRollout) SimulatesPingPong() bool {
+	if s == nil || s.SimulationLimit != "" {
+		return false
+	}
+	canary := s.Spec().Strategy.Canary
+	return canary != nil && canary.PingPong != nil
 }
 
 // CheckSimulated returns an error if the model cannot simulate the Rollout. Only a run can test it then.

@@ -16,9 +16,9 @@ type AnalysisMeasurer interface{ MeasuresAnalyses() }
 
 func collectFor(params any, f *manifest.Set, ro manifest.Object) *userobjects.Set {
 	if _, ok := params.(AnalysisMeasurer); ok {
-		return CollectMeasuredObjects(f, ro)
+		return CollectMeasuredObjects(f, ro, PluginsOf(params)...)
 	}
-	return CollectObjects(f, ro)
+	return CollectObjects(f, ro, PluginsOf(params)...)
 }
 
 // ArgReference matches a reference to an analysis argument, and captures its name.

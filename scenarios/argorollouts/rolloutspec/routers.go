@@ -1,17 +1,13 @@
 package rolloutspec
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
-
-const pluginsPath = routingPath + ".plugins"
 
 // runnableRouters need nothing but the API server.
 var runnableRouters = []string{"istio", "nginx", "alb", "smi", "traefik"}
@@ -40,40 +36,6 @@ func replaceRouters(s *userobjects.Set, supplied []Plugin) {
 		const reason = "NGINX has no managed routes"
 		s.Replace(ro, routingPath+".managedRoutes", nil, reason)
 		skipSteps(s, reason, "setHeaderRoute", "setMirrorRoute")
-	}
-}
-
-// RouterPlugins returns the names of the traffic router plugins that the Rollout in s uses. s may be nil.
-func RouterPlugins(s *userobjects.Set) []string {
-	if s == nil {
-		return nil
-	}
-	configs, _ := userobjects.Get(s.Workload(), pluginsPath).(fields)
-	return slices.Sorted(maps.Keys(configs))
-}
-
-// adaptPlugins removes the traffic router plugins that the user has not supplied.
-func adaptPlugins(s *userobjects.Set, supplied []Plugin) {
-	ro, used := s.Workload(), RouterPlugins(s)
-	var flags, missing []string
-	for _, name := range used {
-		path := yamlpos.JoinPath(append(yamlpos.SplitPath(pluginsPath), name))
-		i := slices.IndexFunc(supplied, func(p Plugin) bool { return p.Name == name })
-		if i < 0 {
-			flags, missing = append(flags, "--plugin "+name+"=PATH"), append(missing, path)
-			continue
-		}
-		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: controllerObject, Field: "plugin " + name,
-			Applied: "sha256:" + supplied[i].SHA256, Reason: "the controller runs the supplied plugin, SHA-256 " + supplied[i].SHA256})
-		if stringAt(ro, path+".namespace") != "" { // where the Gateway API plugin and others look for routes
-			s.UseRunNamespace(ro, path+".namespace", "the routes are created in the run's namespace")
-		}
-	}
-	if len(missing) == len(used) {
-		missing = []string{pluginsPath}
-	}
-	for _, path := range missing {
-		s.Replace(ro, path, nil, "a traffic router plugin runs only if you supply it with "+strings.Join(flags, " "))
 	}
 }
 
@@ -108,6 +70,12 @@ func (g generator) addTraefikService() {
 	if routes := g.set.OfKind(manifest.KindIngressRoute); len(routes) > 0 {
 		apiVersion = routes[0].GetAPIVersion()
 	}
+	g.add(apiVersion, manifest.KindTraefikService, name, fields{"weighted": fields{"services": g.weightedBackends()}})
+}
+
+// weightedBackends returns the stable Service with all traffic and the canary Service with none, as a
+// TraefikService and an HTTPRoute list them.
+func (g generator) weightedBackends() []fields {
 	backend := func(service string, weight int) fields {
 		out := fields{"name": service, "port": 80, "weight": weight}
 		if o := g.set.Find("Service", service); o != nil && userobjects.Get(o, "spec.ports[0].port") != nil {
@@ -116,14 +84,5 @@ func (g generator) addTraefikService() {
 		return out
 	}
 	stable, canary := g.services()
-	g.add(apiVersion, manifest.KindTraefikService, name,
-		fields{"weighted": fields{"services": []fields{backend(stable, 100), backend(canary, 0)}}})
-}
-
-// A Plugin is a traffic router plugin that the user supplies.
-type Plugin struct {
-	// Name is the plugin's key in trafficRouting.plugins, such as "argoproj-labs/gatewayAPI".
-	Name string `json:"name"`
-	// SHA256 is the checksum of the program, in hexadecimal.
-	SHA256 string `json:"sha256"`
+	return []fields{backend(stable, 100), backend(canary, 0)}
 }

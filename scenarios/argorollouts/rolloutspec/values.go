@@ -57,9 +57,8 @@ func (r *manifestReader) findSimulationLimit(simulatesPingPong bool) (path, why 
 		return "", ""
 	}
 	routing := canary.TrafficRouting
-	if canary.PingPong != nil && (!simulatesPingPong || routing == nil || routing.Istio == nil ||
-		routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
-		return canaryPath + ".pingPong", ": supported only by the scenario rollout, with Istio, one VirtualService and no other Services"
+	if why := pingPongLimit(canary, simulatesPingPong); why != "" {
+		return canaryPath + ".pingPong", why
 	}
 	switch routers := manifest.TrafficRouters(r.from); {
 	case routing == nil:
@@ -81,6 +80,20 @@ func (r *manifestReader) findSimulationLimit(simulatesPingPong bool) (path, why 
 		}
 	}
 	return "", ""
+}
+
+// pingPongLimit returns why the model cannot simulate a canary's pingPong, or "".
+func pingPongLimit(canary *v1alpha1.CanaryStrategy, simulatesPingPong bool) string {
+	switch routing := canary.TrafficRouting; {
+	case canary.PingPong == nil:
+		return ""
+	case !simulatesPingPong:
+		return ": supported only by the scenario rollout"
+	case routing == nil || len(routing.Plugins) > 0 || canary.StableService != "" ||
+		routing.Istio != nil && (routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1):
+		return ": supported only with ALB or one Istio VirtualService, and without stableService"
+	}
+	return ""
 }
 
 // VirtualServices returns the VirtualServices named in either virtualService or virtualServices.

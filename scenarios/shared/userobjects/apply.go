@@ -3,6 +3,7 @@ package userobjects
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -102,4 +103,18 @@ type Holder interface {
 type Applier interface {
 	// AppliedObjects returns the objects of each manifest, by its path.
 	AppliedObjects() map[string]*Set
+}
+
+// SetsOf returns the objects that a run with these parameters starts with, and then those that its script applies.
+func SetsOf(params any) (out []*Set) {
+	if holder, ok := params.(Holder); ok && holder.UserObjects() != nil {
+		out = append(out, holder.UserObjects())
+	}
+	if applier, ok := params.(Applier); ok {
+		applied := applier.AppliedObjects()
+		for _, path := range slices.Sorted(maps.Keys(applied)) {
+			out = append(out, applied[path])
+		}
+	}
+	return out
 }

@@ -38,6 +38,9 @@ type Config struct {
 	LeaderElect bool
 	// ExtraArgs are added to the command line.
 	ExtraArgs []string
+	// PluginDir must be set if the controller has plugins. It is an empty directory that is removed when
+	// the controller exits.
+	PluginDir string
 	// InstanceNumber distinguishes the log files of several controllers. Both 0 and 1 mean the first.
 	InstanceNumber int
 	// HealthPort and MetricsPort are free ports chosen by the caller.
@@ -62,7 +65,13 @@ var loopback = []string{"127.0.0.1", "[::1]"}
 
 // Start starts the controller and waits until /healthz responds on loopback.
 func Start(ctx context.Context, sup *process.Supervisor, c Config) (*Controller, error) {
-	p, err := sup.Start(ctx, process.Spec{
+	start := sup.Start
+	if c.PluginDir != "" {
+		start = func(ctx context.Context, spec process.Spec) (*process.Process, error) {
+			return startContained(ctx, sup, c.PluginDir, spec)
+		}
+	}
+	p, err := start(ctx, process.Spec{
 		Name: ComponentName, Path: c.Binary, Args: c.args(), LogPath: filepath.Join(c.LogDir, c.logName()),
 		OnLogLine: c.OnLogLine, Detached: c.Detached,
 		Env: []string{"POD_NAMESPACE=" + cmp.Or(c.WatchNamespace, Namespace), "KUBECONFIG=" + c.Kubeconfig},
