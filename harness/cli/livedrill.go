@@ -76,6 +76,10 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 	if err := json.Unmarshal(cell.Params, &params); err != nil {
 		return nil, err
 	}
+	if params.Requests {
+		return nil, exit.UsageError(errors.New("--requests cannot be combined with --context: Reckon sends no requests to an existing cluster; " +
+			"to count failed requests, omit --context and pass the manifest with --rollout PATH"))
+	}
 	journals, err := a.journalDir()
 	return &livedrill.Drill{
 		Run: livewatch.Run{Site: livewatch.Site{Namespace: namespace}, Drill: p.Drill,

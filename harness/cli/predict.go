@@ -67,6 +67,10 @@ func runCommandFor(cmd *cobra.Command, drill string) string {
 		if overrides.Flags().Lookup(f.Name) == nil {
 			return
 		}
+		if f.NoOptDefVal != "" { // a separate value would be taken for an argument
+			words = append(words, strings.TrimSuffix("--"+f.Name+"="+f.Value.String(), "="+f.NoOptDefVal))
+			return
+		}
 		values := []string{f.Value.String()}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			values = list.GetSlice()

@@ -166,8 +166,13 @@ func addOverrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	cmd.Flags().StringVar(&o.NodeImage, "node-image", "",
 		"node image for kind: an image reference, build, or auto (use kind's image if available, else build)")
 	cmd.Flags().IntVar(&o.Repetitions, "repeat", 0, "number of runs of each cell (default: the drill's setting)")
+	sendsRequests := cmd.Flags().Bool("requests", false,
+		"send real requests through Traefik to the simulated pods, and count those that fail; short for --set requests=true")
 	complete(cmd, "provider", cluster.Providers())
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
+		if *sendsRequests {
+			o.SendRequests()
+		}
 		if cmd.Flags().Changed("repeat") && o.Repetitions < 1 {
 			return fmt.Errorf("--repeat: invalid value %d, expected at least 1", o.Repetitions)
 		}

@@ -130,6 +130,8 @@ type Prediction struct {
 	Summarize func(set *series.Set, guards []GuardResult) Summary
 	// Chart describes the report's timeline.
 	Chart Chart
+	// CountRequests optionally counts the real requests that failed. It returns nil if none was sent.
+	CountRequests func(*series.Set) *RequestCount
 	// TrafficMeasures are traffic statistics that are reported but do not affect the outcome.
 	TrafficMeasures []TrafficMeasure
 	// Services lists the Services that a guard such as "overload/SERVICE" may name, in addition to

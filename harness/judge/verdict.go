@@ -48,6 +48,8 @@ type Verdict struct {
 	Substitutions []Substitution `json:"substitutions,omitempty"`
 	SkippedGuards []SkippedGuard `json:"skippedGuards,omitempty"`
 	Summary       Summary        `json:"summary,omitzero"`
+	// Requests is set if the run sent real requests through Traefik.
+	Requests *RequestCount `json:"requests,omitempty"`
 	// Routing holds the load of each Service and subset.
 	Routing *RoutingResult `json:"routing,omitempty"`
 	// WeightDelays lists how long each weight took to reach the proxies, if the script evicts istiod.
@@ -176,6 +178,9 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 			return Verdict{}, fmt.Errorf("measure %s: %w", r.Title, err)
 		}
 		v.Measures = append(v.Measures, r)
+	}
+	if p.CountRequests != nil {
+		v.Requests = p.CountRequests(set)
 	}
 	if p.MeasureRouting != nil {
 		v.Routing = p.MeasureRouting(set, p.RoutingWindow)

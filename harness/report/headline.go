@@ -71,6 +71,9 @@ func HeadlineOf(v judge.Verdict) Headline {
 	if !v.StoppedDeliberately {
 		text = cmp.Or(v.Summary.Sentence, text)
 	}
+	if r := v.Requests; r != nil {
+		text = fmt.Sprintf("%s of %s requests failed; %s", groupThousands(r.Failed), groupThousands(r.Sent), text)
+	}
 	return Headline{Word: word, Mispredicted: tallyClaims(v).broken > 0 && !v.StoppedDeliberately, Sentence: workload + ": " + text}
 }
 

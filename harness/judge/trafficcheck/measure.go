@@ -37,6 +37,8 @@ type Period struct {
 	Name            string
 	WhileConditions []judge.Cond
 	Window          series.Window
+	// IncludesBounds also counts the reporting intervals that lie only partly inside the period.
+	IncludesBounds bool
 }
 
 // PropagationDelay describes how to measure the time that a traffic weight change takes to propagate: until
@@ -105,9 +107,12 @@ func (m Measure) period(set *series.Set, p Period) (judge.PeriodResult, error) {
 		r.Note = "did not occur"
 		return r, nil
 	}
-	tally := series.NewRequestTally()
+	tally, binsOf := series.NewRequestTally(), set.BinsWithin
+	if p.IncludesBounds {
+		binsOf = set.OverlappingBins
+	}
 	for _, part := range parts {
-		for _, b := range reliableBins(set.BinsWithin(m.Client, part)) {
+		for _, b := range reliableBins(binsOf(m.Client, part)) {
 			tally.Add(&b)
 		}
 	}

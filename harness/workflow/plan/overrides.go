@@ -98,7 +98,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	if err := w.parseLimits(guards); err != nil {
 		return w, err
 	}
-	if err := w.parseParams(d, params); err != nil {
+	if err := w.parseParams(d, params, guards); err != nil {
 		return w, err
 	}
 	for _, kv := range o.Versions {
@@ -120,13 +120,21 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	return w, w.addVersion(scenario.Kubernetes, o.KubernetesVersion, "--kubernetes "+o.KubernetesVersion)
 }
 
-// parseParams parses --set and the flags that name a workload. params are the parameters of the drill.
-func (w parsedOverrides) parseParams(d *drills.Drill, params []string) error {
+// parseParams parses --set and the flags that name a workload. params and guards are those of the drill.
+func (w parsedOverrides) parseParams(d *drills.Drill, params, guards []string) error {
 	for _, kv := range w.ParamAssignments {
 		key, value, ok := strings.Cut(kv, "=")
 		flag := "--set " + kv
-		if name := w.FlagNameByParam[key]; name != "" {
+		if name := w.FlagNameByParam[key]; key == scenario.RequestsParam && name != "" { // the flag takes no value
+			flag = name
+		} else if name != "" {
 			flag = name + " " + value
+		}
+		if ok && key == scenario.RequestsParam && !slices.Contains(params, key) {
+			if err := checkRequestsWithoutParam(d.Metadata.Name, value, guards, w.capabilities(d)); err != nil {
+				return err
+			}
+			continue
 		}
 		if err := checkPair(flag, ok, key, "parameter", "PARAMETER=VALUE", params); err != nil {
 			return err

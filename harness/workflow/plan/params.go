@@ -12,11 +12,16 @@ import (
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
 // finalizeCell validates the parameters, shortens their times unless realTime is set, stores them in
 // the cell and estimates the run's duration.
 func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from paramOrigins, realTime bool) error {
+	on := cluster.CapabilitiesOf(cell.Provider)
+	if err := prepareRequests(params, on, from); err != nil {
+		return locateError(err, s, node, from)
+	}
 	if err := loadParamFiles(s, params, from); err != nil {
 		return locateError(err, s, node, from)
 	}
@@ -24,7 +29,6 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 		return locateError(err, s, node, from)
 	}
 	cell.selectComponents(s, params)
-	on := cluster.CapabilitiesOf(cell.Provider)
 	for _, component := range s.Components(on) {
 		for _, version := range append([]string{cell.Versions[component]}, cell.UpgradeVersions[component]...) {
 			if dir, base := scenario.SplitVersion(version); dir != "" && base == "" {
@@ -63,6 +67,9 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 	expected := s.ExpectedDuration(params)
 	if on.Has(cluster.CapabilityKubelet) {
 		expected += podOverhead
+	}
+	if sender, ok := params.(scenario.RequestSender); ok {
+		expected += requests.ExtraDuration(sender.RequestSettings())
 	}
 	if !cell.SharesCluster {
 		expected += clusterOverhead(cell.Provider)

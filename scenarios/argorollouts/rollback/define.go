@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/requests"
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
@@ -29,7 +30,7 @@ func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d.IsHeavy = func(p P) bool { return scenario.IsLargeWorkload(p.shared().Replicas) }
 	d.Components, d.Guards, d.Script = components, defaultGuards.Descriptions(), runScript[P]
 	d.OptionalComponents = map[string]func(P) bool{scenario.Traefik: scenario.NeedsTraefik[P]}
-	maps.Copy(d.Guards, requestGuardDescriptions)
+	maps.Copy(d.Guards, requests.GuardDescriptions())
 	return d
 }
 
@@ -44,10 +45,10 @@ func components(on cluster.Capabilities) []string {
 
 var defaultGuards = runner.GuardSet{{Name: routing.GuardOverload, Metric: routing.GuardCanaryOverload}}
 
-// stepBefore is the step that sends requests before the rollback, as a baseline for comparison.
-const stepBefore, baselineDuration = "before", 5 * time.Second
+// baselineDuration is how long requests are sent to real pods before the rollback.
+const baselineDuration = 5 * time.Second
 
-// runScript applies the moves, and sends requests meanwhile if the cluster supports it.
+// runScript applies the moves, and sends gRPC requests meanwhile if the pods are real.
 func runScript[P rollbackParams](params P, ctx context.Context, st *driver.Driver) error {
 	p, s := params.shared(), runner.NewExecutor(params, st)
 	if !p.SendsRequests(st.Capabilities) {
@@ -56,10 +57,10 @@ func runScript[P rollbackParams](params P, ctx context.Context, st *driver.Drive
 	load := driver.TrafficConfig{Client: driver.GRPCClient,
 		Service: requestPredictor{RolloutPlan: s.RolloutPlan}.target(runner.StableService, runner.RolloutName),
 		Port:    driver.GRPCPort, RequestsPerSecond: p.RequestsPerSecond, Timeout: scenario.RequestTimeout}
-	err := s.Run(ctx, driver.Step{Name: "requests begin", Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, load) }},
-		driver.Step{Name: stepBefore, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }})
+	err := s.Run(ctx, driver.Step{Name: requests.StepStart, Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, load) }},
+		driver.Step{Name: requests.StepBaseline, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }})
 	if err != nil {
 		return err
 	}
-	return st.RunStep(ctx, "requests end", st.Traffic.Stop)
+	return st.RunStep(ctx, requests.StepStop, st.Traffic.Stop)
 }

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
 // Names of the series in runs that send requests.
@@ -27,21 +28,20 @@ type requestPredictor struct {
 	scenario.RequestParams
 }
 
-// addTo adds the predictions, safety limits and statistics about client requests to out. Their charts
-// come first because they show the impact on users.
+// addTo adds the predictions, safety limits and statistics about client requests to out.
 func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64) {
-	out.Claims, out.Guards, out.TrafficMeasures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
+	out.Claims = append(out.Claims, k.claims()...)
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.definitions()...)
-	out.Chart.Panels = append(judge.RequestPanels(driver.GRPCClient, k.Versions,
-		judge.Line{Series: runner.SeriesCanaryWeight, Label: "VirtualService"},
-		judge.Line{Series: seriesDeliveredWeight, Label: "delivered by istiod"}),
-		out.Chart.Panels...)
+	weights := []judge.Line{{Series: runner.SeriesCanaryWeight, Label: "VirtualService"},
+		{Series: seriesDeliveredWeight, Label: "delivered by istiod"}}
+	k.predictGuards(requests.Add(out,
+		requests.Options{Measure: k.measure(), Window: k.DrillWindow(), Limits: limits, ErrorLimit: errorLimit, Weights: weights}))
 }
 
-// definitions returns the series for the requests and for the weight at each point between the
+// definitions returns the series for the weight at each point between the
 // controller and the client.
 func (k requestPredictor) definitions() []series.Definition {
-	defs := []series.Definition{
+	return []series.Definition{
 		runner.DefineStatusWeight(seriesStatusWeight),
 		{Name: seriesDeliveredStableWeight, Unit: "%", Description: "stable weight that istiod delivered to the client",
 			Sample: &series.FromSample{
@@ -58,7 +58,6 @@ func (k requestPredictor) definitions() []series.Definition {
 				return in[0]*runner.BoolToSeriesValue(in[1] == 1).Num + (100-in[0])*runner.BoolToSeriesValue(in[2] == 1).Num
 			}, seriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget),
 	}
-	return append(defs, series.RequestDefinitions(driver.GRPCClient, k.Versions...)...)
 }
 
 // target returns the client's name for a route destination: the Service name or the subset name.
@@ -130,18 +129,18 @@ func (k requestPredictor) claims() []judge.Claim {
 	})
 }
 
-// measures returns the request statistics to report before, during and after the rollback.
-func (k requestPredictor) measures() []judge.TrafficMeasure {
+// measure returns the request statistics to report before, during and after the rollback.
+func (k requestPredictor) measure() trafficcheck.Measure {
 	aim := k.v1Requests()
 	v1Incomplete := []judge.Cond{runner.NewCondition(runner.AvailableSeries(rollouts.V1), judge.Less, k.Spec.Replicas),
 		runner.NewCondition(seriesDeliveredWeight, judge.Greater, 0)}
 	v2Remains := []judge.Cond{runner.NewCondition(runner.SeriesPromoted, judge.Equal, 1),
 		runner.NewCondition(runner.AvailableSeries(rollouts.V2), judge.Greater, 0)}
 	during := series.Window{FirstStep: rollouts.PhaseTitleRollBackToV1, LastStep: rollouts.PhaseTitleWaitForScaleDownDelays}
-	return []judge.TrafficMeasure{trafficcheck.Measure{
+	return trafficcheck.Measure{
 		Title: "rollback", Client: driver.GRPCClient, Versions: k.Versions, BusiestPodCount: 3,
 		Periods: []trafficcheck.Period{
-			{Name: "before", Window: runner.StepWindow(stepBefore)},
+			requests.BaselinePeriod(),
 			{Name: "rollback", Window: during},
 			{Name: "v1 has traffic but too few pods", WhileConditions: v1Incomplete, Window: during},
 			{Name: "v1 promoted, v2 still running", WhileConditions: v2Remains, Window: during},
@@ -155,19 +154,14 @@ func (k requestPredictor) measures() []judge.TrafficMeasure {
 				WeightSeries: runner.SeriesCanaryWeight, ResponseTarget: &aim,
 				MaxWait: deliverLimit, Window: k.DrillWindow()},
 		},
-	}}
+	}
 }
 
 // errorLimit is the default limit of the error guard, in percent.
 const errorLimit = 1
 
-var requestGuardDescriptions = map[string]string{
-	judge.ErrorsGuard:  "percentage of requests that fail in any one second",
-	judge.LatencyGuard: "p99 latency in any one second, in milliseconds from each request's scheduled send time",
-}
-
-func (k requestPredictor) guards(limits map[string]float64) []judge.Guard {
-	errors, latency := judge.RequestGuards(driver.GRPCClient, requestGuardDescriptions, limits, errorLimit, k.DrillWindow())
+// predictGuards sets the predicted values of the guards on requests.
+func (k requestPredictor) predictGuards(errors, latency *judge.Guard) {
 	errors.Basis = []string{"requests per second beyond the capacity of the available pods: " +
 		"rate x weight/100 - available x concurrency x (1 s/work - 1)"}
 	if expected, ok := k.maxRejectedPercent(); ok {
@@ -176,7 +170,6 @@ func (k requestPredictor) guards(limits map[string]float64) []judge.Guard {
 	if k.WorkPerRequest > 0 { // a busy pod rejects requests instead of queueing them, so latency equals the work time
 		latency.PredictedWorst = new(float64(k.WorkPerRequest.AsTimeDuration().Milliseconds()))
 	}
-	return []judge.Guard{errors, latency}
 }
 
 // maxRejectedPercent returns the highest percentage of one second's requests that the available v1

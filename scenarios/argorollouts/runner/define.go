@@ -3,6 +3,7 @@ package runner
 import (
 	"cmp"
 	"context"
+	"maps"
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -11,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
 // DrillParams is implemented by the parameters of every Rollout scenario.
@@ -50,6 +52,9 @@ func DefineScenario[P DrillParams](d scenario.Definition[P]) scenario.Definition
 	if d.Guards == nil {
 		d.Guards = DefaultGuardDescriptions()
 	}
+	if _, ok := any(d.Defaults()).(scenario.RequestSender); ok {
+		maps.Copy(d.Guards, requests.GuardDescriptions())
+	}
 	if d.RequiredCapabilities == nil {
 		d.RequiredCapabilities = scenario.ConstantFunc[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness, cluster.CapabilityMesh})
 	}
@@ -88,7 +93,10 @@ func validatedPlan(p DrillParams, on Environment) (*RolloutPlan, error) {
 		return nil, err
 	}
 	plan := planOf(p, on)
-	return plan, plan.ValidationErr
+	if plan.ValidationErr != nil {
+		return plan, plan.ValidationErr
+	}
+	return plan, plan.checkRequests()
 }
 
 func planOf(p DrillParams, on Environment) *RolloutPlan {
@@ -135,6 +143,7 @@ func Predict[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction,
 	}
 	out := plan.Predict(in.Guards)
 	plan.limitToCoverage(&out)
+	plan.addRequests(&out, in.Guards)
 	out.Notes = append(out.Notes, p.Remarks()...)
 	if in.ForRun && plan.hasUserObjects() {
 		out.Substitutions, out.Notes = plan.ObjectsToApply().Substitutions, plan.notesForRun(p, out.Notes)

@@ -70,10 +70,14 @@ func (p *RolloutPlan) manifestPaths() (out []string) {
 // routingManifestPaths returns the manifests of the built-in Services and routes.
 func (p *RolloutPlan) routingManifestPaths() (out []string) {
 	switch {
+	case p.IsBasicCanary() && p.Requests.UsesTraefik:
+		return append(out, "routing/service.yaml")
 	case p.IsBasicCanary():
 		return out
 	case p.isBlueGreen():
 		return append(out, "bluegreen/services.yaml")
+	case p.hasBuiltInIngress():
+		return append(out, "routing/nginx.yaml")
 	case p.Spec.RoutesOmitted:
 		return append(out, "routing/one-route.yaml")
 	case p.Spec.HasSecondVirtualService:
@@ -100,10 +104,19 @@ func (p *RolloutPlan) builtInStrategy() v1alpha1.RolloutStrategy {
 		return v1alpha1.RolloutStrategy{BlueGreen: &v1alpha1.BlueGreenStrategy{ActiveService: "drill-active", PreviewService: "drill-preview"}}
 	}
 	c := &v1alpha1.CanaryStrategy{}
-	if !p.IsBasicCanary() {
+	if p.hasBuiltInIngress() {
+		c.CanaryService, c.StableService = CanaryService, StableService
+		c.TrafficRouting = &v1alpha1.RolloutTrafficRouting{Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: RolloutName}}
+	} else if !p.IsBasicCanary() {
 		p.addIstioRouting(c)
 	}
 	return v1alpha1.RolloutStrategy{Canary: c}
+}
+
+// hasBuiltInIngress reports whether the built-in route is an NGINX Ingress, because Traefik cannot carry
+// the usual VirtualService.
+func (p *RolloutPlan) hasBuiltInIngress() bool {
+	return p.Requests.UsesTraefik && p.Spec.Routing == rollouts.RoutingServices
 }
 
 // addIstioRouting configures c to route through one or two VirtualServices.

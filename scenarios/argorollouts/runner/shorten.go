@@ -109,6 +109,9 @@ func shortenRamp[P DrillParams](params P, in scenario.ShorteningInput) (P, []jud
 		!in.Capabilities.Has(cluster.CapabilityScriptedReadiness) {
 		return params, nil
 	}
+	if sender, ok := any(params).(scenario.RequestSender); ok && sender.RequestSettings().UsesTraefik {
+		return params, nil // the number of failed requests depends on how long pods are missing
+	}
 	real := scenario.ParamValue(params, param).(scenario.Duration).AsTimeDuration()
 	replicas := time.Duration(max(1, scenario.ParamValue(params, "replicas").(int)))
 	short := max(shortestInterval, (longestRamp / replicas).Truncate(100*time.Millisecond))

@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/requests"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -67,7 +68,7 @@ func (p *RollingUpdateParams) needs() cluster.Capabilities {
 
 func rollingUpdateGuardDescriptions() map[string]string {
 	names := workload.PodBoundGuardDescriptions()
-	maps.Copy(names, workload.RequestGuardDescriptions())
+	maps.Copy(names, requests.GuardDescriptions())
 	return names
 }
 

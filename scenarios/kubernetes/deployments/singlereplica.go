@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
 // SingleReplicaRestartParams holds the parameters of the single-replica-restart scenario.
@@ -45,7 +46,7 @@ func (p *SingleReplicaRestartParams) needs() cluster.Capabilities {
 }
 
 func singleReplicaRestartGuardDescriptions() map[string]string {
-	names := workload.RequestGuardDescriptions()
+	names := requests.GuardDescriptions()
 	names[workload.OutageGuard] = workload.OutageDescription
 	return names
 }

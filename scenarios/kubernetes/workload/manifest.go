@@ -237,6 +237,9 @@ func (m *Manifest) FillParams(params any, given func(string) bool) (map[string]s
 		if !specified || given(p.Name) {
 			continue
 		}
+		if _, isOverride := scenario.ParamValue(params, p.Name).(*scenario.Duration); isOverride {
+			continue // while it is unset, the manifest applies
+		}
 		if p.Type == "bool" { // a boolean "budget" only specifies whether a PDB exists
 			value = value != "none"
 		}

@@ -10,54 +10,29 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
 // AddRequestPredictions adds the series, claims, guards and charts about requests to out. The
 // window must end with the quiet period, and startup is the new pods' startup time.
 func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingParams, startup time.Duration,
 	limits map[string]float64, window series.Window) {
-	out.SeriesDefinitions = append(out.SeriesDefinitions, series.RequestDefinitions(driver.HTTPClient, k.TemplateVersions...)...)
-	out.SeriesDefinitions = append(out.SeriesDefinitions, k.requestSeries()...)
-	out.Claims = append(out.Claims, k.LostRequestClaims(p, startup, window)...)
-	errorGuard, latencyGuard := judge.RequestGuards(driver.HTTPClient, RequestGuardDescriptions(), limits, defaultErrorLimit, window)
-	errorGuard.Basis = []string{"a zero-downtime update fails no request"}
-	errorGuard.PredictedWorst = p.peakErrorPercent(k.Deployment, startup)
-	out.Guards = append(out.Guards, errorGuard, latencyGuard)
-	out.TrafficMeasures = append(out.TrafficMeasures, trafficcheck.Measure{
+	measure := trafficcheck.Measure{
 		Title: "requests", Client: driver.HTTPClient, Versions: k.TemplateVersions,
 		Periods: []trafficcheck.Period{
-			{Name: "before", Window: StepWindow(stepBaselineTraffic)},
+			requests.BaselinePeriod(),
 			{Name: "update", Window: series.Window{FirstStep: window.FirstStep, LastStep: StepSettle}},
 			{Name: "while no pod is ready",
 				WhileConditions: []judge.Cond{SeriesBelow(SeriesReadyPods, 1)},
 				Window:          series.Window{FirstStep: window.FirstStep, LastStep: StepSettle}},
 			{Name: "after", Window: StepWindow(StepQuietPeriod)},
 		},
-	})
-	out.Chart.Panels = append(judge.RequestPanels(driver.HTTPClient, k.TemplateVersions), out.Chart.Panels...)
-}
-
-// AddObservedRequests is like AddRequestPredictions for a script whose effect on requests is not predicted.
-func AddObservedRequests(out *judge.Prediction, versions []string, limits map[string]float64, window series.Window) {
-	out.SeriesDefinitions = append(out.SeriesDefinitions, series.RequestDefinitions(driver.HTTPClient, versions...)...)
-	errorGuard, latencyGuard := judge.RequestGuards(driver.HTTPClient, RequestGuardDescriptions(), limits, defaultErrorLimit, window)
-	out.Guards = append(out.Guards, errorGuard, latencyGuard)
-	out.TrafficMeasures = append(out.TrafficMeasures, trafficcheck.Measure{Title: "requests", Client: driver.HTTPClient, Versions: versions,
-		Periods: []trafficcheck.Period{{Name: "before", Window: StepWindow(stepBaselineTraffic)}, {Name: "script", Window: window}}})
-	out.Chart.Panels = append(judge.RequestPanels(driver.HTTPClient, versions), out.Chart.Panels...)
-}
-
-// defaultErrorLimit is the error guard's default limit, in percent. An update should lose no
-// request.
-const defaultErrorLimit = 0
-
-// RequestGuardDescriptions maps the ids of the request guards to their descriptions. These guards
-// apply to real pods only.
-func RequestGuardDescriptions() map[string]string {
-	return map[string]string{
-		judge.ErrorsGuard:  "percentage of requests that fail in one second (real pods only)",
-		judge.LatencyGuard: "p99 latency over one second, in ms from each request's scheduled send time (real pods only)",
 	}
+	errorGuard, _ := requests.Add(out, requests.Options{Measure: measure, Window: window, Limits: limits})
+	errorGuard.Basis = []string{"a zero-downtime update fails no request"}
+	errorGuard.PredictedWorst = p.peakErrorPercent(k.Deployment, startup)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, k.requestSeries()...)
+	out.Claims = append(out.Claims, k.LostRequestClaims(p, startup, window)...)
 }
 
 // Delays that bound how many requests an update can lose.

@@ -17,13 +17,10 @@ import (
 // Names of script steps. Claims use them to define time windows.
 const (
 	StepDeploy          = "deploy v1"
-	stepStartRequests   = "requests begin"
-	stepBaselineTraffic = "before"
 	StepUpdate          = "update to v2"
 	StepSettle          = "settle"
 	StepQuietPeriod     = "quiet"
 	StepLivenessCheck   = "ask for a sign of life"
-	stepStopRequests    = "requests end"
 )
 
 // Timeouts that end a run that has gone wrong. No claim depends on them.
@@ -86,6 +83,9 @@ func (s *Script) AddActions(actions ...Action) {
 func (s *Script) AddStep(name string, actions ...Action) {
 	s.steps = append(s.steps, driver.Step{Name: name, Do: ChainActions(actions...)})
 }
+
+// AddSteps appends steps to the script.
+func (s *Script) AddSteps(steps []driver.Step) { s.steps = append(s.steps, steps...) }
 
 // Run runs the script and stops at the first error.
 func (s *Script) Run(ctx context.Context) error { return s.Steps(ctx, s.steps) }

@@ -11,20 +11,22 @@ import (
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
-// ServingParams configures the requests and how real pods handle them during shutdown.
+// ServingParams configures the requests and how pods handle them during shutdown.
 type ServingParams struct {
 	scenario.RequestParams
-	SIGTERMBehavior string            `json:"shutdown" enum:"drain,exit" doc:"what real pods do on SIGTERM: drain (finish requests in flight) or exit immediately"`
-	PreStopSleep    scenario.Duration `json:"preStop" doc:"preStop sleep before SIGTERM, in whole seconds (real pods only)"`
+	SIGTERMBehavior string            `json:"shutdown" enum:"drain,exit" doc:"what pods do on SIGTERM: drain (finish requests in flight) or exit immediately"`
+	PreStopSleep    scenario.Duration `json:"preStop" doc:"preStop sleep before SIGTERM, in whole seconds; a deleted pod keeps serving for this long"`
 }
 
 // DefaultServing returns parameters for an application that drains on SIGTERM, as most web servers
 // do.
 func DefaultServing() ServingParams {
 	return ServingParams{
-		RequestParams:   scenario.RequestParams{RequestsPerSecond: 100, WorkPerRequest: scenario.Duration(20 * time.Millisecond)},
+		RequestParams:   scenario.RequestParams{RequestsPerSecond: scenario.DefaultRequestsPerSecond,
+			WorkPerRequest: scenario.Duration(scenario.DefaultWorkPerRequest)},
 		SIGTERMBehavior: driver.OnTermDrain,
 	}
 }
@@ -76,6 +78,14 @@ func service(namespace string) *corev1.Service {
 	}
 }
 
+// CreateSampleService creates the Service of a sample workload. That of a user's workload is among its objects.
+func (s *Script) CreateSampleService(ctx context.Context) error {
+	if s.origin.UserObjects() != nil {
+		return nil
+	}
+	return s.Client.Create(ctx, service(s.Namespace))
+}
+
 // baselineDuration is how long requests are sent before the script changes any pod.
 const baselineDuration = 3 * time.Second
 
@@ -84,21 +94,19 @@ func (s *DeploymentScript) StartRequests(p ServingParams) {
 	if !p.SendsRequests(s.Capabilities) {
 		return
 	}
-	s.AddStep(stepStartRequests, func(ctx context.Context) error {
-		if s.origin.UserObjects() == nil { // otherwise the Service is among the objects
-			if err := s.Client.Create(ctx, service(s.Namespace)); err != nil {
-				return err
-			}
+	s.AddStep(requests.StepStart, func(ctx context.Context) error {
+		if err := s.CreateSampleService(ctx); err != nil {
+			return err
 		}
 		return s.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: ObjectName,
 			Port: 80, RequestsPerSecond: p.RequestsPerSecond, Timeout: scenario.RequestTimeout})
 	})
-	s.AddStep(stepBaselineTraffic, s.Pause(baselineDuration))
+	s.AddStep(requests.StepBaseline, s.Pause(baselineDuration))
 }
 
 // StopRequests appends the step that stops the requests.
 func (s *DeploymentScript) StopRequests(p ServingParams) {
 	if p.SendsRequests(s.Capabilities) {
-		s.AddStep(stepStopRequests, s.Traffic.Stop)
+		s.AddStep(requests.StepStop, s.Traffic.Stop)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/requests"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -42,7 +43,7 @@ type deploymentParams struct {
 // nothing, because a script may apply a manifest with another one.
 func (p *deploymentParams) RequestSettings() scenario.RequestSettings {
 	stop := scenario.ShutdownParams{Shutdown: p.SIGTERMBehavior}
-	if p.PreStopSleep > 0 && !p.IsFromManifest("preStop") {
+	if !p.IsFromManifest("preStop") && (p.PreStopSleep > 0 || requests.ManifestPreStop(p.UserObjects()) >= time.Second) {
 		stop.PreStop = new(p.PreStopSleep)
 	}
 	return scenario.NewRequestSettings(p.ProxyParams, p.RequestParams, stop)

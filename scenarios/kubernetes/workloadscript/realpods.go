@@ -4,10 +4,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -30,13 +27,6 @@ func obstacleOn(on cluster.Capabilities, s scenarioParams) error {
 		return uncovered("the model decides when each pod becomes ready, which real pods do themselves")
 	}
 	return ignoredField(s)
-}
-
-// addRequestGuards adds the guards on the requests that real pods receive.
-func (b guardBuilder) addRequestGuards(out *judge.Prediction, window series.Window) {
-	if p, ok := b.scenarioParams.(*deploymentParams); ok && p.SendsRequests(b.in.Capabilities) {
-		workload.AddObservedRequests(out, possibleVersions(p.Script), b.in.Guards, window)
-	}
 }
 
 // appConfig configures the test application of real pods.

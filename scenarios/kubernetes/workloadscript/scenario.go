@@ -112,7 +112,7 @@ func simulateUnless(obstacle error, s scenarioParams, versions map[string]string
 		return nil, nil, scenario.NewFieldError("script", "the script has %d actions; expected 1 to %d", n, maxMoves)
 	}
 	m, err := s.model(versions)
-	if err := cmp.Or(err, script.Check(s.Workload().Kind), s.RequestSettings().Check()); err != nil {
+	if err := cmp.Or(err, script.Check(s.Workload().Kind), checkRequests(s)); err != nil {
 		return nil, nil, err
 	}
 	c := newSimulation(m)
@@ -165,11 +165,15 @@ func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
 	return d
 }
 
-// adaptObjects lets the script's scale moves take effect, and keeps the given number of old revisions.
+// adaptObjects lets the script's scale moves take effect, keeps the given number of old revisions,
+// and gives real requests a way to the pods.
 func adaptObjects(s scenarioParams, set *userobjects.Set, revisions int) {
 	sizes := scaledSizes(s)
 	set.AllowReplicas(slices.Min(sizes), slices.Max(sizes))
 	workload.KeepRevisions(set, revisions)
+	if s.RequestSettings().UsesTraefik {
+		_ = set.PrepareForProxy() // checkRequests reports the error
+	}
 }
 
 // loadManifests reads the manifests of the script's apply moves.

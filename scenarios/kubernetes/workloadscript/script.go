@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/requests"
 	"reckon.dev/reckon/scenarios/shared/steady"
 )
 
@@ -58,6 +59,13 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 		}))
 	}
 	r.addStartRequests()
+	start := requests.StartSteps(st, s.Workload(), s.RequestSettings())
+	if hasSampleService(s) {
+		r.AddActions(r.CreateSampleService)
+	}
+	if !p.Script.CreatesWorkload() {
+		r.AddSteps(start)
+	}
 	for i, m := range p.Script {
 		if i < len(c.phases) {
 			r.addPredictedSteps(i, c.phases[i])
@@ -67,6 +75,9 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 			step := steady.Step{Do: r.perform(m), SkipWait: isFollowedAtOnce(p.Script, i)}
 			return r.target.Run(ctx, r.waiter, m, step, i == len(p.Script)-1)
 		})
+		if m.CreatesWorkload() {
+			r.AddSteps(start)
+		}
 	}
 	quiet := p.QuietPeriod.AsTimeDuration()
 	if p.Fast { // the wait after the last move has already watched a stuck workload for long enough
@@ -74,6 +85,7 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 	}
 	r.AddFinalSteps(quiet)
 	r.addStopRequests()
+	r.AddSteps(requests.StopSteps(st, s.RequestSettings(), quiet))
 	return r.target.WithKEDALoad(ctx, func() error { return r.Run(ctx) })
 }
 

@@ -1,0 +1,42 @@
+package timescale
+
+import (
+	"time"
+
+	"reckon.dev/reckon/harness/scenario"
+)
+
+// Margins by which a timer outlasts the proxy's delay. Controllers store times in whole seconds, so a
+// timer can fire a second early, and on a busy machine Traefik took up to 1.5 s longer than its throttle.
+const (
+	proxyMargin = 3 * time.Second
+	// scaleDownMargin is longer, because requests fail as soon as a scale-down delay is too short.
+	scaleDownMargin = 4 * time.Second
+)
+
+// MinForProxy returns the shortest timer of a kind during which the proxy catches up with the change that
+// started the timer. A shorter one could lose requests that the real duration does not lose. It returns 0 if
+// the run sends no requests and sets no delay.
+func MinForProxy(kind Kind, s scenario.RequestSettings) time.Duration {
+	if !s.UsesTraefik && s.ProxyDelay == nil {
+		return 0
+	}
+	delay := (s.TraefikDelay() + time.Second - 1).Truncate(time.Second)
+	if kind == ScaleDownDelay {
+		return delay + scaleDownMargin
+	}
+	return delay + proxyMargin
+}
+
+// withProxyMinimum returns ruleOf with the minimums that the requests of params need.
+func withProxyMinimum(ruleOf func(Timer) Rule, params any) func(Timer) Rule {
+	sender, ok := params.(scenario.RequestSender)
+	if !ok {
+		return ruleOf
+	}
+	return func(t Timer) Rule {
+		rule := ruleOf(t)
+		rule.Min = max(rule.Min, MinForProxy(t.Kind, sender.RequestSettings()))
+		return rule
+	}
+}
