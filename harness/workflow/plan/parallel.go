@@ -81,5 +81,5 @@ func runsThatFit(cells []Cell, m machine.Resources) int {
 func (c Cell) needsIdleMachine() bool {
 	s, params, err := c.LoadScenario()
 	return err != nil || s.IsHeavy(params) || cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) ||
-		c.Versions[scenario.Istiod] != "" || c.Versions[scenario.Prometheus] != ""
+		c.Versions[scenario.Istiod] != "" || c.Versions[scenario.Prometheus] != "" || c.Versions[scenario.Traefik] != ""
 }
