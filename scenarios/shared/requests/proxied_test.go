@@ -1,0 +1,133 @@
+package requests_test
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+	"time"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/recordingtest"
+	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/shared/requests"
+)
+
+const interval = 100 * time.Millisecond
+
+// disturbance describes the ten requests of one reporting interval.
+type disturbance struct {
+	// interval counts from 0. The script runs from the middle of interval 20 to that of interval 70.
+	interval     int
+	failed       int64
+	cause        recording.Cause
+	late         time.Duration
+	microseconds int64
+}
+
+func judgeRun(t *testing.T, d disturbance, limits map[string]float64, extra ...recording.Record) judge.Verdict {
+	t.Helper()
+	records := extra
+	step := func(i int, name, phase string) {
+		records = append(records, recording.Record{ReceivedNS: int64(time.Duration(i)*interval + interval/2),
+			Step: &recording.StepEvent{Name: name, Phase: phase}})
+	}
+	for i := range 80 {
+		switch i {
+		case 20:
+			step(i, "1 update", "begin")
+		case 70:
+			step(i, "1 update", "end")
+			step(i, "proxy catches up", "begin")
+			step(i, "proxy catches up", "end")
+		}
+		var now disturbance
+		if i == d.interval {
+			now = d
+		}
+		bin := &recording.Traffic{Client: driver.HTTPClient, Seq: int64(i + 1), FromNS: int64(time.Duration(i) * interval),
+			ToNS: int64(time.Duration(i+1) * interval), ScheduledRequests: 10, MaxSendDelayNS: int64(now.late),
+			Responses: []recording.PodResponses{{Version: "v1", Pod: "a", Count: 10 - now.failed}},
+			Latency:   []recording.Bucket{{LowMicroseconds: cmp.Or(now.microseconds, 20480), Count: 10 - now.failed}}}
+		if now.failed > 0 {
+			bin.Failures = []recording.Failure{{Cause: now.cause, Count: now.failed}}
+		}
+		records = append(records, recording.Record{ReceivedNS: bin.ToNS, Traffic: bin})
+	}
+	var p judge.Prediction
+	settings := scenario.RequestSettings{UsesTraefik: true, RequestsPerSecond: 100, WorkPerRequest: 20 * time.Millisecond}
+	requests.Proxied{RequestSettings: settings, Versions: []string{"v1"}, FirstStep: "1 update"}.AddTo(&p, limits)
+	set, err := series.Read(recordingtest.NewReader(t, 80*interval, records...), p.SeriesDefinitions)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := judge.Judge(recording.Header{}, p, set, judge.Gate{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func TestGuardsTellFailuresFromABusyMachine(t *testing.T) {
+	t.Parallel()
+	const held, broken, unclear = judge.StatusHeld, judge.StatusBroken, judge.Inconclusive
+	nodeOff := []recording.Record{{Injection: &recording.Injection{ID: 1, Phase: recording.InjectionBegin}},
+		{Injection: &recording.Injection{ID: 1, Phase: recording.InjectionNodeOff, Node: "node-1"}}}
+	for name, c := range map[string]struct {
+		disturbance
+		limits          map[string]float64
+		records         []recording.Record
+		errors, latency judge.Status
+	}{
+		"healthy":             {errors: held, latency: held},
+		"one refused request": {disturbance: disturbance{interval: 40, failed: 1, cause: recording.CauseRefused}, errors: broken, latency: held},
+		"a failure as the script begins": {disturbance: disturbance{interval: 20, failed: 1, cause: recording.CauseRefused},
+			errors: broken, latency: held},
+		"failures within the limit": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseRefused},
+			limits: map[string]float64{judge.ErrorsGuard: 5}, errors: held, latency: held},
+		"failures of late requests": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseRefused, late: time.Second},
+			errors: unclear, latency: held},
+		"overload": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseOverloaded}, errors: broken, latency: held},
+		"overload after a stall of the proxy": {
+			disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseOverloaded, microseconds: 1 << 18}, errors: unclear, latency: held},
+		"a timeout": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseTimedOut}, errors: unclear, latency: held},
+		"a timeout on a lost node": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseTimedOut}, records: nodeOff,
+			errors: broken, latency: held},
+		"slow responses":                {disturbance: disturbance{interval: 40, microseconds: 1 << 19}, errors: held, latency: unclear},
+		"pods that work past the limit": {limits: map[string]float64{judge.LatencyGuard: 10}, errors: held, latency: broken},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			v := judgeRun(t, c.disturbance, c.limits, c.records...)
+			if errors, latency := v.Guards[0], v.Guards[1]; errors.Status != c.errors || latency.Status != c.latency {
+				t.Errorf("got errors %s (%s) and latency %s (%s), want %s and %s",
+					errors.Status, errors.Why, latency.Status, latency.Why, c.errors, c.latency)
+			}
+			row := v.Measures[0].Periods[1]
+			if got := v.Requests; got.Sent != 510 || got.Failed != c.failed || row.ScheduledRequests != got.Sent || row.Failed != got.Failed {
+				t.Errorf("got the count %+v and the row %+v, want %d of 510 in both", got, row, c.failed)
+			}
+		})
+	}
+}
+
+func TestNotesStateTheAssumptions(t *testing.T) {
+	t.Parallel()
+	for want, run := range map[string]requests.Proxied{
+		"stops accepting requests at once, and finishes": {},
+		"keeps serving for 5 s, and drops": {
+			RequestSettings: scenario.RequestSettings{PreStop: new(5 * time.Second), Shutdown: driver.OnTermExit}},
+		"ingress-nginx":                      {Route: routers.NGINX},
+		"the count does not cover that move": {CreatesWorkload: true},
+	} {
+		var p judge.Prediction
+		run.UsesTraefik = true
+		run.AddTo(&p, nil)
+		if got := strings.Join(p.Notes, "\n"); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
