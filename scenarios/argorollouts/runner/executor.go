@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/requests"
 	"reckon.dev/reckon/scenarios/shared/steady"
 )
 
@@ -81,17 +83,24 @@ func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
 		skipsBackoff: maySkipBackoff(params)}
 }
 
-// Run executes the set-up, the given extra steps, the drill's moves and the final quiet period.
+// Run executes the set-up, the given extra steps, the drill's moves and the final quiet period. It
+// sends requests through Traefik meanwhile if the plan asks for them.
 func (s *Executor) Run(ctx context.Context, steps ...driver.Step) error {
-	steps = append(steps, s.moveSteps()...)
+	start := len(steps)
+	if s.SharedMoves.CreatesWorkload() {
+		start++
+	}
+	steps = slices.Insert(append(steps, s.moveSteps()...), start, requests.StartSteps(s.Driver, s.Target.Workload, s.Requests)...)
 	if s.PodReadyInterval == 0 { // plans with an interval wait for status.phase after each move instead
 		steps = append(steps, driver.Step{Name: StepWaitUntilIdle, Do: s.waitUntilIdle})
 	}
+	steps = append(steps, driver.Step{Name: StepQuietPeriod, Do: s.waitQuietPeriod})
+	steps = append(steps, requests.StopSteps(s.Driver, s.Requests, s.shortestQuietPeriod())...)
 	return s.WithAnalysesPassing(ctx, func(ctx context.Context) error {
 		if err := s.RunSetUp(ctx); err != nil {
 			return err
 		}
-		return s.Driver.Steps(ctx, append(steps, driver.Step{Name: StepQuietPeriod, Do: s.waitQuietPeriod}))
+		return s.Driver.Steps(ctx, steps)
 	})
 }
 

@@ -54,6 +54,9 @@ func (p *RolloutPlan) ObjectsToApply() *userobjects.Set {
 		s.Substitutions = append(s.Substitutions, moves.DeferredPause(s.Workload()))
 	}
 	rolloutspec.GenerateMissingObjects(s)
+	if p.Requests.UsesTraefik {
+		_ = s.PrepareForProxy() // checkRequests reports the error
+	}
 	if p.capabilities.Has(cluster.CapabilityKubelet) {
 		s.UseTestApp(p.App)
 	}

@@ -16,11 +16,11 @@ import (
 
 // Names of script steps. Claims use them to define time windows.
 const (
-	StepDeploy          = "deploy v1"
-	StepUpdate          = "update to v2"
-	StepSettle          = "settle"
-	StepQuietPeriod     = "quiet"
-	StepLivenessCheck   = "ask for a sign of life"
+	StepDeploy        = "deploy v1"
+	StepUpdate        = "update to v2"
+	StepSettle        = "settle"
+	StepQuietPeriod   = "quiet"
+	StepLivenessCheck = "ask for a sign of life"
 )
 
 // Timeouts that end a run that has gone wrong. No claim depends on them.

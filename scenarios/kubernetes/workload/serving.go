@@ -25,7 +25,7 @@ type ServingParams struct {
 // do.
 func DefaultServing() ServingParams {
 	return ServingParams{
-		RequestParams:   scenario.RequestParams{RequestsPerSecond: scenario.DefaultRequestsPerSecond,
+		RequestParams: scenario.RequestParams{RequestsPerSecond: scenario.DefaultRequestsPerSecond,
 			WorkPerRequest: scenario.Duration(scenario.DefaultWorkPerRequest)},
 		SIGTERMBehavior: driver.OnTermDrain,
 	}

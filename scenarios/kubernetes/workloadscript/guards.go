@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/requests"
 	"reckon.dev/reckon/scenarios/shared/routing"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -32,9 +33,7 @@ func guardDescriptions(kind recording.WorkloadKind) map[string]string {
 	}
 	maps.Copy(out, routing.ServiceGuardDescriptions())
 	maps.Copy(out, outcome.Descriptions(kind))
-	if kind == recording.KindDeployment {
-		maps.Copy(out, workload.RequestGuardDescriptions())
-	}
+	maps.Copy(out, requests.GuardDescriptions())
 	return out
 }
 
@@ -63,7 +62,7 @@ func (b guardBuilder) addTo(out *judge.Prediction) error {
 	if err := b.addTrafficGuards(out, serving, b.demands(sizes)); err != nil {
 		return err
 	}
-	b.addRequestGuards(out, all)
+	b.addRequestGuards(out, all, serving)
 	o := outcome.Options{Workload: b.Workload(), Window: all, Limits: b.in.Guards}
 	o.TakesWebhookDown, o.MeshNote = script.TakesWebhookDown(), script.MeshNote()
 	for i := range script {
@@ -170,6 +169,9 @@ func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Wind
 			services = append(services, lists.Map(set.OfKind("Service"), (*unstructured.Unstructured).GetName)...)
 		}
 	}
+	if hasSampleService(b.scenarioParams) {
+		services = append(services, workload.ObjectName)
+	}
 	slices.Sort(services)
 	if err := routing.CheckServiceGuards(b.in.Guards, slices.Compact(services)); err != nil {
 		return err
@@ -206,6 +208,9 @@ func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Wind
 // entryService returns the Service that clients must use because it is the workload's only one, or the
 // only one that is not headless. It returns "" if there is no such Service.
 func (b guardBuilder) entryService() string {
+	if hasSampleService(b.scenarioParams) {
+		return workload.ObjectName
+	}
 	set := b.origin().UserObjects()
 	if set == nil {
 		return ""

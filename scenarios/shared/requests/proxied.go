@@ -45,7 +45,9 @@ func (p Proxied) AddTo(out *judge.Prediction, limits map[string]float64) {
 	errors.Basis = []string{"the responses of Traefik to a client that does not retry"}
 	host := trafficcheck.SharedHost{Client: driver.HTTPClient, Window: window, WorkPerRequest: p.WorkPerRequest}
 	errors.InconclusiveReason, latency.InconclusiveReason = host.ErrorsDoubt(errors.Limit), host.LatencyDoubt(latency.Limit)
-	out.CountRequests = func(set *series.Set) *judge.RequestCount { return trafficcheck.CountRequests(set, driver.HTTPClient, window) }
+	out.CountRequests = func(set *series.Set) *judge.RequestCount {
+		return trafficcheck.CountRequests(set, driver.HTTPClient, window)
+	}
 	out.Notes = append(out.Notes[:len(out.Notes):len(out.Notes)], p.notes()...)
 }
 

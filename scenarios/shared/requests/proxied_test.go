@@ -74,8 +74,8 @@ func judgeRun(t *testing.T, d disturbance, limits map[string]float64, extra ...r
 func TestGuardsTellFailuresFromABusyMachine(t *testing.T) {
 	t.Parallel()
 	const held, broken, unclear = judge.StatusHeld, judge.StatusBroken, judge.Inconclusive
-	nodeOff := []recording.Record{{Injection: &recording.Injection{ID: 1, Phase: recording.InjectionBegin}},
-		{Injection: &recording.Injection{ID: 1, Phase: recording.InjectionNodeOff, Node: "node-1"}}}
+	nodeOff := []recording.Record{{Injection: &recording.Injection{ID: 1, Event: recording.InjectionArmed}},
+		{Injection: &recording.Injection{ID: 1, Event: recording.InjectionNodeOff, Node: "node-1"}}}
 	for name, c := range map[string]struct {
 		disturbance
 		limits          map[string]float64

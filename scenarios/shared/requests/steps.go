@@ -69,4 +69,3 @@ func StopSteps(st *driver.Driver, s scenario.RequestSettings, quiet time.Duratio
 		{Name: StepStop, Do: func(ctx context.Context) error { return st.Traffic.Stop(ctx) }},
 	}
 }
-
