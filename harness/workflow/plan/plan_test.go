@@ -270,7 +270,7 @@ func TestSkewErrorHasLocation(t *testing.T) {
 
 func TestInvalidOverridesAreRejected(t *testing.T) {
 	t.Parallel()
-	const names = "rollout, replicas, minPodsPerReplicaSet, steps, routing, rollbackWindow, scaleDownDelaySeconds, dynamicStableScale, oldReplicaSet, ramp, quiet, rate, concurrency, work"
+	const names = "rollout, replicas, minPodsPerReplicaSet, steps, routing, rollbackWindow, scaleDownDelaySeconds, dynamicStableScale, oldReplicaSet, ramp, quiet, rate, concurrency, work, requests, proxyDelay, shutdown, preStop"
 	for name, c := range map[string]struct {
 		o    plan.Overrides
 		want string
@@ -293,9 +293,9 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 		"a value that does not fit": {plan.Overrides{ParamAssignments: []string{"minPodsPerReplicaSet=30"}},
 			`--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: a minimum of 30 pods exceeds the replicas (20), so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later`},
 		"unknown component": {plan.Overrides{Versions: []string{"argo-rollout=v1.8.2"}},
-			`--version argo-rollout=v1.8.2: unknown component "argo-rollout", did you mean "argo-rollouts"?; expected one of argo-rollouts, kubernetes, kube-controller-manager`},
+			`--version argo-rollout=v1.8.2: unknown component "argo-rollout", did you mean "argo-rollouts"?; expected one of argo-rollouts, traefik, kubernetes, kube-controller-manager`},
 		"a version on its own": {plan.Overrides{Versions: []string{"v1.8.2"}},
-			`--version v1.8.2: expected COMPONENT=VERSION or COMPONENT=DIRECTORY, where the component is one of argo-rollouts, kubernetes, kube-controller-manager`},
+			`--version v1.8.2: expected COMPONENT=VERSION or COMPONENT=DIRECTORY, where the component is one of argo-rollouts, traefik, kubernetes, kube-controller-manager`},
 		"a version without its v": {plan.Overrides{Versions: []string{"argo-rollouts=1.8.2"}},
 			`--version argo-rollouts=1.8.2: invalid version "1.8.2", did you mean "v1.8.2"?`},
 		"a directory of no release": {plan.Overrides{Versions: []string{"argo-rollouts=../fork@main"}},
@@ -630,7 +630,7 @@ func TestProviderLimitsAreCheckedWhenPlanning(t *testing.T) {
 		"sources of Kubernetes for real nodes": {drillOn("{provider: kind}", restart),
 			plan.Overrides{KubernetesVersion: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind can only run released Kubernetes versions"},
 		"istiod where there is none": {drillOn("{provider: embedded}", "{name: rollback-window, matrix: {istiod: [v1.27.0]}}"),
-			plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod is not used by scenario rollback-window on provider embedded; available components: argo-rollouts, kubernetes, kube-controller-manager"},
+			plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod is not used by scenario rollback-window on provider embedded; available components: argo-rollouts, traefik, kubernetes, kube-controller-manager"},
 		"more pods than a node takes": {drillOn("{provider: kind}", rollback),
 			plan.Overrides{ParamAssignments: []string{"replicas=48"}},
 			"replicas: the run needs up to 96 pods, but 1 node(s) of provider kind fit only 95"},

@@ -22,7 +22,11 @@ func TestRequestsAddTraefikOnlyForSimulatedPods(t *testing.T) {
 		{"rollout", "embedded"}, {"deployment", "embedded"}, {"statefulset", "embedded"}, {"rollback-window", "embedded"},
 		{"rollback-window-abort", "embedded"}, {"deployment", "kind"}, {"rollback-window", "kind"}, {"single-replica-restart", "kind"},
 	} {
-		p, err := planRequests(c.scenario, plan.Overrides{Provider: c.provider})
+		o := plan.Overrides{Provider: c.provider}
+		if c.scenario == "deployment" { // real pods cannot run its default script
+			o.ParamAssignments = []string{"script=[update]"}
+		}
+		p, err := planRequests(c.scenario, o)
 		if err != nil {
 			t.Fatalf("%v: %v", c, err)
 		}

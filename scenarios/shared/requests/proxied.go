@@ -54,9 +54,6 @@ func (p Proxied) AddTo(out *judge.Prediction, limits map[string]float64) {
 func (p Proxied) notes() []string {
 	out := []string{fmt.Sprintf("Traefik carries %d real requests per second, and Reckon answers for the pods. It assumes that %s",
 		p.RequestsPerSecond, p.describeShutdown())}
-	if difference := routers.ThroughTraefik(p.Route).Difference; difference != "" {
-		out = append(out, difference)
-	}
 	if p.CreatesWorkload {
 		out = append(out, "requests start after the first move has created the workload, so the count does not cover that move")
 	}
@@ -66,7 +63,7 @@ func (p Proxied) notes() []string {
 func (p Proxied) describeShutdown() string {
 	annotations := podAnnotations(p.Objects)
 	serving, known := podstop.ServingTime(annotations, podstop.Settings{Shutdown: podstop.Shutdown(p.Shutdown), PreStop: p.PreStop})
-	text := fmt.Sprintf("a deleted pod keeps serving for %s", judge.FormatSeconds(serving))
+	text := fmt.Sprintf("a deleted pod keeps serving for %g s", serving.Seconds())
 	if serving == 0 {
 		text = "a deleted pod stops accepting requests at once"
 	}

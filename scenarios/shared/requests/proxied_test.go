@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recordingtest"
 	"reckon.dev/reckon/harness/recording/series"
@@ -120,7 +119,6 @@ func TestNotesStateTheAssumptions(t *testing.T) {
 		"stops accepting requests at once, and finishes": {},
 		"keeps serving for 5 s, and drops": {
 			RequestSettings: scenario.RequestSettings{PreStop: new(5 * time.Second), Shutdown: driver.OnTermExit}},
-		"ingress-nginx":                      {Route: routers.NGINX},
 		"the count does not cover that move": {CreatesWorkload: true},
 	} {
 		var p judge.Prediction
