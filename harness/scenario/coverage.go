@@ -106,9 +106,8 @@ func uncomparedNote(component, version string) string {
 	name, nearest, read := component, "the nearest modelled release", true
 	switch component {
 	case ArgoRollouts:
-		var rules rollouts.ReleaseRules
-		rules, read = rollouts.RulesFor(version)
-		name, nearest = "Argo Rollouts", "the nearest release line, "+string(rules.Group)
+		_, read = rollouts.RulesFor(version)
+		name, nearest = "Argo Rollouts", rollouts.DescribeStandIn(version)
 	case Kubernetes:
 		_, read = k8sversion.FindReleaseGroup(version)
 		name = "Kubernetes"

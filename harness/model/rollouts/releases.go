@@ -27,8 +27,11 @@ type releaseLine struct {
 	group ReleaseGroup
 	// first is the oldest release. tag is the release that the rules' line numbers refer to.
 	first, tag string
-	// read lists the releases whose source was reviewed, directly or by comparison.
+	// read lists the releases whose source was reviewed, directly or by comparison, and whose
+	// differences from tag are all simulated.
 	read []string
+	// olderPatches is a predicate that says what the releases before tag are known to do, but the model does not.
+	olderPatches string
 	// change applies the differences from the previous group.
 	change func(*ReleaseRules)
 	// patches applies the differences between individual releases and tag.
@@ -38,7 +41,9 @@ type releaseLine struct {
 }
 
 var releaseLines = []releaseLine{{
-	group: Group17, tag: "v1.7.2", read: []string{"v1.7.1", "v1.7.2"}, patchedIn: []string{"v1.7.2"},
+	group: Group17, tag: "v1.7.2", read: []string{"v1.7.2"}, patchedIn: []string{"v1.7.2"},
+	olderPatches: "size a blue-green Rollout's stable ReplicaSet by its active Service, so that scaling during a post-promotion " +
+		"analysis can leave the update stuck",
 	change: func(r *ReleaseRules) {
 		r.SubsetGuard, r.WindowSkipsAnalysis, r.ScalingEventChecksAllSets = SubsetGuardNone, true, true
 		r.ScalesPreviousCanary = true
@@ -47,7 +52,7 @@ var releaseLines = []releaseLine{{
 		r.WindowSkipsAnalysis = release != "v1.7.0" && release != "v1.7.1"
 	},
 }, {
-	group: Group180, first: "v1.8.0", tag: "v1.8.2", read: []string{"v1.8.0", "v1.8.2"}, patchedIn: []string{"v1.8.1", "v1.8.2"},
+	group: Group180, first: "v1.8.0", tag: "v1.8.2", read: []string{"v1.8.2"}, patchedIn: []string{"v1.8.1", "v1.8.2"},
 	change: func(r *ReleaseRules) {
 		r.SubsetGuard, r.ScalingEventChecksAllSets, r.ScalesPreviousCanary = SubsetGuardErrorAny, false, false
 		r.WaitsForStablePods, r.CreatesReplicaSetUpFront, r.EmptyCanaryRemovesRoutes, r.IgnoresPauseWhenCompleted = true, true, true, true
@@ -100,6 +105,21 @@ func ReleasesWithChangesAfter(version string) (out []string) {
 		out = append(append(out, l.first), l.patchedIn...)
 	}
 	return out
+}
+
+// DescribeStandIn returns a phrase for the rules that RulesFor substitutes for a release that is not
+// known, such as "the nearest release line, 1.10".
+func DescribeStandIn(version string) string {
+	rules, _ := RulesFor(version)
+	line, release := releaseLines[rules.Group.index()], "v"+strings.TrimPrefix(version, "v")
+	text := "the nearest release line, " + string(line.group)
+	if semver.MajorMinor(release) == semver.MajorMinor(line.tag) {
+		text += ", whose model describes " + line.tag
+	}
+	if line.olderPatches != "" && semver.Compare(release, line.tag) < 0 {
+		text += "; older releases " + line.olderPatches
+	}
+	return text
 }
 
 // index returns the group's position in releaseLines. An unknown group maps to the newest.

@@ -29,7 +29,8 @@ func (p *Params) loadFiles(dir func(param string) string) error {
 		return err
 	}
 	p.Script.shared().UseScaledObjects(p.UserObjects(), p.Manifests)
-	return cmp.Or(p.Script.shared().CheckAutoscalers(p.UserObjects()), p.Script.shared().CheckPatchTargets(p.UserObjects(), p.Manifests))
+	return cmp.Or(p.Script.shared().LeaveAbsent(p.AbsentParams, p.UserObjects(), p.Manifests),
+		p.Script.shared().CheckAutoscalers(p.UserObjects()), p.Script.shared().CheckPatchTargets(p.UserObjects(), p.Manifests))
 }
 
 func (p *Params) loadManifests(dir func(param string) string) (err error) {

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // limitToModel returns the plan whose simulation ends where the model stops covering the script, and
@@ -40,6 +43,9 @@ func (p *Params) limitToModel(whole *runner.RolloutPlan, c *Simulation, on runne
 func (p *Params) setUpGap(plan *runner.RolloutPlan, on runner.Environment) *runner.Gap {
 	if p.UserObjects().ScaledObject() != nil {
 		return &runner.Gap{Param: "script", Reason: autoscaling.UnpredictedReason}
+	}
+	if p.UserObjects().HasAbsent() || slices.ContainsFunc(slices.Collect(maps.Values(p.Manifests)), (*userobjects.Set).HasAbsent) {
+		return &runner.Gap{Param: "script", Reason: "the model does not cover a reference to an absent object"}
 	}
 	if p.Fast {
 		return &runner.Gap{Param: scenario.FastParam, Reason: scenario.FastReason}

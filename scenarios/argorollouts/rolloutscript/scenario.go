@@ -56,6 +56,7 @@ type Params struct {
 	scenario.ProxyParams
 	scenario.OptionalRequestParams
 	scenario.ShutdownParams
+	moves.AbsentParams
 }
 
 // RequestSettings implements scenario.RequestSender.

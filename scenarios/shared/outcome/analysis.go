@@ -17,17 +17,24 @@ func (s *snapshot) badAnalyses() (names []string) {
 	return names
 }
 
-// isUpToUser reports whether the update can go on only by a user's decision, or has just got one.
-// A user's promotion removes the pause conditions and leaves status.controllerPause set.
+// isUpToUser reports whether the Rollout is in a pause that no timer ends.
 func (s *snapshot) isUpToUser() bool {
-	st := &s.workload.Status
-	return st.Abort || st.PromoteFull || (st.ControllerPause || len(st.PauseConditions) > 0) && !s.isInTimedPause()
+	return len(s.workload.Status.PauseConditions) > 0 && !s.isInTimedPause()
+}
+
+// showsDecision reports whether the update is aborted, or a user has just promoted it. A promotion
+// removes the pause conditions, and usually leaves status.controllerPause set.
+func (m *moment) showsDecision(wasUpToUser bool) bool {
+	st := &m.workload.Status
+	return st.Abort || st.PromoteFull || st.ControllerPause && len(st.PauseConditions) == 0 || wasUpToUser && !m.isUpToUser
 }
 
 // findIgnoredAnalysis finds the first promotion that follows an unsuccessful analysis of the same
-// version, with no user's decision in between.
+// version, with no user's decision in between. A pause alone is not a decision: the controller ends
+// it in the write that promotes, and only the controller writes status.stableRS.
 func (t *timeline) findIgnoredAnalysis() finding {
 	seen, ignored, hash := map[string]bool{}, false, ""
+	wasUpToUser := false
 	for i := range t.moments {
 		m := &t.moments[i]
 		if m.workload == nil {
@@ -44,7 +51,8 @@ func (t *timeline) findIgnoredAnalysis() finding {
 			ignored = ignored || !seen[name] && isSameVersion && st.StableRS != hash
 			seen[name] = true
 		}
-		ignored = ignored && !m.isUpToUser
+		ignored = ignored && !m.showsDecision(wasUpToUser)
+		wasUpToUser = m.isUpToUser
 	}
 	return finding{}
 }

@@ -83,9 +83,9 @@ func (s *Set) OfKind(kinds ...string) []*unstructured.Unstructured {
 }
 
 // Add adds an object that the manifests do not have. It does nothing if one with that kind and name
-// exists.
+// exists, or is left absent.
 func (s *Set) Add(o *unstructured.Unstructured, reason string) {
-	if s.Find(o.GetKind(), o.GetName()) == nil {
+	if s.Find(o.GetKind(), o.GetName()) == nil && !s.isAbsent(o) {
 		s.Objects = slices.Insert(s.Objects, len(s.Objects)-1, o)
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: Title(o), Applied: generated, Reason: reason})
 	}
