@@ -18,10 +18,10 @@ import (
 // runPlanFlags and gatePlanFlags are the flags that cannot be combined with --resume, because the
 // saved campaign already determines them.
 var (
-	runPlanFlags = []string{"set", "guard", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider",
+	runPlanFlags = []string{"set", "guard", "rollout", "deployment", "statefulset", "plugin", "version", "kubernetes", "provider",
 		"node-image", "repeat", "real-time", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
 		"context", "on", "namespace", "image", "shards", "cpu", "arch"}
-	gatePlanFlags = []string{"set", "guard", "rollout", "deployment", "statefulset", "version", "kubernetes", "provider",
+	gatePlanFlags = []string{"set", "guard", "rollout", "deployment", "statefulset", "plugin", "version", "kubernetes", "provider",
 		"node-image", "repeat", "real-time", "drill", "fleet", "baselines", "recorded", "search", "chaos", "faults", "budget", "seed",
 		requireCompleteFlag}
 )

@@ -59,6 +59,9 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context, expected NAMESPACE/NAME of a Rollout on that cluster, not %q",
 			o.RolloutPath))
 	}
+	if len(o.Plugins) > 0 {
+		return nil, exit.UsageError(errors.New("--plugin cannot be combined with --context: the controller on that cluster has its own plugins"))
+	}
 	o.RolloutPath, o.Versions = "", nil // both are read from the cluster later
 	o.RealTime = true
 	p, err := resolve.PlanDrill(ctx, arg, o)

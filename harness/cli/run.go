@@ -151,6 +151,8 @@ func addWorkloadFlags(cmd *cobra.Command, o *plan.Overrides) {
 		"your Deployment to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
 	cmd.Flags().StringVar(&o.StatefulSetPath, "statefulset", "",
 		"your StatefulSet to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
+	cmd.Flags().StringArrayVar(&o.Plugins, "plugin", nil,
+		"give Argo Rollouts a traffic router plugin that your Rollout uses, as NAME=PATH of its program (repeatable)")
 	cmd.Flags().StringArrayVar(&o.Versions, "version", nil,
 		"version of a component, as COMPONENT=VERSION or COMPONENT=SOURCE-DIR; VERSION may be latest, or a line such as v1.9.x")
 	cmd.Flags().StringVar(&o.KubernetesVersion, "kubernetes", "", "short for --version kubernetes=VERSION")

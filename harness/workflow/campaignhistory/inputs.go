@@ -62,6 +62,9 @@ func drillName(m *campaign.Manifest) string {
 	flag("--rollout", o.RolloutPath)
 	flag("--deployment", o.DeploymentPath)
 	flag("--statefulset", o.StatefulSetPath)
+	for _, plugin := range o.Plugins {
+		flag("--plugin", plugin)
+	}
 	for _, assignment := range o.ParamAssignments {
 		if key, value, _ := strings.Cut(assignment, "="); !slices.Contains(versionParams, key) || !semver.IsValid(value) {
 			flag("--set", assignment)

@@ -37,6 +37,17 @@ func assignedParams(o plan.Overrides) (map[string]any, error) {
 	return params, nil
 }
 
+// relativePaths returns the paths relative to dir, with the same keys.
+func relativePaths(dir string, paths map[string]string) (out map[string]string, err error) {
+	out = map[string]string{}
+	for key, path := range paths {
+		if out[key], err = search.RelativePath(dir, path); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
 // marshalDrill returns a drill, to be saved in dir, that runs the script without a fault, and with
 // the fault of a failed case.
 func marshalDrill(m *campaign.Manifest, failed chaos.Case, summary, dir string) ([]byte, error) {
@@ -77,6 +88,11 @@ func marshalDrill(m *campaign.Manifest, failed chaos.Case, summary, dir string) 
 	withFault := entry
 	withFault.Label, withFault.Params = failed.Fault, disturbed
 	spec["scenarios"] = []drills.Scenario{entry, withFault}
+	if len(base.PluginPaths) > 0 {
+		if spec["plugins"], err = relativePaths(dir, base.PluginPaths); err != nil {
+			return nil, err
+		}
+	}
 	if m.Overrides.RealTime {
 		spec["realTime"] = true
 	}

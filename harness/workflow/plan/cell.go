@@ -169,7 +169,7 @@ func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictya
 	if len(labels) > 0 {
 		cell.Name += "[" + strings.Join(labels, ",") + "]"
 	}
-	if err := finalizeCell(&cell, s, params, node, from, w.RealTime || d.Spec.RealTime); err != nil {
+	if err := w.finalizeCell(&cell, s, params, node, from, w.RealTime || d.Spec.RealTime); err != nil {
 		return cell, err
 	}
 	return cell, cell.checkServiceGuards()

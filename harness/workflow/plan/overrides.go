@@ -48,6 +48,8 @@ type Overrides struct {
 	FailOn judge.FailOn `json:"failOn,omitempty"`
 	// RealTime keeps the durations of a user's manifest, which are otherwise shortened.
 	RealTime bool `json:"realTime,omitempty"`
+	// Plugins supplies traffic router plugins. Each entry is "name=path".
+	Plugins []string `json:"plugins,omitempty"`
 	// DefaultKubernetes replaces the built-in default version, which applies where neither the
 	// drill nor a flag names one. A resumed campaign sets it to the version that it began with.
 	DefaultKubernetes string `json:"-"`
@@ -62,13 +64,14 @@ type parsedOverrides struct {
 	set      map[string]*strictyaml.Document
 	versions map[string]versionOverride
 	limits   map[string]float64
+	plugins  suppliedPlugins
 }
 
 // versionOverride is a version and the flag that set it.
 type versionOverride struct{ version, flag string }
 
 func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
-	w := parsedOverrides{o, map[string]*strictyaml.Document{}, map[string]versionOverride{}, map[string]float64{}}
+	w := parsedOverrides{o, map[string]*strictyaml.Document{}, map[string]versionOverride{}, map[string]float64{}, nil}
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {
 		return w, fmt.Errorf("--provider: %w", err)
@@ -84,6 +87,9 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	}
 	if o.Repetitions < 0 || o.Repetitions > 1000 {
 		return w, fmt.Errorf("--repeat: invalid number of repetitions %d, expected 1 to 1000", o.Repetitions)
+	}
+	if w.plugins, err = parsePlugins(d, o.Plugins, w.capabilities(d)); err != nil {
+		return w, err
 	}
 	var params, components, guards []string
 	for _, sc := range d.Spec.Scenarios {

@@ -17,7 +17,9 @@ import (
 
 // finalizeCell validates the parameters, shortens their times unless realTime is set, stores them in
 // the cell and estimates the run's duration.
-func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from paramOrigins, realTime bool) error {
+func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from paramOrigins,
+	realTime bool) error {
+	w.plugins.offerTo(params)
 	on := cluster.CapabilitiesOf(cell.Provider)
 	if err := prepareRequests(params, on, from); err != nil {
 		return locateError(err, s, node, from)
@@ -25,6 +27,7 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 	if err := loadParamFiles(s, params, from); err != nil {
 		return locateError(err, s, node, from)
 	}
+	cell.PluginPaths = w.plugins.keepUsed(params)
 	if err := applyUpgradeVersions(cell, s, params); err != nil {
 		return locateError(err, s, node, from)
 	}

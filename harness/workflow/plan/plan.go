@@ -60,6 +60,9 @@ func newPlan(d *drills.Drill, o Overrides, skip func(drills.Scenario, error)) (*
 		}
 		p.Cells = append(p.Cells, cells...)
 	}
+	if err := overrides.plugins.checkUsed(p.Cells); err != nil {
+		return nil, err
+	}
 	p.numberDuplicates()
 	return p, nil
 }

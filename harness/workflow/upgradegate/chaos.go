@@ -21,7 +21,7 @@ func (f *Gate) planSweeps(ctx context.Context) ([]campaign.Manifest, error) {
 		Overrides: plan.Overrides{KubernetesVersion: f.KubernetesVersion, Parallel: f.Parallel, Resolver: f.Resolver}}
 	switch f.Component {
 	case scenario.ArgoRollouts:
-		o.RolloutPath = f.RolloutPath
+		o.RolloutPath, o.Plugins = f.RolloutPath, f.Plugins
 	case scenario.Kubernetes, scenario.ControllerManager:
 		o.DefaultScenario, o.DeploymentPath, o.StatefulSetPath = "deployment", f.DeploymentPath, f.StatefulSetPath
 	default:

@@ -225,7 +225,7 @@ func (f *Gate) addSearchCells(ctx context.Context, p GatePlan) error {
 		return fmt.Errorf("--search needs a positive number of scripts, and works only for %s", scenario.ArgoRollouts)
 	}
 	o := plan.Overrides{RolloutPath: f.RolloutPath, KubernetesVersion: f.KubernetesVersion, Repetitions: f.Repetitions,
-		RealTime: f.RealTime, Resolver: f.Resolver}
+		RealTime: f.RealTime, Plugins: f.Plugins, Resolver: f.Resolver}
 	s, err := search.New(ctx, &search.Options{Overrides: o, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
 		MaxMoves: gateSearchMoves, MaxFaults: f.MaxSearchedScripts})
 	if err != nil {
