@@ -8,6 +8,10 @@ type RoutingResult struct {
 	Destinations []DestinationResult `json:"destinations,omitempty"`
 	// Notes state what the recording is missing, and what was used in its place.
 	Notes []string `json:"notes,omitempty"`
+	// PredictedLoss is set in runs with real requests through Traefik, and in runs with a Warning.
+	PredictedLoss *PredictedLoss `json:"predictedLoss,omitempty"`
+	// Warning describes requests that fail only if pods stop before the proxy has caught up.
+	Warning string `json:"warning,omitempty"`
 }
 
 // DestinationResult holds the worst values of one Service, or of one subset of a Service.

@@ -184,6 +184,9 @@ func pageNotes(v judge.Verdict) []string {
 	if HasScriptedReadiness(v) {
 		out = append(out, scriptedReadinessNote)
 	}
+	for _, r := range lossRemarks(v) {
+		out = append(out, r.label+": "+r.text)
+	}
 	out = append(out, notesOf(v)...)
 	for _, g := range v.Guards {
 		for _, note := range g.Notes {

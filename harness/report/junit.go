@@ -164,6 +164,9 @@ func (s *junitSuite) properties(v judge.Verdict) {
 	}
 	put("provider", v.Cluster.Provider)
 	put("fidelity", v.Cluster.Fidelity)
+	for _, r := range lossRemarks(v) {
+		put("note", r.label+": "+r.text)
+	}
 	for _, n := range notesOf(v) {
 		put("note", n)
 	}

@@ -15,9 +15,9 @@ func IsSidecar(c corev1.Container) bool {
 	return slices.ContainsFunc(sidecarNames, func(name string) bool { return strings.Contains(c.Name, name) })
 }
 
-// servingContainer returns the index of the container that most likely serves requests: the first
+// ServingContainer returns the index of the container that most likely serves requests: the first
 // with a port or a readiness probe, or else the first. It skips sidecars if it can.
-func servingContainer(pod corev1.PodSpec) int {
+func ServingContainer(pod corev1.PodSpec) int {
 	if i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool {
 		return !IsSidecar(c) && (len(c.Ports) > 0 || c.ReadinessProbe != nil)
 	}); i >= 0 {

@@ -51,7 +51,7 @@ func PreStop(pod *corev1.PodSpec) (d time.Duration, known bool) {
 	if len(pod.Containers) == 0 {
 		return 0, true
 	}
-	c, grace := pod.Containers[servingContainer(*pod)], max(0, GracePeriod(pod))
+	c, grace := pod.Containers[ServingContainer(*pod)], max(0, GracePeriod(pod))
 	if sleep := Sleep(c); sleep < grace {
 		return sleep, OnlySleeps(c)
 	}

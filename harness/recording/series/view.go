@@ -31,7 +31,8 @@ type ObjectView struct {
 		NodeName string `json:"nodeName"`
 		Template struct {
 			Metadata struct {
-				Labels map[string]string `json:"labels"`
+				Labels      map[string]string `json:"labels"`
+				Annotations map[string]string `json:"annotations"`
 			} `json:"metadata"`
 		} `json:"template"`
 		// Fields of a StatefulSet.
@@ -123,7 +124,7 @@ type ObjectView struct {
 	// Fields of an EndpointSlice. A nil Ready means true.
 	Endpoints []struct {
 		TargetRef  struct{ Name string }
-		Conditions struct{ Ready *bool }
+		Conditions struct{ Ready, Serving *bool }
 	} `json:"endpoints"`
 	// Fields of an Event.
 	Reason         string `json:"reason"`
