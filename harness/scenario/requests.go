@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -94,14 +93,6 @@ func NewRequestSettings(proxy ProxyParams, load RequestParams, stop ShutdownPara
 	return RequestSettings{UsesTraefik: proxy.Requests, RequestsPerSecond: load.RequestsPerSecond, Concurrency: load.Concurrency,
 		WorkPerRequest: load.WorkPerRequest.AsTimeDuration(), Shutdown: cmp.Or(stop.Shutdown, driver.OnTermDrain),
 		PreStop: (*time.Duration)(stop.PreStop), ProxyDelay: (*time.Duration)(proxy.ProxyDelay)}
-}
-
-// TraefikDelay returns the longest time for which Traefik holds back a change.
-func (r RequestSettings) TraefikDelay() time.Duration {
-	if r.ProxyDelay != nil {
-		return *r.ProxyDelay
-	}
-	return routers.ThroughTraefik(routers.Traefik).Delay
 }
 
 // Check rejects settings with which a run could not count failed requests.

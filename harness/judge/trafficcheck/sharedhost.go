@@ -24,8 +24,8 @@ type SharedHost struct {
 const (
 	// stallLatency is the waiting time that shows a stall of the proxy. It takes a few milliseconds otherwise.
 	stallLatency = 100 * time.Millisecond
-	// burstReach is how far apart a delayed request and one that its burst displaces can have been sent.
-	burstReach = time.Second
+	// stallReach is how far from a delayed request the stall can affect others.
+	stallReach = time.Second
 )
 
 // LatencyDoubt returns the Guard.InconclusiveReason of the latency guard with a limit in milliseconds.
@@ -80,13 +80,15 @@ func (h SharedHost) hasFailureOfScript(set *series.Set) bool {
 }
 
 func (h SharedHost) isCausedByHost(set *series.Set, sent series.Interval, cause recording.Cause) bool {
-	switch cause {
-	case recording.CauseClientLimit:
+	around := series.Interval{From: sent.From - stallReach, To: sent.To + stallReach}
+	near := series.SumBins(set.OverlappingBins(h.Client, around))
+	hasLostNode := slices.ContainsFunc(set.NodeOutages(), func(o series.NodeOutage) bool { return o.Begin <= around.To })
+	switch {
+	case cause == recording.CauseClientLimit:
 		return true
-	case recording.CauseTimedOut:
-		return !slices.ContainsFunc(set.NodeOutages(), func(o series.NodeOutage) bool { return o.Begin <= sent.To+burstReach })
-	case recording.CauseOverloaded: // after a stall, the proxy forwards the waiting requests all at once
-		near := series.SumBins(set.OverlappingBins(h.Client, series.Interval{From: sent.From - burstReach, To: sent.To + burstReach}))
+	case near.Failed(recording.CauseTimedOut) > 0 && !hasLostNode: // such a stall also delays the proxy's updates
+		return true
+	case cause == recording.CauseOverloaded: // after a stall, the proxy forwards the waiting requests all at once
 		slowest, _ := near.Latency.Quantile(1)
 		return time.Duration(slowest.LowMicroseconds)*time.Microsecond > h.WorkPerRequest+stallLatency
 	}

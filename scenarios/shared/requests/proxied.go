@@ -43,6 +43,7 @@ func (p Proxied) AddTo(out *judge.Prediction, limits map[string]float64) {
 	errors, latency := Add(out, Options{Window: window, Limits: limits, Weights: p.Weights,
 		Measure: trafficcheck.Measure{Title: "requests", Client: driver.HTTPClient, Versions: p.Versions, Periods: periods}})
 	errors.Basis = []string{"the responses of Traefik to a client that does not retry"}
+	errors.Unit, latency.Unit = "%", "ms" // for an inconclusive result, which reads no series
 	host := trafficcheck.SharedHost{Client: driver.HTTPClient, Window: window, WorkPerRequest: p.WorkPerRequest}
 	errors.InconclusiveReason, latency.InconclusiveReason = host.ErrorsDoubt(errors.Limit), host.LatencyDoubt(latency.Limit)
 	out.CountRequests = func(set *series.Set) *judge.RequestCount {

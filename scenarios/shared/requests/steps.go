@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -63,7 +64,7 @@ func StopSteps(st *driver.Driver, s scenario.RequestSettings, quiet time.Duratio
 	if !s.UsesTraefik {
 		return nil
 	}
-	remaining := max(0, s.TraefikDelay()+scenario.RequestTimeout-quiet)
+	remaining := max(0, routers.Of(routers.Traefik).Delay+scenario.RequestTimeout-quiet)
 	return []driver.Step{
 		{Name: stepCatchUp, Do: func(ctx context.Context) error { return st.Sleep(ctx, remaining) }},
 		{Name: StepStop, Do: func(ctx context.Context) error { return st.Traffic.Stop(ctx) }},

@@ -3,6 +3,9 @@ package timescale
 import (
 	"time"
 
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
 )
 
@@ -21,7 +24,11 @@ func MinForProxy(kind Kind, s scenario.RequestSettings) time.Duration {
 	if !s.UsesTraefik && s.ProxyDelay == nil {
 		return 0
 	}
-	delay := (s.TraefikDelay() + time.Second - 1).Truncate(time.Second)
+	delay := ptr.Deref(s.ProxyDelay, 0)
+	if s.UsesTraefik { // ProxyDelay changes only the prediction
+		delay = max(delay, routers.Of(routers.Traefik).Delay)
+	}
+	delay = (delay + time.Second - 1).Truncate(time.Second)
 	if kind == ScaleDownDelay {
 		return delay + scaleDownMargin
 	}
