@@ -52,6 +52,9 @@ func (l socksListener) Accept() (net.Conn, error) {
 	return &socksConn{conn, request[4:8]}, nil
 }
 
+// The addresses of the ready pods in testdata/routes.yaml.
+const stable, canary = "240.0.0.1", "240.0.0.2"
+
 // testProxy is a proxy in front of pods that respond with their address.
 type testProxy struct {
 	*Proxy
@@ -60,7 +63,7 @@ type testProxy struct {
 	failures chan error
 }
 
-func startTestProxy(t *testing.T, binary string, objects []*unstructured.Unstructured) (*testProxy, error) {
+func startTestProxy(t *testing.T, binary string, objects []*unstructured.Unstructured, options ...func(*Config)) (*testProxy, error) {
 	t.Helper()
 	pods := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, r.Context().Value(http.LocalAddrContextKey))
@@ -93,6 +96,9 @@ func startTestProxy(t *testing.T, binary string, objects []*unstructured.Unstruc
 		}
 	}
 	c.Client = p.cluster
+	for _, apply := range options {
+		apply(&c)
+	}
 	t.Cleanup(func() {
 		defer release()
 		defer c.Supervisor.Close(context.Background())
@@ -144,7 +150,6 @@ func (p *testProxy) responses(n int) map[string]int {
 func TestARouteToAnotherHostCausesNoConnection(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
-	const stable, canary = "240.0.0.1", "240.0.0.2"
 	for kind, strategy := range strategies {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
@@ -184,6 +189,41 @@ func TestARouteToAnotherHostCausesNoConnection(t *testing.T) {
 				return connections.Load() > 0
 			})
 		})
+	}
+}
+
+func TestTheTableOfRoutersMatchesTraefik(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
+	t.Parallel()
+	for name, row := range map[string]routers.Router{
+		"NGINX": routers.ThroughTraefik(routers.NGINX), "HTTPRoute": routers.ThroughTraefik(routers.GatewayAPI),
+		"TraefikService": routers.ThroughTraefik(routers.Traefik), "dropped": routers.ThroughTraefik(routers.Traefik).WithoutEmptyServices(),
+	} {
+		for empty, slice := range []string{"stable-1", "canary-1"} {
+			t.Run(name+"/"+slice, func(t *testing.T) {
+				t.Parallel()
+				objects := append(routesTo(t, "other.example", "4711", 20), rollout(t, strategies[row.Kind]))
+				delete(find(objects, kindEndpointSlice, slice).Object, "endpoints")
+				p, err := startTestProxy(t, filepath.Join(tier.BinariesDir(t), "traefik"), objects,
+					func(c *Config) { c.DropsEmptyServices = name == "dropped" })
+				if err != nil {
+					t.Fatal(err)
+				}
+				backends := []routers.Backend{{Percent: 80}, {Percent: 20, IsCanary: true}}
+				backends[empty].IsEmpty = true
+				row.Distribute(backends)
+				got := p.responses(100)
+				if failed, want := 100-got[stable]-got[canary], int(backends[empty].Percent); failed < want-1 || failed > want+1 {
+					t.Errorf("%d of 100 requests failed, but the table predicts %d: %v", failed, want, got)
+				}
+				if name == "dropped" { // the failures above must not be those of a proxy that has not loaded its routes yet
+					p.update(routesTo(t, "other.example", "4711", 20)...)
+					await.Until(t, "the route appears", func() bool { return p.responses(1)[stable] > 0 })
+					p.update(objects...)
+					await.Until(t, "the route disappears", func() bool { return p.responses(10)["404 page not found\n"] == 10 })
+				}
+			})
+		}
 	}
 }
 

@@ -59,7 +59,7 @@ func TestViewServesListsAndWatches(t *testing.T) {
 	if _, err := client.UpdateStatus(ctx, s, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if s = want(watch.Modified, "deleted"); s.Spec.ExternalName != "" || len(s.Status.Conditions) != 1 {
+	if s := want(watch.Modified, "deleted"); s.Spec.ExternalName != "" || len(s.Status.Conditions) != 1 {
 		t.Errorf("a status update must change the status, and nothing else: %v", s)
 	}
 }
