@@ -66,6 +66,9 @@ type Guard struct {
 	Series   string
 	// Limit is the highest safe value.
 	Limit float64
+	// Allowance optionally names a series whose value is added to Limit at each moment. The result then
+	// has the limit of its worst moment.
+	Allowance string
 	// PredictedWorst is the worst value that the model predicts, or nil if it predicts none.
 	PredictedWorst *float64
 	// PredictedState optionally holds the predicted values of other series at the worst moment, for Impact.
@@ -124,6 +127,8 @@ type Prediction struct {
 	ComputeExtraSeries func(set *series.Set) []*series.Series
 	// MeasureReconvergence optionally returns the time to reconverge after each move.
 	MeasureReconvergence func(set *series.Set) []Reconvergence
+	// MeasureNodeLosses optionally returns what each lost node or zone did to the workload.
+	MeasureNodeLosses func(set *series.Set) []NodeLoss
 	// MeasureWeightDelays optionally returns how long each weight took to reach the proxies.
 	MeasureWeightDelays func(set *series.Set) []WeightDelay
 	// Summarize optionally describes a run in the scenario's own words.

@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"math"
+	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -23,6 +24,51 @@ func GuardLimit(limits map[string]float64, id string, fallback float64) float64 
 		return limit
 	}
 	return fallback
+}
+
+// states returns the values of the guard's series, each followed by that of its allowance if it has one.
+func (g Guard) states(set *series.Set, in series.Interval) ([]series.JointState, error) {
+	if g.Allowance == "" {
+		return set.Join(in, g.Series)
+	}
+	return set.Join(in, g.Series, g.Allowance)
+}
+
+func (g Guard) limitIn(st series.JointState) float64 {
+	if g.Allowance == "" {
+		return g.Limit
+	}
+	return g.Limit + st.Points[1].Value.Num
+}
+
+func (g Guard) isExceededIn(st series.JointState) bool {
+	return Exceeds(st.Points[0].Value.Num, g.limitIn(st))
+}
+
+// above returns the points that exceed the limit.
+func (g Guard) above(states []series.JointState) (out []series.Point) {
+	for _, st := range states {
+		if g.isExceededIn(st) {
+			out = append(out, st.Points[0])
+		}
+	}
+	return out
+}
+
+// worstOf returns the first state with the highest value, among those above the limit if there are any,
+// and the total time above the limit.
+func (g Guard) worstOf(states []series.JointState) (worst series.JointState, above time.Duration) {
+	worst = states[0]
+	for _, st := range states {
+		isExceeded, wasExceeded := g.isExceededIn(st), g.isExceededIn(worst)
+		if isExceeded && !wasExceeded || isExceeded == wasExceeded && st.Points[0].Value.Num > worst.Points[0].Value.Num {
+			worst = st
+		}
+		if isExceeded {
+			above += st.Until - st.Since
+		}
+	}
+	return worst, above
 }
 
 // IDs of the guards on a client's requests.

@@ -18,8 +18,8 @@ func TestLimitsTolerateRounding(t *testing.T) {
 	} {
 		predicted := Guard{Limit: c.limit, PredictedWorst: &c.value}.IsPredictedUnsafe()
 		states := []series.JointState{{Until: time.Second, Points: []series.Point{{Value: series.Number(c.value)}}}}
-		_, timeAbove := worstOf(states, c.limit)
-		if predicted != c.exceeds || (timeAbove > 0) != c.exceeds || (len(above(states, c.limit)) > 0) != c.exceeds {
+		_, timeAbove := Guard{Limit: c.limit}.worstOf(states)
+		if predicted != c.exceeds || (timeAbove > 0) != c.exceeds || (len(Guard{Limit: c.limit}.above(states)) > 0) != c.exceeds {
 			t.Errorf("%v with the limit %v: predicted unsafe: %t, above it for %s; want exceeded: %t",
 				c.value, c.limit, predicted, timeAbove, c.exceeds)
 		}

@@ -56,6 +56,8 @@ type Verdict struct {
 	WeightDelays []WeightDelay `json:"weightDelays,omitempty"`
 	// Faults lists the faults that the script injected.
 	Faults []FaultResult `json:"faults,omitempty"`
+	// NodeLosses describes those faults that switched off nodes with ready pods.
+	NodeLosses []NodeLoss `json:"nodeLosses,omitempty"`
 	// StoppedDeliberately reports that the outcome is invalid only because the run was stopped deliberately.
 	StoppedDeliberately bool `json:"stopped,omitempty"`
 	// Disagreements lists when and why traffic weights and responses did not match.
@@ -187,6 +189,9 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 	}
 	if p.MeasureReconvergence != nil {
 		v.Reconvergence = p.MeasureReconvergence(set)
+	}
+	if p.MeasureNodeLosses != nil {
+		v.NodeLosses = p.MeasureNodeLosses(set)
 	}
 	if p.MeasureWeightDelays != nil {
 		v.WeightDelays = p.MeasureWeightDelays(set)
@@ -332,7 +337,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		r.Status, r.Why = Inconclusive, early.Reason
 		return r, nil
 	}
-	states, err := set.Join(in, g.Series)
+	states, err := g.states(set, in)
 	if err != nil {
 		return r, err
 	}
@@ -340,21 +345,22 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		r.Status, r.Why = Inconclusive, fmt.Sprintf("no sample of %s in the checked period", g.Series)
 		return r, nil
 	}
-	worst, tooLong := worstOf(states, g.Limit)
+	worst, tooLong := g.worstOf(states)
+	r.Limit = g.limitIn(worst)
 	value := worst.Points[0].Value.Num
 	r.Worst, r.SecondsAboveLimit, r.Samples = &value, RoundSeconds(tooLong), len(states)
-	r.AtSec, r.Objects = roundPtr(&worst.Since), distinctRefs(worst.Points)
-	if !Exceeds(value, g.Limit) {
+	r.AtSec, r.Objects = roundPtr(&worst.Since), distinctRefs(worst.Points[:1])
+	if !g.isExceededIn(worst) {
 		f := CheckGaps(set, in, false, Finding{Status: StatusHeld}, g.Series)
 		r.Status, r.Why = f.Status, f.Reason
 		return r, nil
 	}
 	r.Status = StatusBroken
-	r.Why = fmt.Sprintf("%s reached %s; the limit is %s", cmp.Or(g.Title, g.Series), FormatValue(value, r.Unit), FormatValue(g.Limit, r.Unit))
+	r.Why = fmt.Sprintf("%s reached %s; the limit is %s", cmp.Or(g.Title, g.Series), FormatValue(value, r.Unit), FormatValue(r.Limit, r.Unit))
 	if r.Unit == UnitYesNo {
 		r.Why = r.Name() + " occurred, which is not allowed"
 	}
-	if _, gap := firstCertain(set, s, in, above(states, g.Limit)); gap != nil {
+	if _, gap := firstCertain(set, s, in, g.above(states)); gap != nil {
 		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so it is unknown whether the limit was exceeded", DescribeGap(*gap))
 		return r, nil
 	}
@@ -369,31 +375,6 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		r.Notes = append(r.Notes, DescribeGap(gap)+", so the time above the limit may be off by that long")
 	}
 	return r, nil
-}
-
-// above returns the points that exceed the limit.
-func above(states []series.JointState, limit float64) []series.Point {
-	var out []series.Point
-	for _, st := range states {
-		if p := st.Points[0]; Exceeds(p.Value.Num, limit) {
-			out = append(out, p)
-		}
-	}
-	return out
-}
-
-// worstOf returns the first state with the highest value and the total time above the limit.
-func worstOf(states []series.JointState, limit float64) (worst series.JointState, above time.Duration) {
-	for i, st := range states {
-		value := st.Points[0].Value.Num
-		if i == 0 || value > worst.Points[0].Value.Num {
-			worst = st
-		}
-		if Exceeds(value, limit) {
-			above += st.Until - st.Since
-		}
-	}
-	return worst, above
 }
 
 func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }

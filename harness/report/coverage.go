@@ -37,5 +37,7 @@ func skippedGuardNotes(v judge.Verdict) []string {
 	})
 }
 
-// notesOf returns the notes of a verdict, after those on its skipped guards.
-func notesOf(v judge.Verdict) []string { return slices.Concat(skippedGuardNotes(v), v.Notes) }
+// notesOf returns the notes of a verdict, after those on its lost nodes and skipped guards.
+func notesOf(v judge.Verdict) []string {
+	return slices.Concat(nodeLossNotes(v), skippedGuardNotes(v), v.Notes)
+}

@@ -71,6 +71,9 @@ func HeadlineOf(v judge.Verdict) Headline {
 	if !v.StoppedDeliberately {
 		text = cmp.Or(v.Summary.Sentence, text)
 	}
+	if word == WordSafe {
+		text += nodeLossClause(v) + unconfirmedClause(v)
+	}
 	if r := v.Requests; r != nil {
 		text = fmt.Sprintf("%s of %s requests failed; %s", groupThousands(r.Failed), groupThousands(r.Sent), text)
 	}

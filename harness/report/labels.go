@@ -78,7 +78,7 @@ func claimWord(c judge.ClaimResult, gate judge.Gate) string {
 func guardWord(g judge.GuardResult) string {
 	known := g.PredictedWorst != nil && g.Worst != nil
 	switch {
-	case g.Status == judge.StatusHeld && known && judge.Exceeds(*g.PredictedWorst, g.Limit):
+	case heldUnexpectedly(g):
 		return labelOK + " (predicted unsafe)"
 	case g.Status == judge.StatusHeld:
 		return labelOK
@@ -147,12 +147,14 @@ func isSurprising(v judge.Verdict) bool {
 	return h.Mispredicted || h.Word == WordUnsafe && !v.StoppedDeliberately && slices.ContainsFunc(v.Guards, brokeUnexpectedly)
 }
 
-// caveat returns the sentence that must directly follow a run's headline: the wrong prediction, or
-// the reason why the run is incomplete. It returns "" if there is none.
+// caveat returns the sentence that must directly follow a run's headline: the wrong or unconfirmed
+// prediction, or the reason why the run is incomplete. It returns "" if there is none.
 func caveat(v judge.Verdict) string {
 	switch {
 	case isSurprising(v):
 		return PredictionSentence(v)
+	case IsSafeAgainstPrediction(v):
+		return unconfirmedCaveat
 	case v.StoppedDeliberately:
 		return "The run was " + firstReason(v.Reasons[:min(1, len(v.Reasons))]) + "."
 	case v.Outcome != judge.OutcomeInconclusive:

@@ -12,7 +12,7 @@ import (
 // worstRun returns the verdict that needs the most attention. vs must not be empty.
 func worstRun(vs []judge.Verdict) judge.Verdict {
 	rank := func(v judge.Verdict) int {
-		if isSurprising(v) {
+		if isSurprising(v) || IsSafeAgainstPrediction(v) {
 			return 2 * HeadlineOf(v).Rank()
 		}
 		return 2*HeadlineOf(v).Rank() + 1
@@ -38,6 +38,9 @@ func FormatRunTotals(vs []judge.Verdict) string {
 	}
 	if n := lists.Count(vs, isSurprising); n > 0 {
 		return fmt.Sprintf("%s; %d exceeded a limit that was predicted to hold", text, n)
+	}
+	if n := lists.Count(vs, IsSafeAgainstPrediction); n > 0 {
+		return fmt.Sprintf("%s; %d safe although predicted to be unsafe", text, n)
 	}
 	if n := lists.Count(vs, func(v judge.Verdict) bool { return v.Coverage != nil }); n > 0 {
 		return fmt.Sprintf("%s; %d not predicted, or only in part", text, n)

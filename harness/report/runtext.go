@@ -44,9 +44,10 @@ func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 	return t.err
 }
 
-// needsAttention reports whether the run did not pass, or has a broken claim or guard.
+// needsAttention reports whether the run did not pass, has a broken claim or guard, or was
+// predicted to be unsafe.
 func needsAttention(v judge.Verdict) bool {
-	return v.Outcome != judge.Pass || tallyGuards(v).broken+tallyClaims(v).broken > 0
+	return v.Outcome != judge.Pass || tallyGuards(v).broken+tallyClaims(v).broken > 0 || IsSafeAgainstPrediction(v)
 }
 
 // runList writes one row per run.

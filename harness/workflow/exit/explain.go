@@ -58,11 +58,14 @@ func (s Summary) FailOnHint() string {
 func (s Summary) passReason() string {
 	unsafe, mispredicted := s.count(isUnsafe), s.count(isMispredicted)
 	uncovered := s.count(func(v judge.Verdict) bool { return v.Coverage != nil })
+	unconfirmed := s.count(report.IsSafeAgainstPrediction)
 	switch {
 	case unsafe > 0:
 		return exceeded + s.inRuns(unsafe) + ", but by default that does not fail a run"
 	case mispredicted > 0:
 		return unexpected + s.inRuns(mispredicted) + ", but this run is set to ignore wrong predictions"
+	case unconfirmed > 0:
+		return "no safety limit was exceeded, although one was predicted to be" + s.inRuns(unconfirmed) + "; only an observed violation fails a run"
 	case uncovered > 0:
 		return "no safety limit was exceeded; the prediction was incomplete or absent" + s.inRuns(uncovered)
 	case s.count(func(v judge.Verdict) bool { return len(v.Guards) > 0 }) == 0:

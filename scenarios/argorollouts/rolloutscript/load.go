@@ -39,6 +39,7 @@ const (
 func guardDescriptions() map[string]string {
 	out := runner.DefaultGuardDescriptions()
 	out[podUsageGuardID] = usageDescription
+	out[routing.GuardUnreplacedPods] = routing.UnreplacedPodsDescription
 	out[routing.GuardNoHealthyUpstream] = routing.NoHealthyUpstreamDescription
 	return out
 }

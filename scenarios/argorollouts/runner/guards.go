@@ -126,6 +126,9 @@ func (p *RolloutPlan) AddTrafficGuards(out *judge.Prediction, limits map[string]
 		o.EntryService = p.names().stable
 	}
 	routing.AddGuards(out, o)
+	if p.SharedMoves.LosesNodes() {
+		routing.AddNodeLoss(out, o)
+	}
 }
 
 // serviceNames returns the sorted names of the Services that a run creates.
