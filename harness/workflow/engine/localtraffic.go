@@ -17,7 +17,6 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/infra/clientset"
-	"reckon.dev/reckon/harness/infra/traffic/delay"
 	"reckon.dev/reckon/harness/infra/traffic/echo"
 	"reckon.dev/reckon/harness/infra/traffic/load"
 	"reckon.dev/reckon/harness/infra/traffic/simpods"
@@ -54,7 +53,6 @@ type localSender struct {
 
 	// Start sets the remaining fields.
 	pods   *simpods.Server
-	entry  localEntry
 	reader *trafficReader
 	// stopLoad stops sending. The reader is done once the open requests have ended.
 	stopLoad func()
@@ -84,13 +82,16 @@ func (s *localSender) Start(ctx context.Context, cfg driver.TrafficConfig) error
 	if err != nil {
 		return err
 	}
-	if s.entry, err = s.startProxy(ctx, cfg, s.pods); err != nil {
+	entry, err := s.startProxy(ctx, cfg, s.pods)
+	if err != nil {
 		return err
 	}
-	requests := load.Config{ClientName: cfg.Client, Transport: load.TransportHTTP, Target: s.entry.URL,
+	requests := load.Config{ClientName: cfg.Client, Transport: load.TransportHTTP, Target: entry.URL,
 		RequestsPerSecond: float64(cfg.RequestsPerSecond), Timeout: cfg.Timeout, KeepAlive: true, ReportByPod: cfg.OnRequests != nil,
-		MaxInFlight: max(load.DefaultMaxInFlight, int(2*float64(cfg.RequestsPerSecond)*cfg.Timeout.Seconds())), ReportInterval: load.DefaultReportInterval}
-	wait := routeWait{pods: s.pods, settleTime: s.entry.settleTime(),
+		ReportInterval: load.DefaultReportInterval}
+	// Every request may hang until its timeout, on a lost node.
+	requests.MaxInFlight = max(load.DefaultMaxInFlight, int(2*requests.RequestsPerSecond*cfg.Timeout.Seconds()))
+	wait := routeWait{pods: s.pods, settleTime: entry.settleTime(),
 		probe: func(ctx context.Context) (string, recording.Failure) { return load.Probe(ctx, requests) }}
 	if err := wait.run(ctx); err != nil {
 		return err
@@ -114,14 +115,11 @@ func (s *localSender) send(requests load.Config) {
 	}
 }
 
-// Stop keeps sending until the proxy has applied the script's last change, which may still lose requests.
-// It then waits until all requests are recorded.
+// Stop stops sending and waits until all requests are recorded. The script must first give the proxy time
+// to apply its last change, as requests.StopSteps does.
 func (s *localSender) Stop(ctx context.Context) error {
 	if s.reader == nil {
 		return errors.New("the traffic client is not running")
-	}
-	if delay.Sleep(ctx, s.entry.settleTime()) != nil {
-		return context.Cause(ctx)
 	}
 	s.stopLoad()
 	return s.reader.waitDone(ctx)
