@@ -2,6 +2,7 @@ package recording
 
 // Values of Object.Resource.
 const (
+	ResourceNodes            = "nodes"
 	ResourcePods             = "pods"
 	ResourceServices         = "services"
 	ResourceReplicaSets      = "replicasets.apps"

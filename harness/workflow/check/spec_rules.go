@@ -73,6 +73,7 @@ func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (ou
 	if broken := rolloutvalidation.Affecting(version, rolloutvalidation.ValidateReferences(f, ro)); len(broken) > 0 {
 		out = append(out, w.referenceFinding(ro, broken))
 	}
+	out = append(out, w.checkLostLabel(f, ro)...)
 	return slices.Concat(out, w.traefikGroupFindings(f, ro), w.conditionFindings(f, ro)), false
 }
 

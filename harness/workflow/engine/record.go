@@ -25,6 +25,7 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // workloadResources lists the API resources that the recorder watches in every run.
@@ -63,6 +64,9 @@ func (r *run) resources() []recorder.Resource {
 		if !slices.ContainsFunc(out, func(have recorder.Resource) bool { return have.GVR.GroupResource() == route.GroupResource() }) {
 			out = append(out, recorder.Resource{GVR: route.GroupVersionResource, Namespace: r.recordedNamespace()})
 		}
+	}
+	if slices.ContainsFunc(userobjects.SetsOf(r.params), (*userobjects.Set).HasStrictSpread) {
+		out = append(out, recorder.Resource{GVR: schema.GroupVersionResource{Version: "v1", Resource: recording.ResourceNodes}})
 	}
 	everywhere := ""
 	if r.shares() {

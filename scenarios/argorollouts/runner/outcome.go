@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -21,6 +20,7 @@ func (p *RolloutPlan) addOutcomeGuards(out *judge.Prediction, limits map[string]
 		SelfHealsRoutes: p.SharedMoves.HasSelfHeal() && p.names().virtualService != "" && p.Spec.Routing != rollouts.RoutingNone,
 	}
 	o.Predicted.SurplusPods = p.predictSurplusPods()
+	o.Intent, o.Predicted.Stalls, o.Predicted.EndsWithoutEndpoints = p.intent(), p.predictStalls(), p.predictNoEndpoints()
 	o.TakesWebhookDown, o.MeshNote = p.SharedMoves.TakesWebhookDown(), p.SharedMoves.MeshNote()
 	for i := range p.MoveResults {
 		o.Moves = append(o.Moves, p.MoveResults[i].PhaseTitle)
@@ -94,7 +94,7 @@ func (p *RolloutPlan) predictStuck() string {
 	case r.Abort && p.endsWithFutileRetry():
 		return outcome.StuckAfterRetry
 	case r.TotalAvailablePods() < r.TotalDesiredPods():
-		return p.predictMissedDeadline(r)
+		return outcome.DescribeStuck(p.predictStalls())
 	case p.ignoresLastScaling(r):
 		return fmt.Sprintf("the Rollout has %d pods, although spec.replicas is %d", r.TotalDesiredPods(), r.Replicas)
 	case r.Abort && r.StableVersion != r.CurrentVersion && r.StatusWeight > 0:
@@ -146,27 +146,6 @@ func (p *RolloutPlan) ignoresLastScaling(final *rollouts.Row) bool {
 	}
 	return before.Replicas != final.Replicas && slices.Equal(before.SizeByVersion, final.SizeByVersion) &&
 		final.TotalDesiredPods() != final.Replicas && final.SizeByVersion.Of(final.StableVersion) != final.Replicas
-}
-
-// predictMissedDeadline describes an update that ends short of pods, with no more of them than it had
-// a whole progress deadline earlier, and is not Degraded. It returns "" for any other.
-func (p *RolloutPlan) predictMissedDeadline(final *rollouts.Row) string {
-	version := final.CurrentVersion
-	size, most, since := final.SizeByVersion.Of(version), -1, final.AtSeconds
-	for i := range p.MoveResults {
-		switch r := &p.MoveResults[i].FinalRow; {
-		case r.Phase != rollouts.PhaseProgressing, isAnalysing(r), r.CurrentVersion != version, r.StableVersion == version,
-			r.SizeByVersion.Of(version) != size, r.AvailableByVersion.Of(version) >= size:
-			most, since = -1, final.AtSeconds
-		case r.AvailableByVersion.Of(version) > most:
-			most, since = r.AvailableByVersion.Of(version), r.AtSeconds
-		}
-	}
-	deadline := cmp.Or(p.Spec.ProgressDeadlineSeconds, 600)
-	if final.AtSeconds-since <= deadline+int(outcome.DeadlineGrace.Seconds()) {
-		return ""
-	}
-	return outcome.StuckPastDeadline(most, size, deadline)
 }
 
 func isAnalysing(r *rollouts.Row) bool { return r.RunningAnalyses > 0 || r.RunningExperiment != nil }

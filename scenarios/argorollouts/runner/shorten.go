@@ -268,6 +268,9 @@ func (p *RolloutPlan) behavesLike(real *RolloutPlan) bool {
 		!slices.EqualFunc(stops, realStops, sameResultApartFromTime) {
 		return false
 	}
+	if p.mayMissDeadline() != real.mayMissDeadline() { // it depends on the sum of the waits
+		return false
+	}
 	needed := timerMargin
 	for i, stop := range stops {
 		switch {

@@ -68,8 +68,12 @@ func (b guardBuilder) addTo(out *judge.Prediction) error {
 	for i := range script {
 		o.Moves = append(o.Moves, moveStep(script, i))
 	}
+	o.Intent = intentOf(b.scenarioParams, o.Moves)
 	if b.predicted != nil {
-		o.Predicted = (&outcome.Predicted{})
+		o.Predicted = &outcome.Predicted{}
+		if set, ok := b.predicted.workloadModel.(statefulModel); ok {
+			o.Predicted.PartitionBreaches = set.partition.Breaches
+		}
 		if b.predicted.phaseFromEnd(0).isStuck() {
 			o.Predicted.Stuck = "with ready/total pods at " + b.predicted.phaseFromEnd(0).settled.String()
 		}

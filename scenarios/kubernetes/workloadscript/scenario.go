@@ -161,7 +161,7 @@ func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d.PredictClaimsAndGuards = func(p P, in scenario.PredictionInput) (judge.Prediction, error) { return predict(p, in, nil) }
 	d.OptionalComponents = moves.KEDAComponents(func(p P) *userobjects.Set { return p.origin().UserObjects() })
 	d.OptionalComponents[scenario.Traefik] = scenario.NeedsTraefik[P]
-	d.LoadParamFiles, d.ShortenTimes = loadManifests[P], workload.Shortener(d.Defaults)
+	d.LoadParamFiles, d.ShortenTimes = loadManifests[P], shortener(d.Defaults)
 	return d
 }
 

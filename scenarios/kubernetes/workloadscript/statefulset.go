@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/outcome"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -69,13 +70,14 @@ func (p *statefulParams) basePrediction(in scenario.PredictionInput, versions []
 
 func (p *statefulParams) model(versions map[string]string) (workloadModel, error) {
 	rules, spec := p.ModelRulesAndSpec(versions)
-	return statefulModel{statefulset.NewWorld(rules, spec, workload.V1), rules, p}, nil
+	return statefulModel{statefulset.NewWorld(rules, spec, workload.V1), rules, p, &outcome.PartitionWatch{}}, nil
 }
 
 type statefulModel struct {
 	*statefulset.World
-	rules  statefulset.ReleaseRules
-	params *statefulParams
+	rules     statefulset.ReleaseRules
+	params    *statefulParams
+	partition *outcome.PartitionWatch
 }
 
 func (s statefulModel) do(m move, version string) error {
@@ -106,6 +108,8 @@ func (s statefulModel) do(m move, version string) error {
 }
 
 func (s statefulModel) settle(good []string) (out lowPoint) {
+	s.observePartition()
+	defer s.observePartition()
 	s.ResetTrace()
 	s.RunUntilStable(func(_ int, version string) bool { return !slices.Contains(good, version) })
 	trace := s.Trace()
@@ -118,6 +122,16 @@ func (s statefulModel) settle(good []string) (out lowPoint) {
 		before = row
 	}
 	return out
+}
+
+func (s statefulModel) observePartition() {
+	versions := map[int]string{}
+	for ordinal, pod := range s.Pods() {
+		if !pod.Terminating {
+			versions[ordinal] = pod.Revision
+		}
+	}
+	s.partition.Observe(0, s.StatefulSet().Spec.Partition, versions)
 }
 
 func (s statefulModel) pods(version string) (n podCount) {

@@ -4,8 +4,6 @@ package outcome
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"k8s.io/utils/ptr"
@@ -172,9 +170,8 @@ func (s *snapshot) classifyStatefulSet() Status {
 	var unready, blocking, outdated, held string // the name of one such pod
 	for _, pod := range s.pods {
 		name := pod.Metadata.Name
-		ordinal, _ := strconv.Atoi(name[strings.LastIndexByte(name, '-')+1:])
 		revision := pod.Metadata.Labels["controller-revision-hash"]
-		isOld, isHeld := revision != set.Status.UpdateRevision, onDelete || ordinal < partition
+		isOld, isHeld := revision != set.Status.UpdateRevision, onDelete || ordinalOf(name) < partition
 		switch isReady := pod.IsReady(); {
 		case pod.IsTerminating() && IsStranded(pod):
 			return status(Stuck, "%d of %d pods are ready, and pod %s stays Terminating on an unreachable node; it is not replaced "+

@@ -21,6 +21,11 @@ const (
 	GuardRefusedPods     = "refused-pods"
 	GuardWeightDelay     = "weight-delay"
 	GuardSurplusPods     = "surplus-pods"
+	GuardWrongVersion    = "wrong-version"
+	GuardPartition       = "partition"
+	GuardSpread          = "spread"
+	GuardNoEndpoints     = "no-endpoints"
+	GuardMissedDeadline  = "missed-deadline"
 )
 
 var guards = map[string]struct {
@@ -45,6 +50,21 @@ var guards = map[string]struct {
 		judge.Verb{Past: "took", Base: "take"}},
 	GuardSurplusPods: {"Surplus pods", "pods",
 		"number of pods beyond spec.replicas that the promoted version keeps; checked only if a limit is set", judge.VerbLeave},
+	GuardWrongVersion: {"Wrong version at the end", judge.UnitYesNo,
+		"checks whether the workload ends with another version than the script last asked for; checked by default with self-heal",
+		judge.VerbLeave},
+	GuardPartition: {"Changed pods below the partition", "pods",
+		"number of pods below the partition that come back with another version; checked by default with a partition",
+		judge.Verb{Past: "changed", Base: "change"}},
+	GuardSpread: {"Skew beyond maxSkew", "pods",
+		"number of pods by which the final placement exceeds maxSkew; checked by default for a topology spread with DoNotSchedule",
+		judge.VerbLeave},
+	GuardNoEndpoints: {"Service without endpoints at the end", judge.UnitYesNo,
+		"checks whether all of the workload's Services, apart from canary and preview, end without a ready endpoint; " +
+			"checked by default if labels or selectors change", judge.VerbLeave},
+	GuardMissedDeadline: {"Missed progress deadline", judge.UnitYesNo,
+		"checks whether an update makes no lasting progress for longer than its deadline, and the controller does not report it; " +
+			"checked by default if the script waits that long", judge.Verb{Past: "outlasted", Base: "outlast"}},
 	GuardRefusedPods: {"Refused pods", "pods", RefusedPodsDescription, judge.VerbLeave},
 	GuardWeightDelay: {"Delay of a new weight", "s",
 		"longest time until all proxies have a weight that was written to a VirtualService, in seconds; checked if the script evicts istiod",
@@ -67,9 +87,14 @@ func ReadsObjects(id string) bool {
 func Descriptions(kind recording.WorkloadKind) map[string]string {
 	if kind == recording.KindRollout {
 		return describe(GuardStuck, GuardReconverge, GuardAborted, GuardAbortedPods, GuardIgnoredAnalysis, GuardLostRoute,
-			judge.ControllerPanicGuard, GuardErrorLoop, GuardRefusedPods, GuardWeightDelay, GuardSurplusPods)
+			judge.ControllerPanicGuard, GuardErrorLoop, GuardRefusedPods, GuardWeightDelay, GuardSurplusPods,
+			GuardWrongVersion, GuardSpread, GuardNoEndpoints, GuardMissedDeadline)
 	}
-	return describe(GuardStuck, GuardReconverge, GuardRefusedPods)
+	ofKind := GuardMissedDeadline
+	if kind == recording.KindStatefulSet {
+		ofKind = GuardPartition
+	}
+	return describe(GuardStuck, GuardReconverge, GuardRefusedPods, GuardWrongVersion, GuardSpread, GuardNoEndpoints, ofKind)
 }
 
 // ControllerDescriptions returns the description of each guard that AddControllerGuards adds, by ID.
@@ -108,6 +133,7 @@ type Options struct {
 	TakesWebhookDown bool
 	// MeshNote describes the mesh of a script that evicts istiod. It enables GuardWeightDelay for a Rollout.
 	MeshNote string
+	Intent   Intent
 }
 
 // Predicted is the outcome that a model predicts.
@@ -122,6 +148,11 @@ type Predicted struct {
 	IgnoresAnalysis bool
 	// Panic describes why the controller panics, or is "" if it does not.
 	Panic string
+	// Stalls, PartitionBreaches and EndsWithoutEndpoints predict GuardMissedDeadline, GuardPartition and
+	// GuardNoEndpoints.
+	Stalls               []Stall
+	PartitionBreaches    []PartitionBreach
+	EndsWithoutEndpoints bool
 }
 
 // Add adds the guards on the outcome, and the series that they read, to a prediction. Call it after
@@ -134,14 +165,16 @@ func Add(p *judge.Prediction, o Options) {
 		ignoredAnalysis = new(ignoredAnalysisFinding(o.Predicted.IgnoresAnalysis))
 		surplusPods = new(surplusPodsFinding(o.Predicted.SurplusPods))
 	}
+	templates := addIntentGuards(p, o)
 	addGuard(p, GuardStuck, o.Limits, stuck)
+	addSpreadGuard(p, o)
 	if isRollout {
 		addGuard(p, GuardAbortedPods, o.Limits, abortedPods)
 	}
-	if _, requested := o.Limits[GuardAborted]; isRollout && (requested || o.HasRealAnalyses) {
+	if isRollout && o.isEnabled(GuardAborted, o.HasRealAnalyses) {
 		addGuard(p, GuardAborted, o.Limits, nil)
 	}
-	if _, requested := o.Limits[GuardIgnoredAnalysis]; isRollout && (requested || o.HasAnalyses) {
+	if isRollout && o.isEnabled(GuardIgnoredAnalysis, o.HasAnalyses) {
 		addGuard(p, GuardIgnoredAnalysis, o.Limits, ignoredAnalysis)
 	}
 	if _, requested := o.Limits[GuardSurplusPods]; isRollout && requested {
@@ -154,21 +187,21 @@ func Add(p *judge.Prediction, o Options) {
 		Decode: func(_ *recording.Object, v *series.ObjectView) (any, error) { return new(*v), nil }}
 	p.SeriesDefinitions = append(p.SeriesDefinitions, refusedWrites(o.Workload),
 		series.Definition{Name: "outcome.objects", Description: "the workload and its dependents", Replay: objects})
-	addSeries(p, func(set *series.Set) map[string]finding { return replay(set, objects, o).findings() })
-	p.MeasureReconvergence = func(set *series.Set) []judge.Reconvergence { return replay(set, objects, o).reconvergence() }
-	if _, requested := o.Limits[GuardLostRoute]; isRollout && (requested || o.SelfHealsRoutes) {
+	addSeries(p, func(set *series.Set) map[string]finding { return replay(set, objects, templates, o).findings() })
+	p.MeasureReconvergence = func(set *series.Set) []judge.Reconvergence { return replay(set, objects, templates, o).reconvergence() }
+	if isRollout && o.isEnabled(GuardLostRoute, o.SelfHealsRoutes) {
 		addLostRouteGuard(p, o.Limits)
 	}
 	if isRollout {
 		AddControllerGuards(p, o.Limits, o.Predicted)
 	}
-	if _, requested := o.Limits[GuardRefusedPods]; requested || o.TakesWebhookDown {
+	if o.isEnabled(GuardRefusedPods, o.TakesWebhookDown) {
 		AddRefusedPodsGuard(p, o.Limits, nil)
 	}
 	if o.MeshNote != "" {
 		p.Notes = append(p.Notes, o.MeshNote)
 	}
-	if _, requested := o.Limits[GuardWeightDelay]; isRollout && (requested || o.MeshNote != "") {
+	if isRollout && o.isEnabled(GuardWeightDelay, o.MeshNote != "") {
 		addWeightDelayGuard(p, o)
 	}
 }

@@ -1,7 +1,6 @@
 package outcome
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,10 +13,6 @@ import (
 const (
 	// openEndedStallLimit replaces StallLimit if no script has waited for the workload to settle.
 	openEndedStallLimit = time.Minute
-	// DeadlineGrace is how long after the progress deadline the controller must have reported it.
-	DeadlineGrace = 10 * time.Second
-	// defaultProgressDeadline is the default of spec.progressDeadlineSeconds.
-	defaultProgressDeadline = 600
 	// A controller is in a loop if it returns to earlier positions minRevisits times in a row, each
 	// within maxLoopPeriod.
 	minRevisits   = 20
@@ -29,12 +24,6 @@ const (
 	StuckInLoop     = "the controller keeps undoing its own changes"
 	StuckAfterRetry = "the retry is aborted again without a new analysis"
 )
-
-// StuckPastDeadline describes an update that is short of pods, but is not reported as timed out.
-func StuckPastDeadline(available, size, deadlineSeconds int) string {
-	return fmt.Sprintf("at most %d of %d new pods are available, but the progress deadline of %d s never expires",
-		available, size, deadlineSeconds)
-}
 
 func stuckFinding(where string) finding {
 	if where == "" {
@@ -85,7 +74,7 @@ func (t *timeline) findStuck() finding {
 	if !t.isComplete {
 		return finding{skipReason: "the run ended before its last move was complete"}
 	}
-	for _, find := range []func() (*moment, string){t.findLoop, t.findFutileRetry, t.findMissedDeadline, t.findMissedScaleDown} {
+	for _, find := range []func() (*moment, string){t.findLoop, t.findFutileRetry, t.findFinalStall, t.findMissedScaleDown} {
 		if m, where := find(); m != nil {
 			return t.at(m, stuckFinding(where))
 		}
@@ -149,32 +138,6 @@ func (t *timeline) findFutileRetry() (*moment, string) {
 	return &t.moments[abort], StuckAfterRetry
 }
 
-// findMissedDeadline returns the moment of the last real progress, if the update has been short of
-// pods since then for longer than its deadline and still counts as progressing. Pods that come and go
-// cause that, because each return resets the controller's timer.
-func (t *timeline) findMissedDeadline() (*moment, string) {
-	last := len(t.moments) - 1
-	final := &t.moments[last]
-	isShort := func(m *moment) bool {
-		return m.workload != nil && m.position == final.position && m.available < m.size && isDeadlineRunning(m.workload)
-	}
-	if !isShort(final) {
-		return nil, ""
-	}
-	first := t.finalRun(last, isShort)
-	best := &t.moments[first]
-	for i := first; i <= last; i++ {
-		if t.moments[i].available > best.available {
-			best = &t.moments[i]
-		}
-	}
-	deadline := cmp.Or(final.workload.Spec.ProgressDeadlineSeconds, defaultProgressDeadline)
-	if t.in.To-best.at <= time.Duration(deadline)*time.Second+DeadlineGrace {
-		return nil, ""
-	}
-	return best, StuckPastDeadline(best.available, best.size, deadline)
-}
-
 // findMissedScaleDown returns the last moment if a scale-down is overdue after a fault. The controller
 // drops the error of a failed scale-down and does not retry before its next resync
 // (reconcileOtherReplicaSets, Argo Rollouts v1.8.2).
@@ -185,17 +148,4 @@ func (t *timeline) findMissedScaleDown() (*moment, string) {
 		return nil, ""
 	}
 	return final, "the old ReplicaSet keeps its pods although its scale-down delay has ended"
-}
-
-func isDeadlineRunning(v *series.ObjectView) bool {
-	if v.Spec.Paused || v.Status.Abort || len(v.Status.PauseConditions) > 0 || v.Status.Canary.StepAnalysis.Name != "" ||
-		v.Status.Canary.CurrentExperiment != "" || v.Status.StableRS != "" && v.Status.StableRS == v.Status.CurrentPodHash {
-		return false
-	}
-	for _, c := range v.Status.Conditions {
-		if c.Type == "Progressing" {
-			return c.Reason == "ReplicaSetUpdated"
-		}
-	}
-	return false
 }

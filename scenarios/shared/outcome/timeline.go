@@ -21,8 +21,10 @@ type moment struct {
 	workload *series.ObjectView
 	// position summarizes what the controller has decided. Pod readiness is not part of it.
 	position string
-	// size and available count the pods of the newest version.
-	size, available int
+	// size, ready and available count the pods of the newest version.
+	size, ready, available int
+	// serving is the version of a complete update, or "".
+	serving string
 	// badAnalyses and isUpToUser hold the results of the snapshot's methods of the same names.
 	badAnalyses []string
 	isUpToUser  bool
@@ -36,11 +38,20 @@ type timeline struct {
 	in      series.Interval
 	// isComplete reports whether the run reached the end of the window.
 	isComplete bool
+	// desired holds the versions of the pod template, if GuardWrongVersion is enabled.
+	desired []series.Point
 }
 
-func replay(set *series.Set, objects *series.Replay, o Options) *timeline {
+// newTimeline returns a timeline without moments.
+func newTimeline(set *series.Set, o Options) *timeline {
 	t := &timeline{Options: o, set: set}
 	t.in, t.isComplete = set.ResolveWindow(o.Window)
+	return t
+}
+
+func replay(set *series.Set, objects, templates *series.Replay, o Options) *timeline {
+	t := newTimeline(set, o)
+	t.desired = desiredVersions(o.Workload, t.untilEnd(set.ChangesOf(templates)))
 	current := map[string][]*series.ObjectView{} // by resource, sorted by name
 	list := func(resource string, yield func(*series.ObjectView)) {
 		for _, v := range current[resource] {
@@ -85,8 +96,9 @@ func (s *snapshot) moment(at time.Duration) moment {
 	}
 	m.position, m.badAnalyses, m.isUpToUser = position.String(), s.badAnalyses(), s.isUpToUser()
 	if rs := s.newestReplicaSet(); rs != nil {
-		m.size, m.available = replicas(rs), rs.Status.AvailableReplicas
+		m.size, m.ready, m.available = replicas(rs), rs.Status.ReadyReplicas, rs.Status.AvailableReplicas
 	}
+	m.serving = s.servingVersion(m.Status)
 	return m
 }
 
@@ -132,12 +144,13 @@ func (t *timeline) findings() map[string]finding {
 		skipped := finding{skipReason: fmt.Sprintf("the %s was not recorded", t.Workload.Kind)}
 		return map[string]finding{
 			GuardStuck: skipped, GuardAborted: skipped, GuardAbortedPods: skipped, GuardReconverge: skipped, GuardIgnoredAnalysis: skipped,
-			GuardSurplusPods: skipped,
+			GuardSurplusPods: skipped, GuardWrongVersion: skipped, GuardNoEndpoints: skipped, GuardMissedDeadline: skipped,
 		}
 	}
 	return map[string]finding{
 		GuardStuck: t.findStuck(), GuardAborted: t.findControllerAbort(), GuardAbortedPods: t.findAbortedPods(),
 		GuardReconverge: t.findSlowestMove(), GuardIgnoredAnalysis: t.findIgnoredAnalysis(), GuardSurplusPods: t.findSurplusPods(),
+		GuardWrongVersion: t.findWrongVersion(), GuardNoEndpoints: t.findNoEndpoints(), GuardMissedDeadline: t.findMissedDeadline(),
 	}
 }
 
@@ -172,10 +185,14 @@ func (t *timeline) forEachMove(yield func(move series.ScriptStep, state State, t
 }
 
 func (t *timeline) reconvergence() (out []judge.Reconvergence) {
+	request, isUndone := t.undoneRequest()
 	t.forEachMove(func(move series.ScriptStep, state State, took time.Duration) {
 		r := judge.Reconvergence{Move: move.Name, State: string(state)}
 		if state.IsSettled() {
 			r.Seconds = new(judge.RoundSeconds(took))
+		}
+		if isUndone && move.Name == request.Step {
+			r.State = "undone by " + t.reverter()
 		}
 		out = append(out, r)
 	})

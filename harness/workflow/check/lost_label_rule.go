@@ -1,0 +1,70 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/yamledit"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+const lostLabelRuleID = "lost-label"
+
+// checkLostLabel reports the Services that select a label which a promotion removes from a Rollout's pods.
+// It is a warning if another Service still leads to the pods.
+func (w *reportBuilder) checkLostLabel(f *manifest.Set, ro manifest.Object) []ruleFinding {
+	labels := manifest.PodLabelsOf(ro.Object, f.PodTemplate(ro))
+	if len(labels.Promoted) == len(labels.First) || manifest.MapAt(ro.Object, "spec")["replicas"] == int64(0) {
+		return nil
+	}
+	services := f.ProductionServices(ro, labels)
+	var emptied, lost []string
+	for _, service := range services {
+		if names := manifest.UnmatchedLabels(service.Object, labels.Promoted); len(names) > 0 {
+			emptied, lost = append(emptied, "Service "+service.GetName()), append(lost, names...)
+		}
+	}
+	if len(emptied) == 0 {
+		return nil
+	}
+	severity := findings.SeverityError
+	if len(emptied) < len(services) {
+		severity = findings.SeverityWarning
+	}
+	emptied, lost = slices.Compact(slices.Sorted(slices.Values(emptied))), slices.Compact(slices.Sorted(slices.Values(lost)))
+	out := ruleFinding{workload: ro, related: services, proposed: lostLabelFixes(ro, labels, lost), Finding: findings.Finding{
+		Rule: lostLabelRuleID, TriggerEvent: "an update is promoted", Severity: severity,
+		Summary: fmt.Sprintf("The first update leaves %s without endpoints: %s overwrites the pods' label %s, and the promotion removes it.",
+			strings.Join(emptied, " and "), labels.CanaryPath[len(labels.CanaryPath)-1], strings.Join(lost, " and ")),
+		Violations: lists.Map(emptied, func(service string) findings.Violation {
+			return findings.Violation{BadOutcome: service + " selects no pod of the Rollout"}
+		}),
+	}}
+	if w.ReferenceTo != nil && severity == findings.SeverityError {
+		out.ReproduceArgs = []string{"run", "rollout", "--rollout", w.ReferenceTo(ro).String(), "--set", "script=[update, promote full]"}
+	}
+	w.locate(&out.Finding, ro, labelField(labels.CanaryPath, lost[0]))
+	return []ruleFinding{out}
+}
+
+func lostLabelFixes(ro manifest.Object, labels manifest.PodLabels, lost []string) []proposedFix {
+	names := strings.Join(lost, " and ")
+	restore := proposedFix{description: "set the label " + names + " in " + labels.StablePath[len(labels.StablePath)-1] + " too",
+		cost: "new pods are endpoints only once they are promoted"}
+	keep := proposedFix{description: "remove the label " + names + " from " + labels.CanaryPath[len(labels.CanaryPath)-1],
+		cost: "that label no longer tells new pods from stable ones"}
+	for _, name := range lost {
+		restore.edits = append(restore.edits, render.Edit{Object: ro, Field: labelField(labels.StablePath, name), Value: labels.First[name]})
+		keep.edits = append(keep.edits, render.Edit{Object: ro, Op: yamledit.Delete, Field: labelField(labels.CanaryPath, name)})
+	}
+	return []proposedFix{keep, restore}
+}
+
+func labelField(metadataPath []string, name string) string {
+	return yamlpos.JoinPath(slices.Concat(metadataPath, []string{"labels", name}))
+}

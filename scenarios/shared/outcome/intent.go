@@ -1,0 +1,104 @@
+package outcome
+
+import (
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// Intent holds what a user's script and manifests ask for. It decides which guards on that intent apply.
+type Intent struct {
+	// Requests lists the moves that can ask for a version. HasSelfHeal enables GuardWrongVersion.
+	Requests    []VersionRequest
+	HasSelfHeal bool
+	// HasPartition enables GuardPartition for a StatefulSet.
+	HasPartition bool
+	// HasSpread is set if the pods have a topology spread constraint with DoNotSchedule. It enables GuardSpread.
+	HasSpread bool
+	// Services names the Services that select the workload's pods, without its canary or preview Service.
+	Services []string
+	// SelectsEphemeralLabels is set if one of Services selects a label that a Rollout changes during an update.
+	// ChangesSelection is set if a move changes pod labels or selectors. Either enables GuardNoEndpoints.
+	SelectsEphemeralLabels, ChangesSelection bool
+	// OutlastsDeadline is set if the script waits for longer than the progress deadline. It enables
+	// GuardMissedDeadline.
+	OutlastsDeadline bool
+}
+
+// isEnabled reports whether a guard applies by default or has a limit.
+func (o Options) isEnabled(id string, byDefault bool) bool {
+	_, requested := o.Limits[id]
+	return requested || byDefault
+}
+
+// addIntentGuards adds the guards that explain a result better than GuardStuck, and so precede it. It
+// returns the replay of the pod template's versions, or nil if no guard needs it.
+func addIntentGuards(p *judge.Prediction, o Options) (templates *series.Replay) {
+	var deadline, partition, endpoints *finding
+	if o.Predicted != nil {
+		deadline, partition = new(missedDeadlineFinding(o.Predicted.Stalls)), new(partitionFinding(o.Predicted.PartitionBreaches))
+	}
+	if o.Predicted != nil && !o.Intent.ChangesSelection && o.Workload.Kind == recording.KindRollout {
+		endpoints = new(noEndpointsFinding(o.Intent.Services, o.Predicted.EndsWithoutEndpoints))
+	}
+	isStatefulSet := o.Workload.Kind == recording.KindStatefulSet
+	if o.isEnabled(GuardNoEndpoints, len(o.Intent.Services) > 0 && (o.Intent.SelectsEphemeralLabels || o.Intent.ChangesSelection)) {
+		addGuard(p, GuardNoEndpoints, o.Limits, endpoints)
+	}
+	if o.isEnabled(GuardWrongVersion, o.Intent.HasSelfHeal && len(o.Intent.Requests) > 0) {
+		addGuard(p, GuardWrongVersion, o.Limits, nil)
+		templates = templateReplay(o.Workload)
+		defineReplay(p, GuardWrongVersion, templates)
+	}
+	if !isStatefulSet && o.isEnabled(GuardMissedDeadline, o.Intent.OutlastsDeadline) {
+		addGuard(p, GuardMissedDeadline, o.Limits, deadline)
+	}
+	if isStatefulSet && o.isEnabled(GuardPartition, o.Intent.HasPartition) {
+		addGuard(p, GuardPartition, o.Limits, partition)
+		addReplayedFinding(p, GuardPartition, partitionReplay(o.Workload), o, findPartitionBreach)
+	}
+	return templates
+}
+
+// addSpreadGuard adds GuardSpread if it is enabled. No model predicts where the scheduler places pods.
+func addSpreadGuard(p *judge.Prediction, o Options) {
+	if o.isEnabled(GuardSpread, o.Intent.HasSpread) {
+		addGuard(p, GuardSpread, o.Limits, nil)
+		addReplayedFinding(p, GuardSpread, spreadReplay(o.Workload), o, findSpread)
+	}
+}
+
+func defineReplay(p *judge.Prediction, guard string, r *series.Replay) {
+	p.SeriesDefinitions = append(p.SeriesDefinitions,
+		series.Definition{Name: "outcome." + guard, Description: "the objects that the guard " + guard + " reads", Replay: r})
+}
+
+// addReplayedFinding computes the series of a guard from the changes that r selects, up to the end of the window.
+func addReplayedFinding(p *judge.Prediction, id string, r *series.Replay, o Options, find func(*timeline, []series.ObjectChange) finding) {
+	defineReplay(p, id, r)
+	addSeries(p, func(set *series.Set) map[string]finding {
+		t := newTimeline(set, o)
+		return map[string]finding{id: find(t, t.untilEnd(set.ChangesOf(r)))}
+	})
+}
+
+// untilEnd returns the changes up to the end of the window.
+func (t *timeline) untilEnd(changes []series.ObjectChange) []series.ObjectChange {
+	for len(changes) > 0 && changes[len(changes)-1].Time > t.in.To {
+		changes = changes[:len(changes)-1]
+	}
+	return changes
+}
+
+// whyEndIsUnknown returns why the last recorded state of some resources is not the script's result, or "".
+func (t *timeline) whyEndIsUnknown(resources []string) string {
+	if !t.isComplete {
+		return "the run ended before its last move was complete"
+	}
+	for _, gap := range t.set.GapsOf(resources, series.Interval{From: t.in.To, To: t.in.To}) {
+		if !gap.Lossless || gap.To > t.in.To {
+			return "a watch was interrupted at the end of the recording"
+		}
+	}
+	return ""
+}
