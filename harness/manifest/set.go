@@ -132,6 +132,8 @@ type Set struct {
 	Suspects []UnrenderedSource
 	// Inputs accounts for every file and document that was read or skipped.
 	Inputs []Input
+	// TraefikSettings lists what the manifests show about Traefik's option allowEmptyServices.
+	TraefikSettings []TraefikSetting
 	// Digest is a hash of the loaded objects and their locations. It is empty for the result of
 	// ReadPaths.
 	Digest string
@@ -233,6 +235,8 @@ type ParseResult struct {
 	KustomizationDirs []string
 	// ToolFiles are the files that look like the input of other tools.
 	ToolFiles map[Tool][]string
+	// TraefikSettings holds those that Objects do not show, such as the values of a chart.
+	TraefikSettings []TraefikSetting
 }
 
 // ReadPaths reads several files and directories, or standard input. Paths are relative to the base
@@ -263,6 +267,7 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 	f.classify(objects, namespace)
 	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)
 	f.indexWorkloads(objects, namespace)
+	f.TraefikSettings = slices.Concat(traefikSettingsIn(objects), found.TraefikSettings)
 	if len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
 		return nil, NoWorkloadError{f.containsNo("Rollout, Deployment or StatefulSet")}
 	}

@@ -83,6 +83,8 @@ type RequestSettings struct {
 	Shutdown string
 	// PreStop replaces the preStop sleep of every pod, and ProxyDelay the router's delay. Each may be nil.
 	PreStop, ProxyDelay *time.Duration
+	// DropsEmptyServices starts Traefik without allowEmptyServices, like the user's own. It is not a parameter.
+	DropsEmptyServices bool
 }
 
 // A RequestSender is a set of parameters that embeds ProxyParams.

@@ -169,6 +169,7 @@ func (p *planner) addObjects(objects []manifest.Object) {
 // observe collects what an object tells about clusters, Argo CD's settings and the controller's version.
 func (p *planner) observe(o manifest.Object) {
 	p.findPinInObject(o)
+	p.findTraefikInObject(o)
 	p.findArgoCDInObject(o)
 	p.flux.observeInstallation(o)
 	if c, ok := appset.ClusterOf(o.Unstructured); ok {
@@ -201,6 +202,7 @@ func (p *planner) planApplication(app *application) {
 			continue
 		}
 		p.findPinInSource(d)
+		p.findTraefikInSource(d)
 		p.findArgoCDInSource(d)
 		if d.Ref != "" && d.Path == "" && d.Chart == "" {
 			continue // this source only provides values files

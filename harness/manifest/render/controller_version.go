@@ -170,10 +170,12 @@ func (p *planner) findPinInSource(d *appSource) {
 func (p *planner) findPinsInFiles() {
 	for _, dir := range p.found.ChartDirs {
 		p.findPinInChart(p.charts.load(dir))
+		p.findTraefikInChart(p.charts.load(dir))
 	}
 	for _, problem := range p.found.Problems {
 		if file := problem.File(); slices.Contains(konfig.RecognizedKustomizationFileNames(), path.Base(file)) {
 			p.findPinInKustomization(file)
+			p.findTraefikInKustomization(file)
 		}
 	}
 }

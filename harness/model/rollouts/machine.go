@@ -73,6 +73,7 @@ type Machine struct {
 	// instead.
 	watcher func(*World)
 	by      decisionSource
+	isIdle  bool
 	// before, start and others are scratch buffers for a reconcile's copies of the ReplicaSets.
 	before, start, others []ReplicaSet
 	// onlyCountedPods is true if the last reconcile only recorded the progress of an update in the
@@ -134,6 +135,9 @@ func (m *Machine) OnStateChange(look func(*World)) {
 	m.watcher, m.trace = look, nil
 	m.before, m.start, m.others = nil, nil, nil
 }
+
+// IsIdle reports, to the callback of OnStateChange, whether a reconcile has left the state unchanged.
+func (m *Machine) IsIdle() bool { return m.isIdle }
 
 // DecidingRules returns the controller rules that produced the current state. These are the rule that
 // chose or skipped the canary weight, any check that blocked the weight, and rollbackWindow if it
@@ -323,9 +327,11 @@ func (m *Machine) Reconcile() bool {
 	}
 	p.notifyWatcher()
 	m.syncPods()
-	p.notifyWatcher()
 	sameSets := slices.EqualFunc(m.before, m.world.ReplicaSets, ReplicaSet.same)
 	changed := !sameSets || before != m.world.State
+	m.isIdle = !changed
+	p.notifyWatcher()
+	m.isIdle = false
 	m.onlyCountedPods = changed && sameSets && m.watcher == nil && len(p.events) == 0 && onlyCountsDiffer(before, &m.world.State)
 	if m.specPaused {
 		m.world.Phase = PhasePaused // utils/rollout/rolloututil.go:102 (v1.8.2)

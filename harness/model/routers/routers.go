@@ -49,6 +49,12 @@ type Router struct {
 	// Delay is how long the proxy keeps using old weights and endpoints, unless the user sets it.
 	Delay       time.Duration
 	DelaySource string
+	// Difference says how Reckon's Traefik differs from the usual proxy for this kind of route, or is "".
+	Difference string
+	// SettingNote says where the setting that selects this row comes from, or is "". IsAssumed is true
+	// if the user's manifests do not show the setting.
+	SettingNote string
+	IsAssumed   bool
 }
 
 // Backend is a Service of a route.
@@ -65,7 +71,7 @@ type Backend struct {
 // to them. Afterwards, the requests that fail are those of the empty backends. If one of them takes
 // down the whole route, it gets all requests, and Distribute returns its index. Otherwise it returns -1.
 func (r *Router) Distribute(backends []Backend) (outage int) {
-	outage = slices.IndexFunc(backends, func(b Backend) bool { return b.IsEmpty && r.effectOf(b) == LosesAll })
+	outage = r.Outage(backends)
 	stable := slices.IndexFunc(backends, func(b Backend) bool { return !b.IsCanary })
 	for i, b := range backends {
 		to := outage
@@ -78,6 +84,11 @@ func (r *Router) Distribute(backends []Backend) (outage int) {
 		}
 	}
 	return outage
+}
+
+// Outage returns the index of an empty backend that takes down the whole route, or -1.
+func (r *Router) Outage(backends []Backend) int {
+	return slices.IndexFunc(backends, func(b Backend) bool { return b.IsEmpty && r.effectOf(b) == LosesAll })
 }
 
 func (r *Router) effectOf(b Backend) Effect {

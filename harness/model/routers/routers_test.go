@@ -20,6 +20,8 @@ func TestDistribute(t *testing.T) {
 		{"a default backend saves the canary's share", Of(NGINX).WithDefaultBackend(), 100, stable, 0, 100, none},
 		{"Traefik keeps the weights", Of(Traefik), 10, canary, 90, 10, none},
 		{"Traefik drops the route", Of(Traefik).WithoutEmptyServices(), 0, canary, 0, 100, canary},
+		{"Reckon's Traefik gets the user's option", Of(Traefik).WithoutEmptyServices().Carrier(), 0, canary, 0, 100, canary},
+		{"Reckon's Traefik is not ingress-nginx", Of(NGINX).Carrier(), 100, stable, 0, 100, none},
 		{"the option is only for a TraefikService", ThroughTraefik(GatewayAPI).WithoutEmptyServices(), 0, canary, 100, 0, none},
 	} {
 		t.Run(c.name, func(t *testing.T) {

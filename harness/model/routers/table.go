@@ -61,17 +61,35 @@ func ThroughTraefik(kind Kind) Router {
 	r.Kind = kind
 	if kind == NGINX {
 		r.Title = "Traefik's NGINX provider"
-		r.EmptyStable = Behavior{LosesShare, "assumed"}
+		r.EmptyStable = Behavior{LosesShare, "measured with Traefik 3.7.1, which still serves the canary's share"}
 		r.EmptyCanary = Behavior{FallsBack, "measured with Traefik 3.7.1"}
+		r.Difference = "Traefik's NGINX provider is not ingress-nginx: while the stable Service is empty, it still serves " +
+			"the canary's share, where ingress-nginx fails all requests"
+	}
+	if kind == GatewayAPI {
+		r.Difference = "other implementations of Gateway API, such as those built on Envoy, have other delays and retries"
 	}
 	return r
+}
+
+// Carrier returns the row of Reckon's Traefik for the routes of r. It has the user's allowEmptyServices.
+func (r Router) Carrier() Router {
+	if r.DropsEmptyServices() {
+		return ThroughTraefik(r.Kind).WithoutEmptyServices()
+	}
+	return ThroughTraefik(r.Kind)
+}
+
+// DropsEmptyServices reports whether r is a Traefik without allowEmptyServices.
+func (r Router) DropsEmptyServices() bool {
+	return r.Kind == Traefik && r.EmptyCanary.Effect == LosesAll
 }
 
 // WithDefaultBackend returns the row for an Ingress that has the annotation default-backend. Only
 // ingress-nginx changes its behavior.
 func (r Router) WithDefaultBackend() Router {
 	if r.Kind == NGINX && r.EmptyStable.Effect == LosesAll {
-		r.EmptyStable = Behavior{LosesShare, "read: that backend replaces an empty stable Service, and the canary keeps its share"}
+		r.EmptyStable = Behavior{LosesShare, "read: the controller replaces only the endpoints of an empty stable backend (`getBackendServers`)"}
 	}
 	return r
 }

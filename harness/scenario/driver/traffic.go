@@ -41,6 +41,8 @@ type TrafficConfig struct {
 	Shutdown string
 	// PreStop, if it is not nil, replaces the preStop sleep of every pod.
 	PreStop *time.Duration
+	// DropsEmptyServices starts Traefik without allowEmptyServices.
+	DropsEmptyServices bool
 }
 
 // Traffic sends requests to the workload from a pod and records the outcome of each.

@@ -72,6 +72,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 		invalid,
 		w.autoscalerFindings(f),
 		simulated,
+		w.emptyServiceFindings(groups),
 		w.workloadFindings(f),
 		w.selfHealFindings(f),
 	)

@@ -78,7 +78,7 @@ func editOf(field string, now any, instruction string) findings.Edit {
 func (of *normalizedSpec) with(change func(*v1alpha1.RolloutSpec)) *normalizedSpec {
 	spec := of.spec.DeepCopy()
 	change(spec)
-	return newNormalizedSpec(*spec)
+	return newNormalizedSpec(*spec, of.router)
 }
 
 func (of *normalizedSpec) withCanary(change func(*v1alpha1.CanaryStrategy)) *normalizedSpec {

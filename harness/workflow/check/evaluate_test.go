@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios"
@@ -74,7 +75,7 @@ func specs(t *rapid.T) *normalizedSpec {
 	if rapid.Bool().Draw(t, "window") {
 		spec.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: 2}
 	}
-	return newNormalizedSpec(normalize(spec))
+	return newNormalizedSpec(normalize(spec), new(routers.Of(routers.Istio)))
 }
 
 // Scenarios that are evaluated thousands of times have a fast path. It must agree with Check and

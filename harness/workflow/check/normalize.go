@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
@@ -25,7 +26,9 @@ import (
 // stableService only if traffic enters through it.
 type normalizedSpec struct {
 	spec v1alpha1.RolloutSpec
-	key  specKey
+	// router is the row of the user's router, which spec does not name.
+	router *routers.Router
+	key    specKey
 
 	mu sync.Mutex
 	// parsed is weak because it is large, is needed for a short time, and is cheap to compute again.
@@ -70,6 +73,9 @@ func (of *normalizedSpec) parse() *parsedSpec {
 		out = &parsedSpec{moves: of.movesReplacer(), hasWorkloadRef: of.spec.WorkloadRef != nil,
 			hasShortPause: slices.ContainsFunc(of.steps(), isShortPause)}
 		out.rollout, out.err = parseSpec(of.spec)
+		if out.rollout != nil {
+			out.rollout.UseRouter(*of.router)
+		}
 		of.parsed = weak.Make(out)
 	}
 	return out
@@ -92,11 +98,11 @@ func normalizeRollout(f *manifest.Set, ro manifest.Object) (of *normalizedSpec, 
 	} else if c != nil && !f.TrafficEntersStableService(ro) {
 		spec.Strategy.Canary.StableService = ""
 	}
-	return newNormalizedSpec(spec), replicas, nil
+	return newNormalizedSpec(spec, new(rolloutspec.RouterOf(f, ro))), replicas, nil
 }
 
-func newNormalizedSpec(spec v1alpha1.RolloutSpec) *normalizedSpec {
-	out := &normalizedSpec{spec: spec}
+func newNormalizedSpec(spec v1alpha1.RolloutSpec, router *routers.Router) *normalizedSpec {
+	out := &normalizedSpec{spec: spec, router: router}
 	if w := spec.RollbackWindow; w != nil && 0 < w.Revisions && w.Revisions <= maxOrdinaryWindow {
 		out.key.rollbackWindow, spec.RollbackWindow = w.Revisions, nil
 	}
@@ -104,7 +110,7 @@ func newNormalizedSpec(spec v1alpha1.RolloutSpec) *normalizedSpec {
 	if err != nil {
 		panic(err) // the value was decoded from JSON
 	}
-	out.key.hash = sha256.Sum256(text)
+	out.key.hash = sha256.Sum256(fmt.Append(text, router.Kind, router.EmptyStable.Effect, router.SettingNote))
 	return out
 }
 
@@ -201,7 +207,7 @@ func normalizeStep(step v1alpha1.CanaryStep) v1alpha1.CanaryStep {
 }
 
 // normalizeRouting replaces names. It also replaces a single router other than Istio with NGINX,
-// because the model treats all of them as plain weights.
+// because the controller gives all of them the same weights.
 func normalizeRouting(t v1alpha1.RolloutTrafficRouting, routers int) *v1alpha1.RolloutTrafficRouting {
 	t.ManagedRoutes = nil
 	if t.Istio == nil {

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 	"reckon.dev/reckon/scenarios/shared/routing"
@@ -33,6 +34,9 @@ func (w *reportBuilder) reproduceArgs(s *rule, m rolloutEntry, replicas int) []s
 	}
 	out := []string{"run", s.Scenario, "--version", scenario.ArgoRollouts + "=" + w.version,
 		"--rollout", w.ReferenceTo(m.Object).String(), "--set", fmt.Sprintf("replicas=%d", replicas)}
+	if m.router.DropsEmptyServices() { // the run may not read the file that shows it
+		sets = append(sets, rolloutspec.AllowEmptyServicesParam+"=false")
+	}
 	if s.OptionalGuard != "" {
 		out = append(out, guardFlag(s.OptionalGuard, 0)...)
 	}

@@ -95,6 +95,7 @@ func (w *reportBuilder) diagnosedFinding(m rolloutEntry, d *diagnosis) ruleFindi
 	out, n := ruleFinding{Finding: m.finding(d.rule), workload: m.Object}, d.replicas()
 	out.Violations, out.Replicas, out.MaxSafeReplicas = d.violations[n], d.evaluated[n], d.maxSafeReplicas
 	out.Severity, out.Summary = d.severity(m.normalizedSpec), d.rule.summary(d.violations[n], d.impacts[n])
+	m.qualifyDroppedRoute(&out.Finding)
 	out.CauseKey, out.FixedInVersion, out.ReproduceArgs = d.causeKey, d.fixedIn, w.reproduceArgs(d.rule, m, n)
 	if d.smallestFix != nil {
 		out.SuggestedEdit = new(d.smallestFix.Edit) // a copy, so that the candidates can be freed

@@ -52,10 +52,12 @@ type finalValue struct {
 	FailureText string
 }
 
+const updateRuleID = "update"
+
 // rolloutRules lists the rules for Rollouts. To add a rule, add an entry.
 var rolloutRules = append([]rule{
 	{
-		ID: "update", Subject: "every update",
+		ID: updateRuleID, Subject: "every update",
 		TriggerEvent: "it is updated", Scenario: "rollout", ParamOverrides: []string{"script=[{full update}]"},
 		FinalValues: []finalValue{{ClaimID: "stable", Value: "2", FailureText: "the new version is never promoted"}},
 	},

@@ -111,7 +111,7 @@ func (a *evaluator) searchTarget(of *normalizedSpec, replicas int, bounds replic
 	rules, _ := rollouts.RulesFor(scenario.ModelVersion(a.version))
 	spec := params.(*rolloutscript.Params).ModelSpec()
 	spec.TemplateFromWorkloadRef = of.spec.WorkloadRef != nil
-	out := &rolloutsearch.SearchTarget{Rules: rules, Spec: spec, ViolationLimits: rolloutsearch.DefaultLimits()}
+	out := &rolloutsearch.SearchTarget{Rules: rules, Spec: spec, Router: *of.router, ViolationLimits: rolloutsearch.DefaultLimits()}
 	if bounds.isBounded {
 		out.MinReplicas, out.MaxReplicas = bounds.minReplicas, bounds.maxReplicas
 	}

@@ -209,7 +209,8 @@ func (v *fixVerifier) relatedObjects(t *fixTrial) []manifest.Object {
 // checkCopies evaluates all rules for copies of the objects, because grouping modifies them.
 func (v *fixVerifier) checkCopies(objects []manifest.Object) ([]ruleFinding, error) {
 	copies := lists.Map(objects, render.CloneObject)
-	set, err := (&manifest.ParseResult{Objects: copies, Unrendered: v.objects.Unrendered}).GroupIntoSet(objects[0].GetNamespace())
+	set, err := (&manifest.ParseResult{Objects: copies, Unrendered: v.objects.Unrendered,
+		TraefikSettings: v.objects.TraefikSettings}).GroupIntoSet(objects[0].GetNamespace())
 	if err != nil {
 		return nil, err
 	}

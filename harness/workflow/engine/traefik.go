@@ -73,7 +73,7 @@ func (s *processRuntime) startTraefik(ctx context.Context, load driver.TrafficCo
 	return traefik.Start(ctx, traefik.Config{
 		Supervisor: host.Supervisor(), Binary: binary, TempDir: host.TempDir(), LogDir: r.dir.FilePath(LogDir), Port: ports[0],
 		SOCKSAddress: pods.Address(), AddressOf: pods.AddressOf,
-		Client: client, Namespace: r.namespace, Workload: load.Workload, EntryService: load.Service,
+		Client: client, Namespace: r.namespace, Workload: load.Workload, EntryService: load.Service, DropsEmptyServices: load.DropsEmptyServices,
 		CustomResources: lists.Map(r.customRoutes(), func(c userobjects.CustomResource) schema.GroupVersionResource { return c.GroupVersionResource }),
 		OnFailure:       func(err error) { s.fail(&componentFault{scenario.Traefik, err}) },
 	})

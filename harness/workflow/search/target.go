@@ -63,7 +63,9 @@ func rolloutTarget() target {
 
 func findInRollout(ctx context.Context, s *Search) Result {
 	on := func(version string, params any) *rolloutsearch.SearchTarget {
-		return &rolloutsearch.SearchTarget{Rules: rulesOf(version), Spec: params.(*rolloutscript.Params).ModelSpec(), ViolationLimits: s.limits}
+		p := params.(*rolloutscript.Params)
+		spec := p.ModelSpec()
+		return &rolloutsearch.SearchTarget{Rules: rulesOf(version), Spec: spec, Router: p.UserRollout.RouterFor(&spec, false), ViolationLimits: s.limits}
 	}
 	var result rolloutsearch.SearchResult
 	if r := on(s.versions[0], s.params); len(s.versions) == 1 {

@@ -127,11 +127,14 @@ func (s *script) recordedFlows() ([]recording.RequestFlow, error) {
 			}
 		}
 	}
-	entry := ""
-	if s.UserRollout != nil && s.UserRollout.TrafficEntersStableService {
-		entry = s.UserRollout.Spec().Strategy.Canary.StableService
+	o := routing.Options{Workload: s.workload}
+	if ro := s.UserRollout; ro != nil {
+		o.Router = ro.Router()
+		if ro.TrafficEntersStableService {
+			o.EntryService = ro.Spec().Strategy.Canary.StableService
+		}
 	}
-	return routing.Flows(s.workload, entry, objects)
+	return routing.Flows(o, objects)
 }
 
 func (s *script) nextVersion() string {

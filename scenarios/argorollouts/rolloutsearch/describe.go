@@ -15,7 +15,7 @@ import (
 // describe returns a sentence on the violation that move causes.
 func (r *SearchTarget) describe(what string, before *state, move rolloutscript.ScriptMove) string {
 	s := before.clone()
-	worst := &peakTracker{meter: runner.GuardMeter{Spec: r.Spec}, of: s, what: what}
+	worst := &peakTracker{meter: r.newMeter(), of: s, what: what}
 	s.machine().OnStateChange(worst.observe)
 	s.applyMove(move)
 	s.settle()
@@ -51,6 +51,7 @@ type peakTracker struct {
 }
 
 func (w *peakTracker) observe(at *rollouts.World) {
+	w.meter.IsIdle = w.of.machine().IsIdle()
 	for id, value := range w.meter.Measure(at, w.of.replicas, w.of.effectiveReady).All() {
 		if id == w.what && value > w.value {
 			w.value, w.description = value, w.describe(at, value)
@@ -61,6 +62,9 @@ func (w *peakTracker) observe(at *rollouts.World) {
 func (w *peakTracker) describe(at *rollouts.World, value float64) string {
 	if w.what == runner.GuardMissingPodsAlias {
 		return "the versions that receive traffic are short of " + formatReadyPods(int(value))
+	}
+	if cause := w.meter.Outage(); cause != "" && w.what == routing.GuardNoReadyPodTraffic {
+		return "the Rollout leaves " + cause
 	}
 	busiest, load := 0, -1.0
 	for i, share := range w.meter.TrafficShares() {
@@ -85,8 +89,12 @@ func formatReadyPods(pods int) string { return plural.Count(pods, "ready pod") }
 // describeStrandedTraffic describes traffic that stays on a version whose pods have all been made
 // unready.
 func (r *SearchTarget) describeStrandedTraffic(s *state) string {
-	w, meter := s.machine().World(), runner.GuardMeter{Spec: r.Spec}
+	w, meter := s.machine().World(), r.newMeter()
+	meter.IsIdle = true
 	meter.Measure(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
+	if cause := meter.Outage(); cause != "" {
+		return "the lost pods leave " + cause
+	}
 	var dead, alive string
 	for i, rs := range w.ReplicaSets {
 		switch share := meter.TrafficShares()[i]; {

@@ -5,7 +5,6 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -84,7 +83,8 @@ func (r *SearchTarget) strandedTraffic(s *state) float64 {
 	if stable.Version == canary.Version || (stable.Available > 0) == (canary.Available > 0) {
 		return 0
 	}
-	meter, w := runner.GuardMeter{Spec: r.Spec}, m.World()
+	meter, w := r.newMeter(), m.World()
+	meter.IsIdle = stable.Available > 0 // no router is at fault for an outage without any stable pod
 	unserved := meter.Measure(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available }).NoReadyPodTraffic
 	switch {
 	case stable.Available > 0:

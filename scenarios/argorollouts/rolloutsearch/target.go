@@ -5,6 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -30,6 +31,8 @@ func DefaultLimits() map[string]float64 {
 type SearchTarget struct {
 	Rules rollouts.ReleaseRules
 	Spec  rollouts.Spec
+	// Router is the row of the Rollout's router.
+	Router routers.Router
 	// ViolationLimits enables violations by ID and sets their limits. The values for ViolationStuck and
 	// ViolationOppositeEffect are ignored.
 	ViolationLimits map[string]float64
@@ -116,13 +119,18 @@ type guardMonitor struct {
 	broken []ruleViolation
 }
 
+func (r *SearchTarget) newMeter() runner.GuardMeter {
+	return runner.GuardMeter{Spec: r.Spec, Router: &r.Router}
+}
+
 func (r *SearchTarget) monitor(s *state) *guardMonitor {
-	w := &guardMonitor{SearchTarget: r, meter: runner.GuardMeter{Spec: r.Spec}, of: s}
+	w := &guardMonitor{SearchTarget: r, meter: r.newMeter(), of: s}
 	s.machine().OnStateChange(w.observe)
 	return w
 }
 
 func (w *guardMonitor) observe(at *rollouts.World) {
+	w.meter.IsIdle = w.of.machine().IsIdle()
 	for id, value := range w.meter.Measure(at, w.of.replicas, w.of.effectiveReady).All() {
 		if w.isEnabled(id) && judge.Exceeds(value, w.ViolationLimits[id]) && !containsViolation(w.broken, id) {
 			w.broken = append(w.broken, ruleViolation{id: id, rules: w.of.machine().DecidingRules()})

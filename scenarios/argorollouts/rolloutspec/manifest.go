@@ -18,6 +18,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -33,6 +34,8 @@ type Manifest struct {
 	UserRollout *UserRollout `json:"subject,omitempty" derived:"yes"`
 	// Plugins lists the supplied traffic router plugins that the manifests keep. The planner sets it.
 	Plugins []Plugin `json:"plugins,omitempty" derived:"yes"`
+	// AllowEmptyServices overrides what the manifests show about the user's Traefik.
+	AllowEmptyServices *bool `json:"allowEmptyServices,omitempty" doc:"whether your Traefik has this option; unset: read from the manifests, or assumed"`
 	scenario.TimeShortening
 }
 
@@ -73,11 +76,16 @@ type UserRollout struct {
 	// the manifests send its traffic to its stableService.
 	TrafficEntersStableService bool `json:"trafficEntersStableService,omitempty"`
 
+	// RouterSetup holds the settings that select the router's row; see Router.
+	RouterSetup RouterSetup `json:"routerSetup,omitzero"`
+
 	// Rejections lists the reasons for which only some releases reject the Rollout.
 	Rejections []rolloutvalidation.Problem `json:"rejections,omitempty"`
 
 	// object caches the decoded Rollout. It is nil if the struct was loaded from JSON.
 	object *v1alpha1.Rollout
+	// router is the value that UseRouter has set, or nil.
+	router *routers.Router
 }
 
 // ManifestHolder is implemented by parameters that embed Manifest.
@@ -220,6 +228,9 @@ func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(pa
 		simulated = withoutCredentials(ro)
 	}
 	r, err := read(f, simulated, isFile && hasParam(scenario.DescribeParams(params), "script"))
+	if err == nil {
+		err = r.readRouterSetup(params.(ManifestHolder).Source())
+	}
 	if err == nil && !isFile {
 		err = r.CheckSimulated()
 	}

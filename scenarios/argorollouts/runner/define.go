@@ -145,6 +145,7 @@ func Predict[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction,
 	plan.limitToCoverage(&out)
 	plan.addRequests(&out, in.Guards)
 	out.Notes = append(out.Notes, p.Remarks()...)
+	out.Notes = append(out.Notes, plan.routerWarnings()...)
 	if in.ForRun && plan.hasUserObjects() {
 		out.Substitutions, out.Notes = plan.ObjectsToApply().Substitutions, plan.notesForRun(p, out.Notes)
 		out.Substitutions = append(out.Substitutions, plan.Manifests.Substitutions(plan.SharedMoves, out.Substitutions)...)

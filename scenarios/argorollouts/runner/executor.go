@@ -90,7 +90,7 @@ func (s *Executor) Run(ctx context.Context, steps ...driver.Step) error {
 	if s.SharedMoves.CreatesWorkload() {
 		start++
 	}
-	steps = slices.Insert(append(steps, s.moveSteps()...), start, requests.StartSteps(s.Driver, s.Target.Workload, s.Requests)...)
+	steps = slices.Insert(append(steps, s.moveSteps()...), start, requests.StartSteps(s.Driver, s.Target.Workload, s.traefikSettings())...)
 	if s.PodReadyInterval == 0 { // plans with an interval wait for status.phase after each move instead
 		steps = append(steps, driver.Step{Name: StepWaitUntilIdle, Do: s.waitUntilIdle})
 	}

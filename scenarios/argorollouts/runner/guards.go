@@ -122,6 +122,7 @@ func (p *RolloutPlan) AddTrafficGuards(out *judge.Prediction, limits map[string]
 	o := routing.Options{Workload: recording.Workload{Kind: recording.KindRollout, Name: p.names().rollout},
 		Window: window, Guards: guards, Limits: p.withManifestLimits(guards, limits), Services: p.serviceNames(), HasSidecar: p.HasSidecar}
 	o.RequestSettings, o.Demand = p.Requests, p.Demand
+	o.Router = p.Router()
 	if p.Spec.TrafficEntersStableService {
 		o.EntryService = p.names().stable
 	}
@@ -160,8 +161,14 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 		l.route(&p.Spec, p.versionNumber(r.ActiveSelector)-1, p.versionNumber(to.Canary)-1, p.versionNumber(to.Stable)-1, r.CanaryWeight)
 		yield(l, sure)
 	}
+	l.router = new(p.Router())
+	showRow := func(i int, r *rollouts.Row) {
+		l.isIdle = p.isIdleAfter(i)
+		show(r)
+		l.isIdle = false
+	}
 	mid := p.InitialRow
-	show(&mid)
+	showRow(-1, &mid)
 	for i := range p.Rows {
 		r := &p.Rows[i]
 		if i > 0 && hasSameLoad(&p.Rows[i-1], r) && sure {
@@ -181,7 +188,7 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 		sure = i+1 == len(p.Rows) || p.Rows[i+1].Trigger != rollouts.TriggerOwnWrite ||
 			slices.Equal(mid.AvailableByVersion, r.AvailableByVersion)
 		shownRows = i + 1
-		show(r)
+		showRow(i, r)
 		mid = *r
 	}
 }

@@ -23,7 +23,7 @@ func (l *trafficLoad) summary() routing.Load {
 	out := routing.Load{
 		Replicas: l.replicas, Withdrawn: l.withdrawn, ReadyPods: l.totalAvailable(), ServingPods: l.replicas - l.withdrawn - l.missingPods(),
 		Busiest: routing.Share{Percent: 100, Pods: l.totalAvailable()}, Canary: routing.Share{Percent: l.weight, Pods: l.available[0]},
-		NoEndpointPercent: l.noReadyPodTraffic(),
+		NoEndpointPercent: l.noReadyPodTraffic(), Outage: l.outage,
 	}
 	if !l.spreadsEvenly {
 		busiest := 0

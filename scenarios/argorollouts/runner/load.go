@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
@@ -18,6 +19,14 @@ type trafficLoad struct {
 	spreadsEvenly bool
 	// experiment is the Experiment that takes traffic from the stable version, or nil.
 	experiment *rollouts.Experiment
+	// router decides what an empty Service does. If it is nil, the Service's share is lost.
+	router *routers.Router
+	// isIdle is set if the state lasts. A proxy batches changes, so a state that the controller ends with
+	// its next writes does not take down a route.
+	isIdle bool
+	// hasEmptyService and outage, which is as in routing.Load, are results of route.
+	hasEmptyService bool
+	outage          string
 }
 
 // assign sends percent of the traffic to the version at the given index. A negative index spreads
@@ -87,6 +96,9 @@ func (l *trafficLoad) noReadyPodTraffic() float64 {
 			lost += share
 		}
 	}
+	if l.outage != "" {
+		return max(lost, 100)
+	}
 	return lost
 }
 
@@ -94,7 +106,7 @@ func (l *trafficLoad) noReadyPodTraffic() float64 {
 // l.share, or -1 for no version.
 func (l *trafficLoad) route(spec *rollouts.Spec, active, canary, stable, weight int) {
 	weight = min(weight, 100) // the controller can write more (argo-rollouts#4424), but a route carries at most all traffic
-	l.weight = float64(weight)
+	l.weight, l.hasEmptyService, l.outage = float64(weight), false, ""
 	switch {
 	case spec.BlueGreen != nil:
 		l.assign(active, 100)
@@ -104,16 +116,22 @@ func (l *trafficLoad) route(spec *rollouts.Spec, active, canary, stable, weight 
 		l.spreadsEvenly = true
 		l.assign(-1, 100)
 	default:
-		l.assign(stable, max(0, 100-weight-l.experiment.Weight()))
-		l.assign(canary, weight)
+		l.routeThroughRouter(canary, stable, weight)
 	}
 }
 
 // GuardMeter computes safety metrics, such as the load per pod, for states of a simulated Rollout.
 type GuardMeter struct {
 	Spec rollouts.Spec
-	load trafficLoad
+	// Router may be nil. An empty Service then loses its share of the traffic.
+	Router *routers.Router
+	// IsIdle reports that the controller leaves the measured state unchanged. Only such a state can be an outage.
+	IsIdle bool
+	load   trafficLoad
 }
+
+// Outage returns routing.Load.Outage for the last measured state.
+func (m *GuardMeter) Outage() string { return m.load.outage }
 
 // TrafficShares returns each ReplicaSet's percentage of the traffic in the last measured state.
 func (m *GuardMeter) TrafficShares() []float64 { return m.load.share }
@@ -145,7 +163,7 @@ func (m *GuardMeter) Measure(w *rollouts.World, replicas int, available func(*ro
 	if m.Spec.Routing == rollouts.RoutingSubsets {
 		canary, stable = w.Subsets.Canary, w.Subsets.Stable
 	}
-	l.experiment = w.RoutedExperiment
+	l.experiment, l.router, l.isIdle = w.RoutedExperiment, m.Router, m.IsIdle
 	l.route(&m.Spec, at(w.ActiveService.Selector), at(canary), at(stable), w.CanaryWeight)
 	return GuardValues{l.overload(), l.missingPods(), l.noReadyPodTraffic()}
 }

@@ -55,6 +55,9 @@ func (p Proxied) AddTo(out *judge.Prediction, limits map[string]float64) {
 func (p Proxied) notes() []string {
 	out := []string{fmt.Sprintf("Traefik carries %d real requests per second, and Reckon answers for the pods. It assumes that %s",
 		p.RequestsPerSecond, p.describeShutdown())}
+	if difference := routers.ThroughTraefik(p.Route).Difference; difference != "" {
+		out = append(out, difference)
+	}
 	if p.CreatesWorkload {
 		out = append(out, "requests start after the first move has created the workload, so the count does not cover that move")
 	}

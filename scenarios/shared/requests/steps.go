@@ -51,7 +51,8 @@ func StartSteps(st *driver.Driver, workload recording.Workload, s scenario.Reque
 		return nil
 	}
 	config := driver.TrafficConfig{Client: driver.HTTPClient, Workload: workload, RequestsPerSecond: s.RequestsPerSecond,
-		Timeout: scenario.RequestTimeout, Concurrency: s.Concurrency, WorkPerRequest: s.WorkPerRequest, Shutdown: s.Shutdown, PreStop: s.PreStop}
+		Timeout: scenario.RequestTimeout, Concurrency: s.Concurrency, WorkPerRequest: s.WorkPerRequest, Shutdown: s.Shutdown, PreStop: s.PreStop,
+		DropsEmptyServices: s.DropsEmptyServices}
 	return []driver.Step{
 		{Name: StepStart, Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, config) }},
 		{Name: StepBaseline, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }},

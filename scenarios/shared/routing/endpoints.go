@@ -145,6 +145,8 @@ type endpoints struct {
 	*history
 	pods     map[string]*pod
 	services map[string]*service
+	// current is the index of the latest change that was applied.
+	current int
 }
 
 func newEndpoints(h *history) *endpoints {
@@ -153,6 +155,7 @@ func newEndpoints(h *history) *endpoints {
 
 // apply applies change i, and reports whether it can affect any endpoints.
 func (e *endpoints) apply(i int) bool {
+	e.current = i
 	c := &e.changes[i]
 	deleted := c.Type == recording.Deleted
 	var s *service

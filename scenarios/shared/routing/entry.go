@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
@@ -20,10 +21,14 @@ type network struct {
 	routeObjects            map[string]routeObject // by resource/name
 	destinationRules        map[string]*destinationRule
 	ingresses               map[string]*ingress
+	// router is Options.Router.
+	router routers.Router
+	// outage is Load.Outage of the latest measurement.
+	outage string
 }
 
-func newNetwork(h *history, entryService string) network {
-	return network{endpoints: newEndpoints(h), entryService: entryService, routeObjects: map[string]routeObject{},
+func (o Options) newNetwork(h *history) network {
+	return network{endpoints: newEndpoints(h), entryService: o.EntryService, router: o.Router, routeObjects: map[string]routeObject{},
 		destinationRules: map[string]*destinationRule{}, ingresses: map[string]*ingress{}}
 }
 

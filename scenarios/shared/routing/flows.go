@@ -16,20 +16,20 @@ import (
 func Resources(w recording.Workload) []string { return append([]string{w.Resource()}, resources...) }
 
 // Flows returns each destination's share of a workload's requests, given the current version of each
-// object of Resources in its namespace. entryService is as in Options. Every pod, ReplicaSet and
-// destination of the workload has a flow, even if it receives nothing.
+// object of Resources in its namespace. It reads Workload, EntryService and Router of o. Every pod,
+// ReplicaSet and destination of the workload has a flow, even if it receives nothing.
 //
 // The routes carry equal parts of the traffic. If some split it, the others are left out.
-func Flows(w recording.Workload, entryService string, objects []recording.Object) ([]recording.RequestFlow, error) {
-	changes, err := decodeAll(w, objects)
+func Flows(o Options, objects []recording.Object) ([]recording.RequestFlow, error) {
+	changes, err := decodeAll(o.Workload, objects)
 	if err != nil {
 		return nil, err
 	}
-	h := newHistory(w, changes, 0)
+	h := newHistory(o.Workload, changes, 0)
 	if h == nil {
 		return nil, nil
 	}
-	n := newNetwork(h, entryService)
+	n := o.newNetwork(h)
 	for i := range h.changes {
 		n.apply(i)
 		n.applyRouting(&h.changes[i])
@@ -77,18 +77,18 @@ func decodeAll(w recording.Workload, objects []recording.Object) (out []series.O
 
 // routeFlows divides a percentage of the traffic between the ready endpoints of a route.
 func (n *network) routeFlows(r route, percent float64) (out []recording.RequestFlow) {
-	for _, d := range r.destinations {
+	router := n.routerOf(r)
+	backends, shares := n.backendsOf(r)
+	router.Distribute(shares)
+	for i, d := range r.destinations {
 		if n.isForeign(d) {
 			continue
 		}
-		f := recording.RequestFlow{Service: d.service, Ingress: d.ingress}
-		if d.weight > 0 {
-			f.Percent = percent * d.weight / r.totalWeight()
-		}
+		f := recording.RequestFlow{Service: d.service, Ingress: d.ingress, Percent: percent / 100 * shares[i].Percent}
 		if d.bypassesService {
 			f.Service = n.commonService()
 		}
-		b := n.resolve(d)
+		b := backends[i]
 		if len(b.pods) == 0 {
 			out = append(out, f)
 		}

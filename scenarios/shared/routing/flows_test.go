@@ -37,6 +37,12 @@ func TestFlows(t *testing.T) {
 			r.ingress("web", "stable", "")
 			r.ingress("web-canary", "canary, port: {number: 80}", "x/canary: 'true', x/canary-weight: '20'")
 		}, "stable/a1=20 web,stable, canary/b1=20 web,stable,canary-80"},
+		{"NGINX without a canary pod", func(r *tape) {
+			r.canary("nginx: {}")
+			r.pods("False", "b1")
+			r.ingress("web", "stable", "")
+			r.ingress("web-canary", "canary, port: {number: 80}", "x/canary: 'true', x/canary-weight: '20'")
+		}, "stable/a1=25 web,stable, canary/=0 web,stable,canary-80"},
 		{"no router", func(r *tape) {
 			r.rollout("canary: {stableService: stable, canaryService: canary}", "")
 			r.put("services", "web", "spec: {selector: {app: web}}")
@@ -53,7 +59,7 @@ func TestFlows(t *testing.T) {
 			for _, record := range r.records {
 				objects = append(objects, *record.Object)
 			}
-			flows, err := routing.Flows(recording.Workload{Kind: recording.KindRollout, Name: "web"}, "", objects)
+			flows, err := routing.Flows(routing.Options{Workload: recording.Workload{Kind: recording.KindRollout, Name: "web"}}, objects)
 			var got []string
 			for _, f := range flows {
 				if f.Service == "" || f.Pod > "a1" && f.Pod < "b" {

@@ -64,6 +64,7 @@ func (n *network) measure(routes []route) (Load, map[target]targetLoad) {
 		addsLoad := r.splits() || !hasSplit
 		l, byTarget := n.measureRoute(r)
 		total.NoEndpointPercent = max(total.NoEndpointPercent, l.NoEndpointPercent)
+		total.Outage = cmp.Or(total.Outage, l.Outage)
 		if addsLoad {
 			total.Busiest, total.Canary = busier(total.Busiest, l.Busiest), busier(total.Canary, l.Canary)
 			total.ServingPods = min(total.ServingPods, l.ServingPods)
@@ -81,17 +82,23 @@ func (n *network) measure(routes []route) (Load, map[target]targetLoad) {
 }
 
 // measureRoute sends all traffic through one route. A pod behind several destinations gets the sum of
-// their shares.
+// their shares. An outage loses all traffic, but the load stays what the weights assign.
 func (n *network) measureRoute(r route) (l Load, targets map[target]targetLoad) {
-	sum := r.totalWeight()
-	backends, percents := make([]backend, len(r.destinations)), make([]float64, len(r.destinations))
+	router := n.routerOf(r)
+	backends, shares := n.backendsOf(r)
+	outage := router.Outage(shares)
+	if outage < 0 {
+		router.Distribute(shares)
+	}
+	percents := make([]float64, len(r.destinations))
 	var serving []*pod
 	lostByHash := map[string]float64{}
 	for i, d := range r.destinations {
-		if d.weight <= 0 || n.isForeign(d) {
+		if shares[i].Percent == 0 || n.isForeign(d) {
+			backends[i] = backend{}
 			continue
 		}
-		backends[i], percents[i] = n.resolve(d), 100*d.weight/sum
+		percents[i] = shares[i].Percent
 		if backends[i].endpoints == 0 {
 			lostByHash[backends[i].hash] += percents[i]
 			l.NoEndpointPercent += percents[i]
@@ -111,7 +118,7 @@ func (n *network) measureRoute(r route) (l Load, targets map[target]targetLoad) 
 			got = targetLoad{Share{Percent: lostByHash[b.hash]}, percents[i]}
 			l.Busiest = busier(l.Busiest, got.busiest)
 		}
-		if n.isCanary(d.target) || d.bypassesService && i == 0 && len(r.destinations) > 1 {
+		if n.takesCanaryShare(r, i) {
 			l.Canary = Share{percents[i], b.endpoints}
 		}
 		if d.bypassesService || n.isForeign(d) {
@@ -124,7 +131,21 @@ func (n *network) measureRoute(r route) (l Load, targets map[target]targetLoad) 
 	for _, p := range serving {
 		p.percent = 0
 	}
+	if outage >= 0 && l.NoEndpointPercent < 100 {
+		n.addOutage(&l, targets, r.destinations[outage], OutageCause(&router, shares[outage].IsCanary))
+	}
 	return l, targets
+}
+
+// addOutage makes an empty destination lose all traffic, unless the proxy never sees that it is empty.
+func (n *network) addOutage(l *Load, targets map[target]targetLoad, empty destination, cause string) {
+	if n.outage == "" && n.isHandover(empty.service) {
+		return
+	}
+	l.NoEndpointPercent, l.Outage = 100, cause
+	if !empty.bypassesService {
+		targets[empty.target] = targetLoad{targets[empty.target].busiest, 100}
+	}
 }
 
 // busiestOf returns the pods with the highest share of the traffic, and the sum of their shares.

@@ -55,6 +55,8 @@ type Load struct {
 	Busiest, Canary        Share
 	// NoEndpointPercent is the percentage of the traffic that goes to destinations without a ready pod.
 	NoEndpointPercent float64
+	// Outage is the OutageCause if an empty Service takes down a whole route. All traffic then counts as lost.
+	Outage string
 }
 
 // desired returns the number of pods that both the traffic and spec.replicas ask for.
@@ -80,6 +82,9 @@ func (l Load) State() map[string]float64 {
 	out := map[string]float64{}
 	for _, f := range l.fields() {
 		out[f.series] = *f.value
+	}
+	if l.Outage != "" {
+		out[prefixOutage+l.Outage] = 1
 	}
 	return out
 }
@@ -155,7 +160,12 @@ func NewGuard(g GuardAlias, limits map[string]float64, window series.Window) jud
 	return judge.Guard{
 		ID: g.Name, Title: m.title, Sentence: Describe(g.Metric), Basis: []string{m.formula}, Series: g.Name,
 		Limit: judge.GuardLimit(limits, g.Name, m.limit), Window: window,
-		Impact: func(peak judge.Peak) judge.Impact { return metrics[g.Metric].impact(peak) },
+		Impact: func(peak judge.Peak) judge.Impact {
+			if impact, ok := outageImpact(peak.State); ok && g.Metric == GuardNoReadyPodTraffic {
+				return impact
+			}
+			return metrics[g.Metric].impact(peak)
+		},
 	}
 }
 

@@ -151,7 +151,7 @@ func (o Options) followOutages(placed []series.ObjectChange, set *series.Set) *o
 	if h == nil {
 		return m
 	}
-	m.network = newNetwork(h, o.EntryService)
+	m.network = o.newNetwork(h)
 	faults := lists.Filter(set.InjectedFaults, func(f series.InjectedFault) bool { return len(f.Outages) > 0 })
 	window, _ := set.ResolveWindow(o.Window)
 	for i := 0; i < len(h.changes) && h.changes[i].Time <= window.To; i++ {

@@ -59,11 +59,14 @@ type workload struct {
 		}
 	}
 	Status struct {
-		StableRS  string
-		BlueGreen struct{ ActiveSelector string }
-		Canary    struct {
-			StablePingPong string
-			Weights        *struct {
+		StableRS, CurrentPodHash string
+		Abort                    bool
+		PauseConditions          []struct{}
+		BlueGreen                struct{ ActiveSelector string }
+		Canary                   struct {
+			StablePingPong, CurrentExperiment string
+			CurrentStepAnalysisRunStatus      *struct{}
+			Weights                           *struct {
 				Canary, Stable statusWeight
 				Additional     []statusWeight
 			}

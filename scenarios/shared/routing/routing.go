@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
@@ -32,6 +33,9 @@ type Options struct {
 	EntryService string
 	// Demand says which changes of spec.replicas are changes of the traffic. If it is nil, all are.
 	Demand Demand
+	// Router is the row of the Rollout's router, which the recorded routes may only stand in for. If it
+	// is zero, each route has the row of its own kind.
+	Router routers.Router
 	// HasSidecar is set if the run records what istiod delivers to a sidecar. It enables GuardNoHealthyUpstream.
 	HasSidecar bool
 	// RequestSettings holds the proxy's delay, the pods' shutdown, and whether Traefik carries real requests.

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recordingtest"
 	"reckon.dev/reckon/harness/recording/series"
@@ -28,6 +29,7 @@ type tape struct {
 	t       *testing.T
 	records []recording.Record
 	at      time.Duration
+	router  routers.Router
 }
 
 func (r *tape) add(f recording.Record) {
@@ -115,6 +117,7 @@ func (r *tape) judge(limits map[string]float64) judge.Verdict {
 	var p judge.Prediction
 	routing.AddGuards(&p, routing.Options{
 		Workload: recording.Workload{Kind: recording.KindRollout, Name: "web"}, Window: series.Window{FirstStep: "test"}, Limits: limits,
+		Router: r.router,
 		Guards: []routing.GuardAlias{{Name: "overload", Metric: routing.GuardOverload}, {Name: "lost", Metric: routing.GuardNoReadyPodTraffic}},
 	})
 	set, err := series.Read(recordingtest.NewReader(r.t, r.at+3*time.Second, r.records...), p.SeriesDefinitions)

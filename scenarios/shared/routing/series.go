@@ -66,7 +66,7 @@ func (o Options) run(changes []series.ObjectChange, set *series.Set) []*series.S
 	}
 	m := meter{guards: o.Guards, out: tracks{}, unrouted: tracks{}, isRouted: map[target]bool{},
 		demand:  demandMeter{DemandTracker: DemandTracker{Rules: o.Demand}, steps: set.Steps, isStarting: h.isNew},
-		network: newNetwork(h, o.EntryService)}
+		network: o.newNetwork(h)}
 	endpointsChanged, routesChanged := false, false
 	for i := range h.changes {
 		c := &h.changes[i]
@@ -142,8 +142,9 @@ func (m *meter) record(at *series.ObjectChange) {
 	l, targets := m.measure(m.routes)
 	m.setDemand(&l, at)
 	if l.Replicas == 0 {
-		l.NoEndpointPercent = 0
+		l.NoEndpointPercent, l.Outage = 0, ""
 	}
+	m.setOutage(at, l.Outage)
 	for _, f := range l.fields() {
 		m.out.set(f.series, at, series.Number(*f.value))
 	}

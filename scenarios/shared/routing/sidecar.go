@@ -106,7 +106,7 @@ func (o Options) followSidecar(set *series.Set, changes []series.ObjectChange) (
 	if err != nil || h == nil || set.XDS == nil || set.XDS.Proxy(SidecarName) == nil {
 		return nil, errors.New("the recording does not contain the workload and the sidecar's configuration")
 	}
-	m := sidecarMeter{network: newNetwork(h, o.EntryService), envoy: newEnvoy(), replicas: replicas,
+	m := sidecarMeter{network: o.newNetwork(h), envoy: newEnvoy(), replicas: replicas,
 		writes:     writeLog{map[target]*targetWrites{}, map[string]write{}},
 		notStarted: "the sidecar received no HTTP route of a VirtualService that leads to the workload"}
 	in, isComplete := set.ResolveWindow(o.Window)

@@ -1,0 +1,90 @@
+package manifest
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// AllowEmptyServicesAnnotation on a Rollout states whether its Traefik has the option allowEmptyServices.
+const AllowEmptyServicesAnnotation = "reckon.dev/allow-empty-services"
+
+// TraefikSetting is what one place in the manifests shows about the option allowEmptyServices of
+// Traefik's CRD provider.
+type TraefikSetting struct {
+	// DropsEmptyServices is true if the option is off.
+	DropsEmptyServices bool `json:"dropsEmptyServices,omitempty"`
+	// IsAssumed is true if Source shows only that Traefik has major version 2. The option is off by
+	// default there, also in the Helm chart.
+	IsAssumed bool `json:"assumed,omitempty"`
+	// Source is a file and a line.
+	Source string `json:"source,omitempty"`
+}
+
+// TraefikSettingFor returns the setting of the Traefik that routes a Rollout's traffic. It is zero if
+// the manifests do not show it, or if they install Traefik with both values.
+func (f *Set) TraefikSettingFor(ro Object) TraefikSetting {
+	if allows, err := strconv.ParseBool(ro.GetAnnotations()[AllowEmptyServicesAnnotation]); err == nil {
+		return TraefikSetting{DropsEmptyServices: !allows, Source: "the annotation " + AllowEmptyServicesAnnotation}
+	}
+	all := lists.Filter(f.TraefikSettings, func(s TraefikSetting) bool { return !s.IsAssumed })
+	if len(all) == 0 {
+		all = f.TraefikSettings
+	}
+	if len(all) == 0 || slices.ContainsFunc(all, func(s TraefikSetting) bool { return s.DropsEmptyServices != all[0].DropsEmptyServices }) {
+		return TraefikSetting{}
+	}
+	return slices.MinFunc(all, func(a, b TraefikSetting) int { return cmp.Compare(a.Source, b.Source) })
+}
+
+// traefikSettingsIn returns what Traefik's own pods and the TraefikServices show.
+func traefikSettingsIn(objects []Object) (out []TraefikSetting) {
+	for _, o := range objects {
+		switch kind := o.GetKind(); {
+		case kind == KindTraefikService && o.GroupVersionKind().Group == OldTraefikGroup:
+			out = append(out, TraefikSetting{DropsEmptyServices: true, IsAssumed: true, Source: o.Location()})
+		case kind == "Deployment" || kind == "DaemonSet":
+			whole, _ := o.Whole() // an unreadable object shows nothing
+			for _, c := range MapsIn(MapAt(whole.Object, "spec", "template", "spec"), "containers") {
+				if allows, known := traefikContainerOption(c); known {
+					out = append(out, TraefikSetting{DropsEmptyServices: !allows, Source: o.Location()})
+				}
+			}
+		}
+	}
+	return out
+}
+
+// traefikContainerOption reads the option from a container's flags or environment. known is false for
+// another program, and for a Traefik that does not enable its CRD provider there.
+func traefikContainerOption(container map[string]any) (allows, known bool) {
+	if !strings.HasPrefix(path.Base(StringAt(container, "image")), "traefik") {
+		return false, false
+	}
+	settings := slices.Concat(itemsOfType[string](container["command"]), itemsOfType[string](container["args"]))
+	for _, env := range MapsIn(container, "env") {
+		if name, ok := strings.CutPrefix(StringAt(env, "name"), "TRAEFIK_"); ok {
+			settings = append(settings, "--"+strings.ReplaceAll(name, "_", ".")+"="+StringAt(env, "value"))
+		}
+	}
+	allows, known = TraefikFlagValue(settings)
+	enablesProvider := func(flag string) bool { return strings.HasPrefix(strings.ToLower(flag), traefikCRDFlag) }
+	return allows, known || slices.ContainsFunc(settings, enablesProvider)
+}
+
+const traefikCRDFlag = "--providers.kubernetescrd"
+
+// TraefikFlagValue returns the value of allowEmptyServices in Traefik's flags, whose case does not matter.
+func TraefikFlagValue(flags []string) (allows, isSet bool) {
+	for _, flag := range flags {
+		if name, value, _ := strings.Cut(flag, "="); strings.EqualFold(name, traefikCRDFlag+".allowEmptyServices") {
+			allows, _ = strconv.ParseBool(cmp.Or(value, "true"))
+			isSet = true
+		}
+	}
+	return allows, isSet
+}
