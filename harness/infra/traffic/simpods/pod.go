@@ -32,7 +32,8 @@ type pod struct {
 func (s *Server) processOf(p *pod) (_ *process, isLost bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if isLost = s.lostNodes[p.node]; isLost || !p.hasStarted || p.isStopped {
+	isLost = s.lostNodes[p.node]
+	if isLost || !p.hasStarted || p.isStopped {
 		return nil, isLost
 	}
 	if p.process == nil {
