@@ -13,7 +13,6 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
@@ -112,7 +111,7 @@ func (all suppliedPlugins) checkUsed(cells []Cell) error {
 		hint := ""
 		written = lists.Unique(written)
 		if len(written) > 0 {
-			hint = suggest.DidYouMean(p.Name, written) + "; expected one of " + strings.Join(written, ", ")
+			hint = "; expected one of " + strings.Join(written, ", ")
 		}
 		return p.at.wrap(fmt.Errorf("no Rollout under test has %q in trafficRouting.plugins%s", p.Name,
 			cmp.Or(hint, "; pass the manifest of one with --rollout, and without --context")))
