@@ -75,6 +75,9 @@ func runCommandFor(cmd *cobra.Command, drill string) string {
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			values = list.GetSlice()
 		}
+		if sends, _ := cmd.Flags().GetBool("requests"); sends && f.Name == "set" {
+			values = values[:len(values)-1] // --requests has appended its own assignment
+		}
 		for _, value := range values {
 			words = append(words, "--"+f.Name, search.ShellQuote(value))
 		}

@@ -74,10 +74,20 @@ func HeadlineOf(v judge.Verdict) Headline {
 	if word == WordSafe {
 		text += nodeLossClause(v) + unconfirmedClause(v)
 	}
-	if r := v.Requests; r != nil {
-		text = fmt.Sprintf("%s of %s requests failed; %s", groupThousands(r.Failed), groupThousands(r.Sent), text)
-	}
+	text = requestsClause(v) + text
 	return Headline{Word: word, Mispredicted: tallyClaims(v).broken > 0 && !v.StoppedDeliberately, Sentence: workload + ": " + text}
+}
+
+// requestsClause returns the start of the sentence for a run that counted real requests, or "".
+func requestsClause(v judge.Verdict) string {
+	if v.Requests == nil {
+		return ""
+	}
+	text := fmt.Sprintf("%s of %s requests failed", groupThousands(v.Requests.Failed), groupThousands(v.Requests.Sent))
+	if slices.ContainsFunc(v.Guards, func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Status == judge.Inconclusive }) {
+		text += " (an unreliable count)"
+	}
+	return text + "; "
 }
 
 func describeRun(v judge.Verdict) (Word, string) {

@@ -14,4 +14,8 @@ func TestHeadlineLeadsWithFailedRequestsEvenWithinTheLimit(t *testing.T) {
 	if h := HeadlineOf(v); h.Word != WordSafe || !strings.HasPrefix(h.Sentence, "shop/web: 175 of 2,600 requests failed; an update") {
 		t.Errorf("got %+v", h)
 	}
+	v.Guards[0].Status = judge.Inconclusive
+	if h := HeadlineOf(v); h.Word != WordInconclusive || !strings.Contains(h.Sentence, "failed (an unreliable count)") {
+		t.Errorf("on a busy machine, got %+v", h)
+	}
 }

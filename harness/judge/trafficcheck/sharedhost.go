@@ -56,6 +56,29 @@ func (h SharedHost) ErrorsDoubt(limit float64) func(*series.Set) string {
 	}
 }
 
+// LostNodeExemption is a Guard.SkipReason for an error guard without a limit of the user's. No workload can keep
+// the pods of a lost node from getting requests, so the default limit does not apply if only those failed.
+func (h SharedHost) LostNodeExemption(set *series.Set) string {
+	lost := false
+	for _, bin := range set.Traffic[h.Client] {
+		for _, f := range bin.Failures {
+			if f.Cause != recording.CauseTimedOut || !hasLostNode(set, bin.Span()) {
+				return ""
+			}
+			lost = true
+		}
+	}
+	if !lost {
+		return ""
+	}
+	return "requests to the pods of a lost node time out until Kubernetes notices, and no others failed; to limit them, set the guard errors"
+}
+
+// hasLostNode reports whether a node was lost before the requests of an interval had ended.
+func hasLostNode(set *series.Set, sent series.Interval) bool {
+	return slices.ContainsFunc(set.NodeOutages(), func(o series.NodeOutage) bool { return o.Begin <= sent.To+stallReach })
+}
+
 // worst returns the highest value of a series in the window, or 0 if it has none.
 func (h SharedHost) worst(set *series.Set, name string) (out float64) {
 	in, ok := set.ResolveWindow(h.Window)
@@ -82,11 +105,10 @@ func (h SharedHost) hasFailureOfScript(set *series.Set) bool {
 func (h SharedHost) isCausedByHost(set *series.Set, sent series.Interval, cause recording.Cause) bool {
 	around := series.Interval{From: sent.From - stallReach, To: sent.To + stallReach}
 	near := series.SumBins(set.OverlappingBins(h.Client, around))
-	hasLostNode := slices.ContainsFunc(set.NodeOutages(), func(o series.NodeOutage) bool { return o.Begin <= around.To })
 	switch {
 	case cause == recording.CauseClientLimit:
 		return true
-	case near.Failed(recording.CauseTimedOut) > 0 && !hasLostNode: // such a stall also delays the proxy's updates
+	case near.Failed(recording.CauseTimedOut) > 0 && !hasLostNode(set, sent): // such a stall also delays the proxy's updates
 		return true
 	case cause == recording.CauseOverloaded: // after a stall, the proxy forwards the waiting requests all at once
 		slowest, _ := near.Latency.Quantile(1)

@@ -79,7 +79,7 @@ func (r Route) ObjectKind() string {
 
 // refusedRouters explains why Traefik cannot stand in for a key of trafficRouting.
 var refusedRouters = map[string]string{
-	"istio": "its Istio route needs Envoy, which cannot run on the embedded cluster; use --provider kind",
+	"istio": "its Istio route needs Envoy, which cannot run on the embedded cluster; use the scenario rollback-window with --provider kind",
 	"alb":   "its ALB route needs a load balancer in AWS; " + useAnotherRouter,
 }
 
