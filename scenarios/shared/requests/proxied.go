@@ -39,15 +39,19 @@ func (p Proxied) AddTo(out *judge.Prediction, limits map[string]float64) {
 		return
 	}
 	window := series.Window{FirstStep: p.FirstStep, LastStep: stepCatchUp}
-	periods := []trafficcheck.Period{BaselinePeriod(), {Name: "script", Window: window, IncludesBounds: true}}
+	total := series.Window{FirstStep: StepBaseline, LastStep: stepCatchUp} // it also covers the time between two steps
+	periods := []trafficcheck.Period{BaselinePeriod(), {Name: "script", Window: window}, {Name: "total", Window: total, IncludesBounds: true}}
 	errors, latency := Add(out, Options{Window: window, Limits: limits, Weights: p.Weights,
 		Measure: trafficcheck.Measure{Title: "requests", Client: driver.HTTPClient, Versions: p.Versions, Periods: periods}})
 	errors.Basis = []string{"the responses of Traefik to a client that does not retry"}
 	errors.Unit, latency.Unit = "%", "ms" // for an inconclusive result, which reads no series
 	host := trafficcheck.SharedHost{Client: driver.HTTPClient, Window: window, WorkPerRequest: p.WorkPerRequest}
 	errors.InconclusiveReason, latency.InconclusiveReason = host.ErrorsDoubt(errors.Limit), host.LatencyDoubt(latency.Limit)
+	if _, isSet := limits[judge.ErrorsGuard]; !isSet {
+		errors.SkipReason = host.LostNodeExemption
+	}
 	out.CountRequests = func(set *series.Set) *judge.RequestCount {
-		return trafficcheck.CountRequests(set, driver.HTTPClient, window)
+		return trafficcheck.CountRequests(set, driver.HTTPClient, total)
 	}
 	out.Notes = append(out.Notes[:len(out.Notes):len(out.Notes)], p.notes()...)
 }

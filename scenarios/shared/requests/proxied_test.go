@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recordingtest"
 	"reckon.dev/reckon/harness/recording/series"
@@ -36,6 +37,10 @@ func judgeRun(t *testing.T, d disturbance, limits map[string]float64, extra ...r
 	}
 	for i := range 80 {
 		switch i {
+		case 5:
+			step(i, requests.StepBaseline, "begin")
+		case 18:
+			step(i, requests.StepBaseline, "end")
 		case 20:
 			step(i, "1 update", "begin")
 		case 70:
@@ -70,11 +75,24 @@ func judgeRun(t *testing.T, d disturbance, limits map[string]float64, extra ...r
 	return v
 }
 
+func nodeOff() []recording.Record {
+	return []recording.Record{{Injection: &recording.Injection{ID: 1, Event: recording.InjectionArmed}},
+		{Injection: &recording.Injection{ID: 1, Event: recording.InjectionNodeOff, Node: "node-1"}}}
+}
+
+func TestOnlyTimeoutsOfALostNodeAreExemptFromTheDefaultLimit(t *testing.T) {
+	t.Parallel()
+	for cause, skipped := range map[recording.Cause]int{recording.CauseTimedOut: 1, recording.CauseRefused: 0} {
+		v := judgeRun(t, disturbance{interval: 40, failed: 3, cause: cause}, nil, nodeOff()...)
+		if len(v.SkippedGuards) != skipped || v.Requests.Failed != 3 {
+			t.Errorf("%s: got the skipped guards %v and the count %+v", cause, v.SkippedGuards, v.Requests)
+		}
+	}
+}
+
 func TestGuardsTellFailuresFromABusyMachine(t *testing.T) {
 	t.Parallel()
 	const held, broken, unclear = judge.StatusHeld, judge.StatusBroken, judge.Inconclusive
-	nodeOff := []recording.Record{{Injection: &recording.Injection{ID: 1, Event: recording.InjectionArmed}},
-		{Injection: &recording.Injection{ID: 1, Event: recording.InjectionNodeOff, Node: "node-1"}}}
 	for name, c := range map[string]struct {
 		disturbance
 		limits          map[string]float64
@@ -85,6 +103,8 @@ func TestGuardsTellFailuresFromABusyMachine(t *testing.T) {
 		"one refused request": {disturbance: disturbance{interval: 40, failed: 1, cause: recording.CauseRefused}, errors: broken, latency: held},
 		"a failure as the script begins": {disturbance: disturbance{interval: 20, failed: 1, cause: recording.CauseRefused},
 			errors: broken, latency: held},
+		"a failure between two steps": {disturbance: disturbance{interval: 19, failed: 1, cause: recording.CauseRefused},
+			errors: broken, latency: held},
 		"failures within the limit": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseRefused},
 			limits: map[string]float64{judge.ErrorsGuard: 5}, errors: held, latency: held},
 		"failures of late requests": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseRefused, late: time.Second},
@@ -93,8 +113,8 @@ func TestGuardsTellFailuresFromABusyMachine(t *testing.T) {
 		"overload after a stall of the proxy": {
 			disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseOverloaded, microseconds: 1 << 18}, errors: unclear, latency: held},
 		"a timeout": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseTimedOut}, errors: unclear, latency: held},
-		"a timeout on a lost node": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseTimedOut}, records: nodeOff,
-			errors: broken, latency: held},
+		"a timeout on a lost node": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseTimedOut}, records: nodeOff(),
+			limits: map[string]float64{judge.ErrorsGuard: 1}, errors: broken, latency: held},
 		"slow responses":                {disturbance: disturbance{interval: 40, microseconds: 1 << 19}, errors: held, latency: unclear},
 		"pods that work past the limit": {limits: map[string]float64{judge.LatencyGuard: 10}, errors: held, latency: broken},
 	} {
@@ -105,9 +125,9 @@ func TestGuardsTellFailuresFromABusyMachine(t *testing.T) {
 				t.Errorf("got errors %s (%s) and latency %s (%s), want %s and %s",
 					errors.Status, errors.Why, latency.Status, latency.Why, c.errors, c.latency)
 			}
-			row := v.Measures[0].Periods[1]
-			if got := v.Requests; got.Sent != 510 || got.Failed != c.failed || row.ScheduledRequests != got.Sent || row.Failed != got.Failed {
-				t.Errorf("got the count %+v and the row %+v, want %d of 510 in both", got, row, c.failed)
+			row := v.Measures[0].Periods[2]
+			if got := v.Requests; got.Sent != 660 || got.Failed != c.failed || row.ScheduledRequests != got.Sent || row.Failed != got.Failed {
+				t.Errorf("got the count %+v and the row %+v, want %d of 660 in both", got, row, c.failed)
 			}
 		})
 	}
@@ -119,6 +139,7 @@ func TestNotesStateTheAssumptions(t *testing.T) {
 		"stops accepting requests at once, and finishes": {},
 		"keeps serving for 5 s, and drops": {
 			RequestSettings: scenario.RequestSettings{PreStop: new(5 * time.Second), Shutdown: driver.OnTermExit}},
+		"ingress-nginx":                      {Route: routers.NGINX},
 		"the count does not cover that move": {CreatesWorkload: true},
 	} {
 		var p judge.Prediction
