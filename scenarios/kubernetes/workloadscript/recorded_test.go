@@ -79,3 +79,14 @@ func TestGuardsOnRecordedUserWorkloads(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordedLostNodeNamesItsPods(t *testing.T) {
+	t.Parallel()
+	v := enginetest.Load(t, "testdata/statefulset-lost-node").Verdict()
+	if len(v.NodeLosses) != 1 || v.NodeLosses[0].Total() != (judge.LostPods{Ready: 3, Lost: 1}) || v.NodeLosses[0].RecoveredSec != nil {
+		t.Errorf("got %+v, want 1 of 3 pods lost for good", v.NodeLosses)
+	}
+	if last := v.Guards[len(v.Guards)-1]; last.ID != routing.GuardUnreplacedPods || last.Status != judge.StatusBroken {
+		t.Errorf("got %+v, want an unreplaced pod", last)
+	}
+}

@@ -26,6 +26,7 @@ type ScriptParams struct {
 	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end of the run"`
 	Manifests      moves.Manifests   `json:"manifests,omitempty" derived:"yes"`
 	scenario.FastMode
+	moves.AbsentParams
 }
 
 // CheckNodes implements scenario.NodeChecker.
@@ -187,7 +188,8 @@ func loadManifests[P scenarioParams](s P, dir func(param string) string) (err er
 		return set, err
 	})
 	p.Script.UseScaledObjects(s.origin().UserObjects(), p.Manifests)
-	return cmp.Or(err, p.Script.CheckReplicas(sizes), p.Script.CheckAutoscalers(s.origin().UserObjects()),
+	return cmp.Or(err, p.Script.LeaveAbsent(p.AbsentParams, s.origin().UserObjects(), p.Manifests), p.Script.CheckReplicas(sizes),
+		p.Script.CheckAutoscalers(s.origin().UserObjects()),
 		p.Script.CheckPatchTargets(s.origin().UserObjects(), p.Manifests))
 }
 
