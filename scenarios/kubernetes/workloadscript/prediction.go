@@ -52,6 +52,7 @@ func predict(p scenarioParams, in scenario.PredictionInput, obstacle error) (jud
 		workload.PodsByVersionPanel("non-terminating pods", versions, workload.NonTerminatingPodsSeries),
 	}}
 	err = guards.addTo(&out)
+	guards.addNodeLoss(&out)
 	return out, err
 }
 

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/routing"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -156,6 +157,7 @@ func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d.NeedsDedicatedCluster = func(p P) bool { return p.scriptParams().Script.HasLoad() }
 	d.IsHeavy = func(p P) bool { return scenario.IsLargeWorkload(scaledSizes(p)...) }
 	d.Guards, d.Script, d.ExpectedDuration = guardDescriptions(d.Defaults().Workload().Kind), runScript[P], expectedDuration[P]
+	d.Guards[routing.GuardUnreplacedPods] = routing.UnreplacedPodsDescription
 	d.Predict = func(p P, in scenario.PredictionInput) (judge.Prediction, error) {
 		return predict(p, in, obstacleOn(in.Capabilities, p))
 	}
