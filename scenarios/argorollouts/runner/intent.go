@@ -30,7 +30,7 @@ func (p *RolloutPlan) intent() outcome.Intent {
 	if len(out.Services) > 0 && p.whyBuiltInRouting() != "" { // the run replaces the user's Services
 		out.Services = nil
 	}
-	out.OutlastsDeadline = script.WaitsLongerThan(p.progressDeadline(), p.QuietPeriod)
+	out.OutlastsDeadline = p.hasUserScript() && script.WaitsLongerThan(p.progressDeadline(), p.QuietPeriod)
 	return out
 }
 

@@ -64,6 +64,7 @@ func addIntentGuards(p *judge.Prediction, o Options) (templates *series.Replay) 
 func addSpreadGuard(p *judge.Prediction, o Options) {
 	if o.isEnabled(GuardSpread, o.Intent.HasSpread) {
 		addGuard(p, GuardSpread, o.Limits, nil)
+		p.Guards[len(p.Guards)-1].NoteSubject = "the script" // a move on nodes often exceeds an earlier limit too
 		addReplayedFinding(p, GuardSpread, spreadReplay(o.Workload), o, findSpread)
 	}
 }
