@@ -118,6 +118,9 @@ type Prediction struct {
 	SkippedGuards []SkippedGuard
 	// Notes are caveats to show in every report, for example that no model covers the version.
 	Notes []string
+	// Warnings describe harm that the simulation shows, but that the application may prevent. A run
+	// reports what it recorded instead.
+	Warnings []string
 	// NoOpMoves counts the scripted actions that are predicted to have no effect.
 	NoOpMoves int
 	// SeriesDefinitions define the series that claims, guards and charts read.

@@ -44,10 +44,11 @@ func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 	return t.err
 }
 
-// needsAttention reports whether the run did not pass, has a broken claim or guard, or was
-// predicted to be unsafe.
+// needsAttention reports whether the run did not pass, has a broken claim, a broken guard or a warning,
+// or was predicted to be unsafe.
 func needsAttention(v judge.Verdict) bool {
-	return v.Outcome != judge.Pass || tallyGuards(v).broken+tallyClaims(v).broken > 0 || IsSafeAgainstPrediction(v)
+	return v.Outcome != judge.Pass || tallyGuards(v).broken+tallyClaims(v).broken > 0 || IsSafeAgainstPrediction(v) ||
+		v.Routing != nil && v.Routing.Warning != ""
 }
 
 // runList writes one row per run.
@@ -111,6 +112,9 @@ func (t *textWriter) setup(r RunData) {
 	}
 	if state := finalState(v); state != "" {
 		t.paragraph(indent+"Final state: ", state)
+	}
+	for _, r := range lossRemarks(v) {
+		t.paragraph(indent+r.label+": ", r.text)
 	}
 	for _, n := range notesOf(v) {
 		t.paragraph(indent+"Note: ", n)

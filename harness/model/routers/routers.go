@@ -49,6 +49,13 @@ type Router struct {
 	// Delay is how long the proxy keeps using old weights and endpoints, unless the user sets it.
 	Delay       time.Duration
 	DelaySource string
+	// Throttle is the part of Delay that is a minimum time between two configurations. It does not delay
+	// the first change after a quiet time.
+	Throttle time.Duration
+	// Attempts is how many pods the proxy tries if they refuse the connection. 0 means 1. Each attempt
+	// goes to the same Service, unless RetriesAcrossServices is set.
+	Attempts              int
+	RetriesAcrossServices bool
 	// Difference says how Reckon's Traefik differs from the usual proxy for this kind of route, or is "".
 	Difference string
 	// SettingNote says where the setting that selects this row comes from, or is "". IsAssumed is true

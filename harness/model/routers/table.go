@@ -23,10 +23,12 @@ var table = []Router{
 		DelaySource: "read: kube-proxy syncs its rules at most once a second (`minSyncPeriod`)"},
 		LosesShare, "read: kube-proxy rejects connections to a Service without endpoints"),
 	both(Router{Kind: Istio, Title: "Istio", Delay: time.Second,
+		Attempts:    3, // the default retry policy has two retries
 		DelaySource: "assumed: istiod waits 100 ms to 10 s before a push (`PILOT_DEBOUNCE_AFTER`, `PILOT_DEBOUNCE_MAX`)"},
 		LosesShare, "read: Envoy picks a cluster by weight, and answers 503 if it is empty (argo-rollouts#4828)"),
 	{
 		Kind: NGINX, Title: "ingress-nginx", Delay: 4 * time.Second,
+		Attempts:    3, // the default of proxy-next-upstream-tries
 		EmptyStable: Behavior{LosesAll, "read: `get_balancer` in `balancer.lua` needs the stable backend first (argo-rollouts#1820)"},
 		EmptyCanary: Behavior{FallsBack, "read: `route_to_alternative_balancer` in `balancer.lua` skips an empty canary"},
 		DelaySource: "assumed: the controller syncs at most every 3.3 s (`--sync-rate-limit`), and NGINX reads the result once a second",
@@ -34,7 +36,7 @@ var table = []Router{
 	both(Router{Kind: ALB, Title: "ALB", Delay: 10 * time.Second,
 		DelaySource: "assumed: users report that the load balancer lags behind the weights (argo-rollouts#3926, #4595)"},
 		LosesShare, "read: a target group without targets keeps its weight and returns errors (argo-rollouts#3926)"),
-	both(Router{Kind: Traefik, Title: "Traefik", Delay: traefikDelay, DelaySource: traefikDelaySource},
+	both(Router{Kind: Traefik, Title: "Traefik", Delay: traefikDelay, Throttle: traefikDelay, DelaySource: traefikDelaySource},
 		LosesShare, "measured with Traefik 3.7.1 and `allowEmptyServices`"),
 	both(Router{Kind: GatewayAPI, Title: "Gateway API", Delay: 3 * time.Second,
 		DelaySource: "assumed: it depends on the implementation; gateway-api-bench found 2 s for Traefik and 3 s for Kong"},
@@ -61,6 +63,7 @@ func ThroughTraefik(kind Kind) Router {
 	r.Kind = kind
 	if kind == NGINX {
 		r.Title = "Traefik's NGINX provider"
+		r.Attempts, r.RetriesAcrossServices = 3, true // buildRetry wraps the weighted service (v3.7.1)
 		r.EmptyStable = Behavior{LosesShare, "measured with Traefik 3.7.1, which still serves the canary's share"}
 		r.EmptyCanary = Behavior{FallsBack, "measured with Traefik 3.7.1"}
 		r.Difference = "Traefik's NGINX provider is not ingress-nginx: while the stable Service is empty, it still serves " +

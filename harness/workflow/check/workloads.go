@@ -75,18 +75,18 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	return all
 }
 
-// workloadFindings returns the findings of workloadRules and of the stop rule.
+// workloadFindings returns the findings of workloadRules and of the rules on how pods stop.
 func (w *reportBuilder) workloadFindings(f *manifest.Set) []ruleFinding {
 	all := readPodOwners(f)
 	found := make([][]ruleFinding, len(all))
-	w.Progress.For("checking workloads", len(all), func(i int) { found[i] = w.workload(all[i]) })
+	w.Progress.For("checking workloads", len(all), func(i int) { found[i] = w.workload(f, all[i]) })
 	for _, o := range all {
 		w.report.AddCaveats(rolloutOf(o.Object).Manifest, statefulSetNotes(o)...)
 	}
 	return slices.Concat(found...)
 }
 
-func (w *reportBuilder) workload(o podOwner) []ruleFinding {
+func (w *reportBuilder) workload(set *manifest.Set, o podOwner) []ruleFinding {
 	if o.err != nil {
 		return []ruleFinding{w.unreadableWorkloadFinding(o.Object, o.err)}
 	}
@@ -103,6 +103,9 @@ func (w *reportBuilder) workload(o podOwner) []ruleFinding {
 		out = append(out, f)
 	}
 	if f, violated := w.checkStop(o); violated {
+		out = append(out, f)
+	}
+	if f, violated := w.checkEarlyStop(set, o); violated {
 		out = append(out, f)
 	}
 	return out

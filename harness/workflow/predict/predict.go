@@ -19,12 +19,13 @@ type CellResult struct {
 	Workload string `json:"workload,omitempty"`
 	Event    string `json:"event,omitempty"`
 	// Summary is the first sentence of the text output.
-	Summary string            `json:"summary"`
-	Model   string            `json:"model"`
-	Notes   []string          `json:"notes,omitempty"`
-	Claims  []claimPrediction `json:"claims"`
-	Guards  []guardPrediction `json:"guards"`
-	Tables  []judge.Table     `json:"tables"`
+	Summary  string            `json:"summary"`
+	Model    string            `json:"model"`
+	Notes    []string          `json:"notes,omitempty"`
+	Warnings []string          `json:"warnings,omitempty"`
+	Claims   []claimPrediction `json:"claims"`
+	Guards   []guardPrediction `json:"guards"`
+	Tables   []judge.Table     `json:"tables"`
 	// Coverage is nil if the whole script is predicted. Otherwise RunCommand may hold the command that
 	// answers the rest.
 	Coverage   *judge.Coverage `json:"coverage,omitempty"`
@@ -75,7 +76,7 @@ func ForCell(c plan.Cell, withAlternatives bool) (CellResult, error) {
 	k := CellResult{
 		Cell: c.Name, Workload: p.Workload, Event: p.Event, Model: p.Model, Notes: p.Notes, Tables: p.Tables, Coverage: p.Coverage,
 		versions: describeVersions(c), tablesAreResult: p.TablesFirst || len(p.Guards) == 0,
-		changed: scenario.ChosenParams(s.Defaults(), params),
+		changed: scenario.ChosenParams(s.Defaults(), params), Warnings: p.Warnings,
 	}
 	k.Label, k.Summary = report.PredictedHeadline(p)
 	for _, cl := range p.Claims {

@@ -49,6 +49,9 @@ func printPrediction(page *report.Printer, k CellResult, show Details) {
 		details = append(details, "Parameters: "+strings.Join(k.changed, " "))
 	}
 	page.PrintHeadline(k.Label, k.Summary, details...)
+	for _, w := range k.Warnings {
+		page.PrintParagraph("  Warning: ", w)
+	}
 	for _, n := range k.Notes {
 		page.PrintParagraph("  Note: ", n)
 	}

@@ -101,6 +101,7 @@ func validatedPlan(p DrillParams, on Environment) (*RolloutPlan, error) {
 
 func planOf(p DrillParams, on Environment) *RolloutPlan {
 	plan := p.Plan(on)
+	plan.shortenedTimes = scenario.ShortenedTimes(p)
 	plan.paramSource, plan.capabilities = p.Source().UserRollout, on.Capabilities
 	if p.Source().UserObjects() != nil {
 		plan.UserRollout = plan.paramSource
@@ -143,6 +144,7 @@ func Predict[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction,
 	}
 	out := plan.Predict(in.Guards)
 	plan.limitToCoverage(&out)
+	out.Warnings = plan.predictWarnings()
 	plan.addRequests(&out, in.Guards)
 	out.Notes = append(out.Notes, p.Remarks()...)
 	out.Notes = append(out.Notes, plan.routerWarnings()...)

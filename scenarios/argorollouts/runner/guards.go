@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 	"reckon.dev/reckon/scenarios/shared/routing"
+	"reckon.dev/reckon/scenarios/shared/timescale"
 )
 
 // GuardMissingPodsAlias is a guard ID that means routing.GuardMissingPods in some scenarios and
@@ -123,6 +124,7 @@ func (p *RolloutPlan) AddTrafficGuards(out *judge.Prediction, limits map[string]
 		Window: window, Guards: guards, Limits: p.withManifestLimits(guards, limits), Services: p.serviceNames(), HasSidecar: p.HasSidecar}
 	o.RequestSettings, o.Demand = p.Requests, p.Demand
 	o.Router = p.Router()
+	o.WarnsOfEarlyStops, o.ShortenedDelays = p.warnsOfEarlyStops(), timescale.ScaleDownDelays(p.shortenedTimes)
 	if p.Spec.TrafficEntersStableService {
 		o.EntryService = p.names().stable
 	}

@@ -88,9 +88,11 @@ type RolloutPlan struct {
 	SoleRouteName string
 
 	// paramSource is the user's Rollout that the parameters were read from, if any.
-	paramSource  *rolloutspec.UserRollout
-	cachedNames  *objectNames
-	capabilities cluster.Capabilities
+	paramSource *rolloutspec.UserRollout
+	// shortenedTimes lists the durations that were changed when the run was planned.
+	shortenedTimes []judge.Substitution
+	cachedNames    *objectNames
+	capabilities   cluster.Capabilities
 	// onlyClaims is the value of scenario.PredictionInput.OnlyClaims.
 	onlyClaims []string
 }

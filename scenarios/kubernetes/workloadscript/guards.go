@@ -203,7 +203,7 @@ func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Wind
 	neverGrows := slices.IsSortedFunc(sizes, func(a, b int) int { return b - a }) && !script[len(b.phases):].HasLoad()
 	add(routing.GuardOverload, neverGrows, func(replicas, ready int) float64 { return float64(replicas) / float64(max(ready, 1)) })
 	add(routing.GuardNoReadyPodTraffic, true, func(_, ready int) float64 { return 100 * workload.BoolValue(ready == 0).Num })
-	if len(services)+len(o.Guards) > 0 {
+	if len(services)+len(o.Guards) > 0 || o.UsesTraefik {
 		routing.AddGuards(out, o)
 	}
 	return nil

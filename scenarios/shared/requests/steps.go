@@ -22,8 +22,9 @@ const (
 	StepStop    = "requests end"
 )
 
-// baselineDuration fills the guards' window of one second before the first move.
-const baselineDuration = 1500 * time.Millisecond
+// baselineDuration fills the guards' window of one second before the first move. It also lets
+// the throttle after Traefik's first configuration end, which would otherwise delay the first change.
+const baselineDuration = 2 * time.Second
 
 // proxyStartTime is how long Traefik typically takes from its start to the first response.
 const proxyStartTime = 3 * time.Second

@@ -28,6 +28,12 @@ type podGroup struct {
 	isDraining bool
 	// isScaledToZero is true for a ReplicaSet whose spec.replicas is 0.
 	isScaledToZero bool
+	// size is a ReplicaSet's spec.replicas.
+	size int
+	// annotations are those of the pods.
+	annotations   map[string]string
+	isTerminating bool
+	node          string
 }
 
 // simulatedLoad is the value of recording.LoadAnnotation, or "" if the run sets no load.
@@ -40,6 +46,8 @@ type serviceSelector map[string]string
 type endpointSlice struct {
 	service string
 	pods    []string
+	// terminating counts the endpoints that still serve but are no longer ready.
+	terminating int
 }
 
 type destinationRule struct {
@@ -81,6 +89,7 @@ type statusWeight struct {
 
 type canaryStrategy struct {
 	StableService, CanaryService string
+	DynamicStableScale           bool
 	PingPong                     struct{ PingService, PongService string }
 	TrafficRouting               *trafficRouting
 }
@@ -126,7 +135,8 @@ func decode(w recording.Workload, o *recording.Object, v *series.ObjectView) (an
 	switch o.Resource {
 	case recording.ResourcePods:
 		out := &podGroup{labels: v.Metadata.Labels, owner: v.Controller()}
-		if isReady := v.IsReady(); v.IsTerminating() {
+		out.annotations, out.node, out.isTerminating = v.Metadata.Annotations, v.Spec.NodeName, v.IsTerminating()
+		if isReady := v.IsReady(); out.isTerminating {
 			out.isDraining = isReady
 		} else if isReady {
 			out.ready = 1
@@ -134,7 +144,8 @@ func decode(w recording.Workload, o *recording.Object, v *series.ObjectView) (an
 		return out, nil
 	case recording.ResourceReplicaSets:
 		return &podGroup{labels: v.Spec.Template.Metadata.Labels, owner: v.Controller(), ready: v.Status.AvailableReplicas,
-			isScaledToZero: ptr.Deref(v.Spec.Replicas, 1) == 0}, nil
+			isScaledToZero: ptr.Deref(v.Spec.Replicas, 1) == 0, size: ptr.Deref(v.Spec.Replicas, 1),
+			annotations: v.Spec.Template.Metadata.Annotations}, nil
 	case recording.ResourceServices:
 		var out serviceSelector
 		if v.Spec.Selector == nil {
@@ -147,6 +158,8 @@ func decode(w recording.Workload, o *recording.Object, v *series.ObjectView) (an
 		for _, e := range v.Endpoints {
 			if ptr.Deref(e.Conditions.Ready, true) {
 				out.pods = append(out.pods, e.TargetRef.Name)
+			} else if ptr.Deref(e.Conditions.Serving, false) {
+				out.terminating++
 			}
 		}
 		return out, nil

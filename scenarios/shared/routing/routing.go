@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/scenarios/shared/timescale"
 )
 
 // Options selects what to measure.
@@ -40,6 +41,10 @@ type Options struct {
 	HasSidecar bool
 	// RequestSettings holds the proxy's delay, the pods' shutdown, and whether Traefik carries real requests.
 	scenario.RequestSettings
+	// WarnsOfEarlyStops enables the warning about an EarlyStop. The recorded pods must state their preStop time.
+	WarnsOfEarlyStops bool
+	// ShortenedDelays lists the scale-down delays that the run shortens.
+	ShortenedDelays []timescale.Shortened
 }
 
 // GuardAlias maps the name that a scenario gives a guard to the ID of the metric that it measures.
@@ -74,7 +79,7 @@ func AddGuards(p *judge.Prediction, o Options) {
 		}
 	}
 	p.SeriesDefinitions = append(defs, p.SeriesDefinitions...) // first, so that other series can derive from them
-	p.Services, p.MeasureRouting, p.RoutingWindow = o.Services, summarize, o.Window
+	p.Services, p.MeasureRouting, p.RoutingWindow = o.Services, o.summarize, o.Window
 	if _, requested := o.Limits[GuardNoHealthyUpstream]; requested || o.HasSidecar {
 		addSidecarGuard(p, o, *replay)
 	}

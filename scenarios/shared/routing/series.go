@@ -87,6 +87,7 @@ func (o Options) run(changes []series.ObjectChange, set *series.Set) []*series.S
 			m.out[name] = s
 		}
 	}
+	maps.Copy(m.out, o.predictLoss(h, set))
 	for _, note := range h.notes() {
 		m.out.note(&h.changes[0], note)
 	}
@@ -171,7 +172,7 @@ func (m *meter) record(at *series.ObjectChange) {
 
 // summarize returns the worst values of each target from the start of the window. It returns nil if
 // nothing was measured.
-func summarize(set *series.Set, window series.Window) *judge.RoutingResult {
+func (o Options) summarize(set *series.Set, window series.Window) *judge.RoutingResult {
 	in, ok := set.ResolveWindow(window)
 	states := func(name string) []series.JointState {
 		out, _ := set.Join(in, name) // none for an unknown series
@@ -182,6 +183,7 @@ func summarize(set *series.Set, window series.Window) *judge.RoutingResult {
 		return nil
 	}
 	out := &judge.RoutingResult{Entry: strings.Join(lists.Unique(entries), " Later: ")}
+	o.addLoss(out, set)
 	for _, name := range set.Names() {
 		if note, ok := strings.CutPrefix(name, prefixNote); ok {
 			out.Notes = append(out.Notes, note)

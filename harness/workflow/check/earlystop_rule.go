@@ -1,0 +1,107 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/model/podstop"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/shared/routing"
+)
+
+const earlyStopRuleID = "early-stop"
+
+// scaleDown is a setting of a Rollout's strategy that decides how soon pods go after they lose traffic.
+type scaleDown struct {
+	field, event string
+	gap          time.Duration
+	// isDelay is set if the field holds the gap in seconds.
+	isDelay bool
+}
+
+// scaleDownsOf returns the settings with which an ordinary update or abort can scale down pods sooner
+// than the controller's default of 30 s.
+func scaleDownsOf(ro manifest.Object) (out []scaleDown) {
+	const update, abort = "an update", "an abort"
+	strategy, abortShiftsTraffic := "canary", true
+	settings := manifest.MapAt(ro.Object, "spec", "strategy", strategy)
+	if settings["trafficRouting"] == nil {
+		strategy = "blueGreen"
+		settings = manifest.MapAt(ro.Object, "spec", "strategy", strategy)
+		abortShiftsTraffic = settings["postPromotionAnalysis"] != nil // before the promotion, the new pods have no traffic
+	}
+	at := "spec.strategy." + strategy + "."
+	if settings["dynamicStableScale"] == true {
+		return []scaleDown{{field: at + "dynamicStableScale", event: update}}
+	}
+	if seconds, ok := settings["scaleDownDelaySeconds"].(int64); ok {
+		out = append(out, scaleDown{at + "scaleDownDelaySeconds", update, time.Duration(seconds) * time.Second, true})
+	}
+	if seconds, _ := settings["abortScaleDownDelaySeconds"].(int64); seconds > 0 && abortShiftsTraffic { // 0 means never
+		out = append(out, scaleDown{at + "abortScaleDownDelaySeconds", abort, time.Duration(seconds) * time.Second, true})
+	}
+	return out
+}
+
+// checkEarlyStop reports a Rollout whose pods can stop before the proxy has seen that they lost their
+// traffic. A preStop hook that does more than sleep is assumed to wait for long enough.
+func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) (out ruleFinding, violated bool) {
+	causes := scaleDownsOf(o.Object)
+	serving, known := podstop.PreStop(&o.PodSpec)
+	if len(causes) == 0 || !known || len(o.PodSpec.Containers) == 0 {
+		return out, false
+	}
+	stop := routing.EarlyStop{Router: rolloutspec.RouterOf(f, o.Object), Serving: serving}
+	causes = slices.DeleteFunc(causes, func(c scaleDown) bool { return c.gap+serving >= stop.Router.Delay })
+	if len(causes) == 0 {
+		return out, false
+	}
+	first := causes[0]
+	stop.Gap = first.gap
+	out = ruleFinding{workload: o.Object, Finding: findings.Finding{
+		Rule: earlyStopRuleID, TriggerEvent: "traffic shifts away from pods that are then deleted", Severity: findings.SeverityWarning,
+		Summary:    fmt.Sprintf("Requests can fail during %s, because %s. %s", first.event, stop.Cause(), stop.Assumption()),
+		Violations: []findings.Violation{{BadOutcome: "pods can stop before the proxy has stopped sending them requests"}},
+	}}
+	w.locate(&out.Finding, o.Object, first.field)
+	seconds := int64(stop.SafeDelay() / time.Second)
+	if first.isDelay {
+		out.proposed = append(out.proposed, longerDelayFix(o, causes, seconds))
+	}
+	out.proposed = append(out.proposed, preStopFix(o, seconds))
+	return out, true
+}
+
+func longerDelayFix(o podOwner, causes []scaleDown, seconds int64) proposedFix {
+	fix := proposedFix{cost: fmt.Sprintf("pods without traffic run for %d s", seconds)}
+	var names []string
+	for _, c := range causes {
+		names = append(names, c.field[strings.LastIndexByte(c.field, '.')+1:])
+		fix.edits = append(fix.edits, render.Edit{Object: o.Object, Field: c.field, Value: seconds})
+	}
+	fix.description = fmt.Sprintf("set %s to %d", strings.Join(names, " and "), seconds)
+	return fix
+}
+
+// preStopFix gives the serving container a sleep, and the pod enough time to exit after it.
+func preStopFix(o podOwner, seconds int64) proposedFix {
+	const minExitSeconds = 5
+	i := podstop.ServingContainer(o.PodSpec)
+	fix := proposedFix{
+		description: fmt.Sprintf("give container %s a preStop sleep of %d s", o.PodSpec.Containers[i].Name, seconds),
+		cost:        "pods take that long to stop; needs Kubernetes 1.30 or later",
+		edits: []render.Edit{{Object: o.templateSource, Field: fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i),
+			Value: map[string]any{"sleep": map[string]any{"seconds": seconds}}}},
+	}
+	if grace := gracePeriod(o.PodSpec); grace < seconds+minExitSeconds {
+		enough := seconds + max(grace, minExitSeconds)
+		fix.description += fmt.Sprintf(", and set terminationGracePeriodSeconds to %d", enough)
+		fix.edits = append(fix.edits, render.Edit{Object: o.templateSource, Field: "spec.template.spec.terminationGracePeriodSeconds", Value: enough})
+	}
+	return fix
+}

@@ -1,0 +1,92 @@
+package runner
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/model/podstop"
+	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/scenarios/shared/routing"
+	"reckon.dev/reckon/scenarios/shared/timescale"
+)
+
+// warnsOfEarlyStops reports whether the plan shows how the user's pods stop. The sample Rollout has short
+// scale-down delays only to save time, so it counts only if the user's parameters concern this loss.
+func (p *RolloutPlan) warnsOfEarlyStops() bool {
+	switch {
+	case p.capabilities.Has(cluster.CapabilityTraffic): // real pods show by themselves when they stop
+		return false
+	case p.paramSource == nil:
+		return p.Requests.UsesTraefik || p.Requests.ProxyDelay != nil || p.hasUserScript() && p.Spec.DynamicStableScale
+	case p.paramSource.Objects == nil:
+		return false
+	}
+	// In older recordings, a hook has no annotation with its time.
+	var pod corev1.PodTemplateSpec
+	if manifest.ConvertUnstructured(p.podTemplate(), &pod) != nil {
+		return false
+	}
+	return podstop.FormatPreStop(&pod.Spec) == "" || pod.Annotations[podstop.PreStopAnnotation] != ""
+}
+
+// podTemplate returns the pod template of the user's manifests, or nil.
+func (p *RolloutPlan) podTemplate() map[string]any {
+	if p.paramSource == nil || p.paramSource.Objects == nil {
+		return nil
+	}
+	return manifest.MapAt(p.paramSource.Objects.TemplateSource().Object, "spec", "template")
+}
+
+// predictWarnings returns the warning about the worst early stop in the trace, if there is one.
+func (p *RolloutPlan) predictWarnings() []string {
+	if !p.warnsOfEarlyStops() || p.isUnpredicted() {
+		return nil
+	}
+	annotations := map[string]string{
+		podstop.PreStopAnnotation: manifest.StringAt(p.podTemplate(), "metadata", "annotations", podstop.PreStopAnnotation)}
+	serving, known := podstop.ServingTime(annotations, routing.StopSettings(p.Requests))
+	gap, found := p.shortestScaleDownGap()
+	stop := routing.EarlyStop{Router: routing.SlowerRouter(p.Router(), p.Requests), Gap: gap, Serving: serving}
+	if !known || !found || stop.Exposure() <= 0 {
+		return nil
+	}
+	return []string{stop.Warning()}
+}
+
+// shortestScaleDownGap returns the shortest time from a shift of traffic to the scale-down that follows it.
+func (p *RolloutPlan) shortestScaleDownGap() (shortest time.Duration, found bool) {
+	tracker := routing.ShiftTracker{ShortenedDelays: timescale.ScaleDownDelays(p.shortenedTimes)}
+	for _, r := range append([]rollouts.Row{p.InitialRow}, p.Rows...) {
+		for _, v := range p.Versions {
+			gap, ok := tracker.Observe(time.Duration(r.AtSeconds)*time.Second, v, routing.VersionState{Percent: p.routedPercent(&r, v),
+				Size: r.SizeByVersion.Of(v), Replicas: r.Replicas, HasReadyPods: r.AvailableByVersion.Of(v) > 0})
+			if ok && (!found || gap < shortest) {
+				shortest, found = gap, true
+			}
+		}
+	}
+	return shortest, found
+}
+
+// routedPercent returns the share of the traffic whose destinations select a version.
+func (p *RolloutPlan) routedPercent(r *rollouts.Row, version string) float64 {
+	share := func(selector string, percent int) float64 {
+		if selector == "" || selector == version {
+			return float64(percent)
+		}
+		return 0
+	}
+	to, weight := p.targets(r), min(r.CanaryWeight, 100)
+	switch {
+	case p.isBlueGreen():
+		return share(r.ActiveSelector, 100)
+	case p.Spec.TrafficEntersStableService:
+		return share(to.Stable, 100)
+	case p.IsBasicCanary():
+		return 100
+	}
+	return share(to.Stable, 100-weight) + share(to.Canary, weight)
+}
