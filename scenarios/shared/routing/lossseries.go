@@ -41,11 +41,12 @@ func (m *lossMeter) lossSeries() tracks {
 	}
 	for _, t := range slices.Compact(times) {
 		config := configs[sort.Search(len(configs), func(i int) bool { return configs[i].since > t })-1]
-		at, pools := m.changeAt(t), config.poolsAt(t, false)
-		expected := b.failedPercent(pools, false)
+		expected, lowest := b.failedPercent(config.poolsAt(t, false))
+		unavoidable, _ := b.failedPercent(config.poolsAt(t, true))
+		at := m.changeAt(t)
 		out.set(seriesPredictedLoss, at, series.Number(expected))
-		out.set(seriesMinLoss, at, series.Number(min(expected, b.failedPercent(pools, true))))
-		out.set(seriesUnavoidableLoss, at, series.Number(min(expected, b.failedPercent(config.poolsAt(t, true), false))))
+		out.set(seriesMinLoss, at, series.Number(lowest))
+		out.set(seriesUnavoidableLoss, at, series.Number(min(expected, unavoidable)))
 	}
 	return out
 }
@@ -57,10 +58,15 @@ func (h *history) changeAt(t time.Duration) *series.ObjectChange {
 	return &c
 }
 
+const foreignPods = 1000
+
 func (c proxyConfig) poolsAt(t time.Duration, podsNeverStop bool) []pool {
 	out := make([]pool, len(c.backends))
 	for i, b := range c.backends {
-		out[i] = pool{percent: b.percent, isForeign: b.isForeign}
+		out[i].percent = b.percent
+		if b.isForeign { // its pods are not in the recording, and are assumed to serve any load
+			out[i].serving = foreignPods
+		}
 		for _, p := range b.pods {
 			p.addTo(&out[i], t, podsNeverStop)
 		}

@@ -2,9 +2,11 @@ package routing
 
 import (
 	"math"
+	"math/rand/v2"
 	"slices"
 
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // pool is a destination as the proxy sees it, with the true state of the pods that it lists.
@@ -13,8 +15,6 @@ type pool struct {
 	// refusing pods reject connections, which a proxy can retry. Failing pods accept them, and then return
 	// an error or nothing.
 	serving, refusing, failing int
-	// isForeign is set if the pods are not in the recording. They are assumed to serve.
-	isForeign bool
 }
 
 func (p pool) size() int { return p.serving + p.refusing + p.failing }
@@ -27,99 +27,87 @@ type balancer struct {
 	concurrency, inFlight float64
 }
 
-// failedPercent returns the expected percentage of requests that fail.
-//
-// Whether retries find a serving pod depends on the order in which the proxy tries the pods, which is
-// random. If isLucky is set, it assumes the best order.
-func (b balancer) failedPercent(pools []pool, isLucky bool) float64 {
-	if b.concurrency == 0 && !slices.ContainsFunc(pools, func(p pool) bool { return p.percent > 0 && (p.serving == 0 || p.serving < p.size()) }) {
-		return 0
+// The outcome of retries is sampled, with a fixed seed.
+const (
+	sampledOrders    = 64
+	requestsPerOrder = 200
+)
+
+// failedPercent returns the expected percentage of requests that fail. Whether retries find a serving pod
+// depends on the order of the pods, which the proxy shuffles. lowest is the result for the best order.
+func (b balancer) failedPercent(pools []pool) (expected, lowest float64) {
+	if b.router.Attempts <= 1 || !slices.ContainsFunc(pools, func(p pool) bool { return p.percent > 0 && p.refusing > 0 }) {
+		expected = b.unserved(pools, firstAttempts(pools))
+		return expected, expected
 	}
-	turns := weightedTurns(pools)
-	if len(turns) == 0 {
-		return 0
+	random := rand.New(rand.NewPCG(1, 1))
+	lowest = 100
+	for range sampledOrders {
+		percent := b.unserved(pools, b.withRetries(pools, random))
+		expected, lowest = expected+percent/sampledOrders, min(lowest, percent)
 	}
-	// starts[i] is the probability that a request has its first attempt at turn i. Retries use up turns,
-	// so it takes a round until that no longer depends on the first request.
-	attempts := max(b.router.Attempts, 1)
-	starts := make([]float64, 2*len(turns)+attempts)
-	starts[0] = 1
-	served, tried := make([]float64, len(pools)), make([]int, len(pools))
-	requests, failed := 0.0, 0.0
-	for i := range 2 * len(turns) {
-		if i == len(turns) {
-			requests, failed = 0, 0
-			clear(served)
-		}
-		clear(tried)
-		pending, turn := starts[i], i
-		requests += pending
-		for attempt := 1; attempt <= attempts; attempt++ {
-			at := turns[turn%len(turns)]
-			succeeds, isRefused := pools[at].odds(tried[at], isLucky)
-			if attempt == attempts {
-				isRefused = 0
-			}
-			served[at] += pending * succeeds
-			failed += pending * (1 - succeeds - isRefused)
-			starts[turn+1] += pending * (1 - isRefused)
-			pending *= isRefused
-			tried[at]++
-			if b.router.RetriesAcrossServices {
-				turn++
-			}
-		}
-	}
-	percent := 100 * failed / requests
+	return expected, lowest
+}
+
+// unserved returns the percentage of requests that fail, given the percentage that reaches the serving
+// pods of each pool.
+func (b balancer) unserved(pools []pool, reached []float64) float64 {
+	percent := 100.0
 	for i, p := range pools {
-		if share := served[i] / requests; b.concurrency > 0 && p.serving > 0 {
-			percent += 100 * share * b.rejectedPart(share/float64(p.serving))
-		}
+		percent -= reached[i] * b.acceptedPart(reached[i]/100/float64(max(p.serving, 1)))
 	}
 	const precision = 1e6 // rounding errors must not count as loss
-	return math.Round(percent*precision) / precision
+	return max(0, math.Round(percent*precision)/precision)
 }
 
-// rejectedPart returns the part of its requests that a pod rejects, if it gets a share of all requests.
+// acceptedPart returns the part of its requests that a pod accepts, if it gets a share of all requests.
 // They arrive at even intervals, and each keeps its slot until the first arrival after its end.
-func (b balancer) rejectedPart(share float64) float64 {
+func (b balancer) acceptedPart(share float64) float64 {
+	if b.concurrency == 0 {
+		return 1
+	}
 	const overhead = 1.001 // a request takes a little longer than its work
-	return max(0, 1-b.concurrency/math.Ceil(share*b.inFlight*overhead))
+	return min(1, b.concurrency/math.Ceil(share*b.inFlight*overhead))
 }
 
-// odds returns the probabilities that an attempt succeeds and that it is refused, after tried pods of
-// the pool have refused the same request. The proxy takes the pods in turn, so it repeats none of them.
-func (p pool) odds(tried int, isLucky bool) (succeeds, isRefused float64) {
-	switch {
-	case p.isForeign:
-		return 1, 0
-	case p.size() == 0: // the proxy answers by itself
-		return 0, 0
-	case p.refusing == p.size():
-		return 0, 1
+// firstAttempts returns the percentage of requests that reach the serving pods of each pool without retries.
+func firstAttempts(pools []pool) []float64 {
+	out := make([]float64, len(pools))
+	for i, p := range pools {
+		out[i] = p.percent * float64(p.serving) / float64(max(p.size(), 1))
 	}
-	refusing := max(0, p.refusing-tried)
-	if isLucky && tried*(p.serving+p.failing) >= p.refusing { // the other pods separate the refusing ones evenly
-		refusing = 0
-	}
-	left := float64(p.serving + p.failing + refusing)
-	return float64(p.serving) / left, float64(refusing) / left
+	return out
 }
 
-// weightedTurns returns the indices of the pools that 100 successive attempts go to. Like a weighted
-// round robin, it spreads the turns of each pool evenly.
-func weightedTurns(pools []pool) (turns []int) {
-	if !slices.ContainsFunc(pools, func(p pool) bool { return p.percent > 0 }) {
-		return nil
-	}
-	credit := make([]float64, len(pools))
-	for range 100 {
+// withRetries is like firstAttempts for a proxy that retries. It simulates a weighted round robin over the
+// pools, and a round robin over the pods of each in a random order.
+func (b balancer) withRetries(pools []pool, random *rand.Rand) []float64 {
+	reached, credit, turns := make([]float64, len(pools)), make([]float64, len(pools)), make([]int, len(pools))
+	orders := lists.Map(pools, func(p pool) []int { return random.Perm(max(p.size(), 1)) })
+	nextPool := func() int {
 		for i, p := range pools {
 			credit[i] += p.percent
 		}
 		next := slices.Index(credit, slices.Max(credit))
 		credit[next] -= 100
-		turns = append(turns, next)
+		return next
 	}
-	return turns
+	for range requestsPerOrder {
+		var at int
+		for attempt := range b.router.Attempts {
+			if attempt == 0 || b.router.RetriesAcrossServices {
+				at = nextPool()
+			}
+			// Pods are numbered in the order serving, refusing, failing. An empty pool fails without a retry.
+			pod := orders[at][turns[at]%len(orders[at])]
+			turns[at]++
+			if pod < pools[at].serving {
+				reached[at] += 100.0 / requestsPerOrder
+			}
+			if pod < pools[at].serving || pod >= pools[at].serving+pools[at].refusing {
+				break
+			}
+		}
+	}
+	return reached
 }
