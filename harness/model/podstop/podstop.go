@@ -8,14 +8,11 @@ package podstop
 import (
 	"strings"
 	"time"
-
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 )
 
 // Annotations of the pods in a run. Recordings keep them, but not the pod spec.
 const (
-	// PreStopAnnotation holds the result of PreStop for the user's pod spec, such as "5s". A trailing
+	// PreStopAnnotation holds the preStop time of the user's pod spec, such as "5s". A trailing
 	// "+" marks a lower bound. The applied spec cannot replace it, because its commands are redacted.
 	PreStopAnnotation = "reckon.dev/pre-stop"
 	// LingerAnnotation sets how long a simulated pod stays Terminating after deletion, such as "5s".
@@ -39,28 +36,9 @@ type Settings struct {
 	PreStop *time.Duration
 }
 
-// GracePeriod returns a pod's terminationGracePeriodSeconds, or the default.
-func GracePeriod(pod *corev1.PodSpec) time.Duration {
-	return time.Duration(ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)) * time.Second
-}
-
-// PreStop returns for how long the preStop hook delays SIGTERM for the container that serves requests,
-// which is at most the grace period. A sidecar's hook does not count, because the kubelet stops each
-// container after its own hook. If the hook does more than sleep, known is false and d is a lower bound.
-func PreStop(pod *corev1.PodSpec) (d time.Duration, known bool) {
-	if len(pod.Containers) == 0 {
-		return 0, true
-	}
-	c, grace := pod.Containers[ServingContainer(*pod)], max(0, GracePeriod(pod))
-	if sleep := Sleep(c); sleep < grace {
-		return sleep, OnlySleeps(c)
-	}
-	return grace, true
-}
-
-// FormatPreStop returns the value of PreStopAnnotation for a pod spec, or "" if it needs none.
-func FormatPreStop(pod *corev1.PodSpec) string {
-	switch d, known := PreStop(pod); {
+// FormatPreStop returns the value of PreStopAnnotation for a preStop time, or "" if it needs none.
+func FormatPreStop(d time.Duration, known bool) string {
+	switch {
 	case !known:
 		return d.String() + "+"
 	case d > 0:

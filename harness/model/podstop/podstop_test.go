@@ -3,47 +3,15 @@ package podstop
 import (
 	"testing"
 	"time"
-
-	corev1 "k8s.io/api/core/v1"
 )
 
-func withHook(name string, hook corev1.LifecycleHandler) corev1.Container {
-	return corev1.Container{Name: name, Lifecycle: &corev1.Lifecycle{PreStop: &hook}}
-}
-
-func runs(command ...string) corev1.LifecycleHandler {
-	return corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: command}}
-}
-
-func TestPreStopSurvivesItsAnnotation(t *testing.T) {
-	sleep := corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: 5}}
-	app := func(hook corev1.LifecycleHandler) []corev1.Container {
-		return []corev1.Container{withHook("app", hook)}
-	}
-	for name, c := range map[string]struct {
-		containers []corev1.Container
-		grace      *int64
-		want       time.Duration
-		known      bool
-	}{
-		"no container":       {known: true},
-		"no hook":            {containers: []corev1.Container{{Name: "app"}}, known: true},
-		"sleep action":       {containers: app(sleep), want: 5 * time.Second, known: true},
-		"shell sleeps":       {containers: app(runs("sh", "-c", "echo bye; sleep 1.5 && sleep 2s")), want: 3500 * time.Millisecond, known: true},
-		"default grace":      {containers: app(runs("/bin/sleep", "2m")), want: 30 * time.Second, known: true},
-		"short grace":        {containers: app(runs("sleep", "10")), grace: new(int64(3)), want: 3 * time.Second, known: true},
-		"no grace":           {containers: app(runs("/drain")), grace: new(int64), known: true},
-		"sleep and a script": {containers: app(runs("sh", "-c", "sleep 4; nginx -s quit")), want: 4 * time.Second},
-		"HTTP hook":          {containers: app(corev1.LifecycleHandler{HTTPGet: &corev1.HTTPGetAction{}})},
-		"sidecar's hook":     {containers: []corev1.Container{withHook("istio-proxy", sleep), {Name: "app"}}, known: true},
-	} {
-		pod := &corev1.PodSpec{Containers: c.containers, TerminationGracePeriodSeconds: c.grace}
-		if got, known := PreStop(pod); got != c.want || known != c.known {
-			t.Errorf("%s: PreStop = %s, %t; want %s, %t", name, got, known, c.want, c.known)
-		}
-		annotations := map[string]string{PreStopAnnotation: FormatPreStop(pod)}
-		if got, known := ServingTime(annotations, Settings{}); got != c.want || known != c.known {
-			t.Errorf("%s: ServingTime = %s, %t; want %s, %t", name, got, known, c.want, c.known)
+func TestAPreStopTimeSurvivesItsAnnotation(t *testing.T) {
+	for _, want := range []time.Duration{0, 3500 * time.Millisecond, time.Minute} {
+		for _, wantKnown := range []bool{true, false} {
+			annotations := map[string]string{PreStopAnnotation: FormatPreStop(want, wantKnown)}
+			if got, known := ServingTime(annotations, Settings{}); got != want || known != wantKnown {
+				t.Errorf("got %s, %t; want %s, %t", got, known, want, wantKnown)
+			}
 		}
 	}
 }

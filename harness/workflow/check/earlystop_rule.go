@@ -8,8 +8,8 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
-	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
@@ -52,7 +52,7 @@ func scaleDownsOf(ro manifest.Object) (out []scaleDown) {
 // traffic. A preStop hook that does more than sleep is assumed to wait for long enough.
 func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) (out ruleFinding, violated bool) {
 	causes := scaleDownsOf(o.Object)
-	serving, known := podstop.PreStop(&o.PodSpec)
+	serving, known := prestop.Delay(&o.PodSpec)
 	if len(causes) == 0 || !known || len(o.PodSpec.Containers) == 0 {
 		return out, false
 	}
@@ -91,7 +91,7 @@ func longerDelayFix(o podOwner, causes []scaleDown, seconds int64) proposedFix {
 // preStopFix gives the serving container a sleep, and the pod enough time to exit after it.
 func preStopFix(o podOwner, seconds int64) proposedFix {
 	const minExitSeconds = 5
-	i := podstop.ServingContainer(o.PodSpec)
+	i := prestop.ServingContainer(o.PodSpec)
 	fix := proposedFix{
 		description: fmt.Sprintf("give container %s a preStop sleep of %d s", o.PodSpec.Containers[i].Name, seconds),
 		cost:        "pods take that long to stop; needs Kubernetes 1.30 or later",

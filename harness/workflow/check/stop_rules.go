@@ -12,8 +12,8 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
-	"reckon.dev/reckon/harness/model/podstop"
 )
 
 const stopEvent = "a pod is stopped"
@@ -41,7 +41,7 @@ func newStopFinding(o podOwner, container int, outcome, instruction string) rule
 }
 
 func gracePeriod(pod corev1.PodSpec) int64 {
-	return int64(podstop.GracePeriod(&pod) / time.Second)
+	return int64(prestop.GracePeriod(&pod) / time.Second)
 }
 
 // checkGracePeriod reports the preStop hooks that sleep for the whole grace period. The period starts
@@ -57,7 +57,7 @@ func checkGracePeriod(o podOwner) (out []ruleFinding) {
 		f := newStopFinding(o, i,
 			fmt.Sprintf("the preStop hook uses the whole grace period of %d s, so the process is killed 2 s after SIGTERM", grace),
 			fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus the time that the process needs to exit", seconds))
-		if podstop.OnlySleeps(c) && !podstop.IsSidecar(c) {
+		if prestop.OnlySleeps(c) && !prestop.IsSidecar(c) {
 			f.Severity = findings.SeverityError
 		}
 		enough := seconds + corev1.DefaultTerminationGracePeriodSeconds
@@ -83,7 +83,7 @@ func checkGracePeriod(o podOwner) (out []ruleFinding) {
 func checkSidecars(o podOwner) (out []ruleFinding) {
 	containers, app, sleep := o.PodSpec.Containers, 0, int64(0)
 	for i, c := range containers {
-		if seconds := min(sleepOf(c), gracePeriod(o.PodSpec)); seconds > sleep && !podstop.IsSidecar(c) {
+		if seconds := min(sleepOf(c), gracePeriod(o.PodSpec)); seconds > sleep && !prestop.IsSidecar(c) {
 			app, sleep = i, seconds
 		}
 	}
@@ -135,7 +135,7 @@ var drainDuration = regexp.MustCompile(`terminationDrainDuration["']?\s*:\s*["']
 // proxyLifetime returns for how many seconds a proxy keeps running after its pod is deleted. known is
 // false for other containers, and for proxies that wait for something.
 func proxyLifetime(c corev1.Container, podMetadata map[string]any) (seconds int64, known bool) {
-	if !podstop.OnlySleeps(c) {
+	if !prestop.OnlySleeps(c) {
 		return 0, false
 	}
 	settings := fmt.Sprint(c.Command, c.Args, c.Env)
@@ -160,4 +160,4 @@ func proxyLifetime(c corev1.Container, podMetadata map[string]any) (seconds int6
 var sqlProxyDelay = regexp.MustCompile(`(?i)sigterm.delay|term_timeout|config.file|\btrap\b|\bsh\b|\bbash\b`)
 
 // sleepOf returns for how many whole seconds a container's preStop hook sleeps.
-func sleepOf(c corev1.Container) int64 { return int64(podstop.Sleep(c) / time.Second) }
+func sleepOf(c corev1.Container) int64 { return int64(prestop.Sleep(c) / time.Second) }

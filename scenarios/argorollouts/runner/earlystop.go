@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/shared/routing"
@@ -29,7 +30,7 @@ func (p *RolloutPlan) warnsOfEarlyStops() bool {
 	if manifest.ConvertUnstructured(p.podTemplate(), &pod) != nil {
 		return false
 	}
-	return podstop.FormatPreStop(&pod.Spec) == "" || pod.Annotations[podstop.PreStopAnnotation] != ""
+	return podstop.FormatPreStop(prestop.Delay(&pod.Spec)) == "" || pod.Annotations[podstop.PreStopAnnotation] != ""
 }
 
 // podTemplate returns the pod template of the user's manifests, or nil.

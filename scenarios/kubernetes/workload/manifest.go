@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
-	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -298,7 +298,7 @@ func (m *Manifest) readPodTemplate(template map[string]any) error {
 
 // readPreStop reads the preStop sleep of the container that serves requests, in whole seconds.
 func (m *Manifest) readPreStop(pod corev1.PodSpec) {
-	if sleep, _ := podstop.PreStop(&pod); sleep >= time.Second {
+	if sleep, _ := prestop.Delay(&pod); sleep >= time.Second {
 		m.set("preStop", "spec.template.spec.containers.lifecycle.preStop", scenario.Duration(sleep.Truncate(time.Second)))
 	}
 }

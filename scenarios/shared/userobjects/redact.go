@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -57,7 +58,7 @@ func preStopAnnotation(o map[string]any) string {
 	if spec == nil || valueAt(o, preStopPath) != nil || manifest.ConvertUnstructured(spec, &pod) != nil {
 		return "" // the API server reports an invalid pod spec
 	}
-	return podstop.FormatPreStop(&pod)
+	return podstop.FormatPreStop(prestop.Delay(&pod))
 }
 
 func findLiteralLists(value any, path []string, visit func(path []string, items []any)) {

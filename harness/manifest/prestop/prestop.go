@@ -1,0 +1,28 @@
+// Package prestop reads from a pod spec how long its preStop hooks delay the stop of its containers.
+package prestop
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+)
+
+// GracePeriod returns a pod's terminationGracePeriodSeconds, or the default.
+func GracePeriod(pod *corev1.PodSpec) time.Duration {
+	return time.Duration(ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)) * time.Second
+}
+
+// Delay returns for how long the preStop hook delays SIGTERM for the container that serves requests,
+// which is at most the grace period. A sidecar's hook does not count, because the kubelet stops each
+// container after its own hook. If the hook does more than sleep, known is false and d is a lower bound.
+func Delay(pod *corev1.PodSpec) (d time.Duration, known bool) {
+	if len(pod.Containers) == 0 {
+		return 0, true
+	}
+	c, grace := pod.Containers[ServingContainer(*pod)], max(0, GracePeriod(pod))
+	if sleep := Sleep(c); sleep < grace {
+		return sleep, OnlySleeps(c)
+	}
+	return grace, true
+}
