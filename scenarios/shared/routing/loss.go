@@ -37,11 +37,10 @@ func SlowerRouter(user routers.Router, s scenario.RequestSettings) routers.Route
 	return withProxyDelay(user, s)
 }
 
-// carrierOf returns the row of the proxy that carries a run's requests. Reckon's Traefik takes over the
-// settings of a user's Traefik.
+// carrierOf returns the row of the proxy that carries a run's requests.
 func carrierOf(user routers.Router, s scenario.RequestSettings) routers.Router {
-	if s.UsesTraefik && user.Kind != routers.Traefik {
-		return routers.ThroughTraefik(user.Kind)
+	if s.UsesTraefik {
+		return user.Carrier()
 	}
 	return user
 }
