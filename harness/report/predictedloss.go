@@ -18,7 +18,7 @@ func lossRemarks(v judge.Verdict) (out []remark) {
 		return nil
 	}
 	if r.PredictedLoss != nil && v.Requests != nil {
-		out = append(out, remark{"Failed requests", groupThousands(v.Requests.Failed) + " measured, " + describeLoss(*r.PredictedLoss)})
+		out = append(out, remark{"Failure count", groupThousands(v.Requests.Failed) + " measured, " + describeLoss(*r.PredictedLoss)})
 	}
 	if r.Warning != "" {
 		out = append(out, remark{"Warning", r.Warning})

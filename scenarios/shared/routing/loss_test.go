@@ -120,7 +120,7 @@ func TestPredictedLossThroughTraefik(t *testing.T) {
 		"the parameter proxyDelay": {settings: scenario.RequestSettings{ProxyDelay: new(4 * time.Second)},
 			script: func(r *lossTape) { r.deleteStable(0, 1) }, failed: 100, outlook: judge.LossExpected},
 		"retries hide one stopped pod":          {kind: routers.NGINX, script: shiftAndStop(1), outlook: judge.LossNone},
-		"retries cannot hide three":             {kind: routers.NGINX, script: shiftAndStop(3), failed: 0.5 * 180, outlook: judge.LossExpected},
+		"retries cannot hide three":             {kind: routers.NGINX, script: shiftAndStop(3), failed: 180.0 / 3, outlook: judge.LossExpected},
 		"retries reach the canary at half each": {kind: routers.NGINX, script: func(r *lossTape) { r.weight(50); r.deleteStable(half, 4) }, outlook: judge.LossExpected, failed: 0.5 * 850, unavoidable: 0.5 * 850},
 		"an empty canary loses its share": {weight: 10, script: func(r *lossTape) { r.slice("canary") },
 			failed: 100, unavoidable: 100, outlook: judge.LossExpected},

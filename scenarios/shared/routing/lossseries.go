@@ -32,7 +32,7 @@ func (m *lossMeter) lossSeries() tracks {
 	times = slices.DeleteFunc(times, func(t time.Duration) bool { return !m.window.Contains(t) })
 	slices.Sort(times)
 
-	b := balancer{router: m.proxy, concurrency: float64(m.Concurrency),
+	b := balancer{router: m.proxy, concurrency: m.Concurrency,
 		inFlight: float64(m.RequestsPerSecond) * m.WorkPerRequest.Seconds()}
 	out := tracks{}
 	out.set(seriesProxy, m.changeAt(0), series.Value{Text: m.proxy.Title, Num: m.proxy.Delay.Seconds()})
