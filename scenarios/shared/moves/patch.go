@@ -107,6 +107,7 @@ func (s Script) CheckPatchTargets(initial *userobjects.Set, applied Manifests) e
 // describePatch returns a phrase such as "patch Service web spec.selector.app".
 func describePatch(patch fields) string {
 	target, changes := splitPatch(patch)
+	changes = withoutPreStopTime(changes) // the user did not write it, and recordings name their steps by this phrase
 	return strings.Join(strings.Fields(Patch+" "+target.String()), " ") + " " + strings.Join(leafPaths("", changes), ", ")
 }
 
@@ -145,7 +146,8 @@ func (t *Target) patch(ctx context.Context, m Move) error {
 			return err
 		}
 	}
-	if keyOf(o) == keyOf(holder) && ChangesTemplate(o.Object, Patched(o.Object, changes)) {
+	changes = withPreStopTime(o.Object, changes)
+	if keyOf(o) == keyOf(holder) && ChangesTemplate(o.Object, applyChanges(o.Object, changes)) {
 		version := t.versions.Next()
 		t.patchedVersions = append(t.patchedVersions, version)
 		if err := unstructured.SetNestedField(changes, version, versionPath...); err != nil {
@@ -173,6 +175,10 @@ func ChangesTemplate(before, after fields) bool { return templateKey(before) != 
 // API server will refuse.
 func Patched(o, patch fields) fields {
 	_, changes := splitPatch(patch)
+	return applyChanges(o, withPreStopTime(o, changes))
+}
+
+func applyChanges(o, changes fields) fields {
 	kind, keys := patchStrategy(&object{Object: o})
 	if kind == mergePatch {
 		return mergepatch.Apply(o, changes)
