@@ -21,11 +21,13 @@ import (
 
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
 // Drill is a sequence of moves to run on an existing Rollout in the user's cluster.
@@ -151,7 +153,30 @@ func (p *Plan) Hash() string {
 	for i := range timeless.Steps {
 		timeless.Steps[i].PredictedSeconds = 0
 	}
+	// Users pin hashes, so a release must not change them with a note, or with a guard that it adds.
+	// A plan in which that guard is exceeded does need a new review.
+	timeless.Notes = p.hashedNotes()
+	timeless.GuardForecasts = slices.DeleteFunc(slices.Clone(p.GuardForecasts), func(g GuardForecast) bool {
+		return g.Guard == outcome.GuardMissedDeadline && !slices.ContainsFunc(g.Points, func(at ForecastPoint) bool { return at.Value > g.Limit })
+	})
 	return digest(timeless)
+}
+
+func coverageNotes(version string) []string {
+	return scenario.VersionSet{scenario.ArgoRollouts: {version}}.CoverageNotes()
+}
+
+// hashedNotes returns the notes, with the one on an unread release as it was when hashes first covered it.
+func (p *Plan) hashedNotes() []string {
+	version := p.ArgoRolloutsVersion
+	shown := coverageNotes(version)
+	others := slices.DeleteFunc(slices.Clone(p.Notes), func(note string) bool { return slices.Contains(shown, note) })
+	if len(others) == len(p.Notes) || slices.Contains([]string{"1.7.1", "1.8.0"}, strings.TrimPrefix(version, "v")) { // these had none
+		return others
+	}
+	rules, _ := rollouts.RulesFor(version)
+	return slices.Insert(others, 0, fmt.Sprintf(
+		"Argo Rollouts %s has not been compared with the model: the prediction uses the nearest release line, %s", version, rules.Group))
 }
 
 func digest(v any) string {
@@ -302,7 +327,7 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 	if out.GuardForecasts, err = d.worst(params, sizes); err != nil {
 		return nil, nil, err
 	}
-	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.ArgoRolloutsVersion}}.CoverageNotes(), rollbackCaveats(params)...)
+	out.Notes = append(coverageNotes(d.ArgoRolloutsVersion), rollbackCaveats(params)...)
 	if out.Evictions != nil {
 		out.Notes = append(out.Notes, "the predicted values leave out the evictions, so the measured values can be worse")
 	}
