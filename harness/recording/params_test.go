@@ -12,6 +12,9 @@ func TestParamsWithoutNotes(t *testing.T) {
 		``:                     ``,
 		`{"replicas":3,"a":1}`: `{"replicas":3,"a":1}`,
 		`{"replicas":3,"subject":{"name":"shop/pay","notes":["a"],"replaced":["b"]}}`: `{"replicas":3,"subject":{"name":"shop/pay"}}`,
+		`{"pod":{"spec":{"lifecycle":1}},"list":[{"field":"a"}]}`:                     `{"list":[{"field":"a"}],"pod":{"spec":{"lifecycle":1}}}`,
+		`{"pod":{"metadata":{"annotations":{"reckon.dev/pre-stop":"5s"}},"spec":{"lifecycle":1}},` +
+			`"list":[{"field":"annotations[reckon.dev/pre-stop]"},{"field":"a"}]}`: `{"list":[{"field":"a"}],"pod":{"spec":{"lifecycle":1}}}`,
 	} {
 		if got := string(recording.ParamsWithoutNotes([]byte(params))); got != want {
 			t.Errorf("%s: got %s, want %s", params, got, want)

@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -41,16 +43,61 @@ func withoutNewerFields(now, then map[string]string) map[string]string {
 	}
 	for _, manifest := range []string{"subject", "origin"} {
 		var was, is map[string]json.RawMessage
-		if json.Unmarshal([]byte(then[manifest]), &was) != nil || json.Unmarshal([]byte(now[manifest]), &is) != nil || was["objects"] != nil {
+		if json.Unmarshal([]byte(then[manifest]), &was) != nil || json.Unmarshal([]byte(now[manifest]), &is) != nil {
 			continue
 		}
-		for _, key := range []string{"objects", "uncoveredFields", "overridden", "analyses"} {
+		newer := []string{"routerSetup"}
+		if was["objects"] == nil {
+			newer = append(newer, "objects", "uncoveredFields", "overridden", "analyses")
+		}
+		for _, key := range newer {
 			if was[key] == nil {
 				delete(is, key)
 			}
 		}
+		if replacesTraefik(was["objects"]) && !replacesTraefik(is["objects"]) {
+			is["objects"] = was["objects"]
+			keepStored(now, then, "manifests")
+		}
+		if setsPreStop(is["fields"]) && !setsPreStop(was["fields"]) { // earlier releases did not read a sleep in a command
+			is["fields"] = was["fields"]
+			keepStored(now, then, "preStop")
+		}
 		text, _ := json.Marshal(is) // valid JSON always encodes
 		now[manifest] = string(text)
+	}
+	return now
+}
+
+func keepStored(now, then map[string]string, param string) {
+	if value, ok := then[param]; ok {
+		now[param] = value
+	}
+}
+
+// replacesTraefik reports whether stored objects leave out the user's Traefik router or routes, as those of
+// earlier releases do.
+func replacesTraefik(objects json.RawMessage) bool {
+	var set struct{ Substitutions []judge.Substitution }
+	_ = json.Unmarshal(objects, &set) // they may be absent
+	return slices.ContainsFunc(set.Substitutions, func(s judge.Substitution) bool {
+		return strings.HasSuffix(s.Field, ".trafficRouting.traefik") || strings.HasPrefix(s.Object, "IngressRoute ") && s.Applied == "left out"
+	})
+}
+
+// setsPreStop reports whether the parameter preStop is among those that were read from a manifest.
+func setsPreStop(fields json.RawMessage) bool {
+	var pathByParam map[string]string
+	_ = json.Unmarshal(fields, &pathByParam) // they may be absent
+	return pathByParam["preStop"] != ""
+}
+
+// CellToResume returns the cell for the remaining runs of a stored cell that was planned again, once
+// CheckPlanUnchanged has accepted it. A user's workload stays in the form in which the finished runs applied
+// it, even if this release would derive more from the same manifests.
+func CellToResume(stored, now plan.Cell) plan.Cell {
+	if was := fieldsOf(stored.Params); was["subject"] != "" || was["origin"] != "" {
+		now.Params = stored.Params
 	}
 	return now
 }

@@ -85,3 +85,31 @@ func TestParametersAddedLaterMustHaveTheirDefaults(t *testing.T) {
 		}
 	}
 }
+
+func TestCellsFromBeforeRealRequestsResumeAsTheyWereStored(t *testing.T) {
+	t.Parallel()
+	const (
+		standIn = `{"substitutions":[{"field":"spec.strategy.canary.trafficRouting.traefik"}]}`
+		noted   = `"annotations":{"reckon.dev/pre-stop":"5s"},`
+	)
+	for _, c := range []struct {
+		stored, now string
+		same        bool
+	}{
+		{`{"subject":{"objects":{"lifecycle":1}}}`, `{"subject":{"objects":{` + noted + `"lifecycle":1}}}`, true},
+		{`{"subject":{"objects":{"lifecycle":1}}}`, `{"subject":{"objects":{` + noted + `"lifecycle":2}}}`, false},
+		{`{"preStop":"0s","origin":{"fields":{},"objects":{}}}`, `{"preStop":"5s","origin":{"fields":{"preStop":"a"},"objects":{}}}`, true},
+		{`{"preStop":"0s","origin":{"fields":{},"objects":{}}}`, `{"preStop":"5s","origin":{"fields":{},"objects":{}}}`, false},
+		{`{"subject":{"objects":{}}}`, `{"subject":{"objects":{},"routerSetup":{"gatewayAPI":true}}}`, true},
+		{`{"subject":{"rollout":1,"objects":` + standIn + `},"manifests":1}`, `{"subject":{"rollout":1,"objects":{}},"manifests":2}`, true},
+		{`{"subject":{"rollout":1,"objects":` + standIn + `}}`, `{"subject":{"rollout":2,"objects":{}}}`, false},
+	} {
+		stored, now := plan.Cell{Params: []byte(c.stored)}, plan.Cell{Params: []byte(c.now)}
+		if got := cellsDiffer(stored, now); (len(got) == 0) != c.same {
+			t.Errorf("stored %s, now %s: got differences %q", c.stored, c.now, got)
+		}
+		if got := CellToResume(stored, now).Params; string(got) != c.stored {
+			t.Errorf("stored %s: the remaining runs get %s", c.stored, got)
+		}
+	}
+}

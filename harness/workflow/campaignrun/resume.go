@@ -111,8 +111,9 @@ func suiteForRuns(left []campaign.PendingRun, parallel int, run scheduler.RunFun
 
 // remainingSuite returns the suite for the runs of p that are in left.
 func (x *Executor) remainingSuite(p *plan.Plan, left []campaign.PendingRun) *scheduler.Suite {
-	for i, l := range left { // Use the cells of the recomputed plan. They differ at most in their estimated durations.
-		left[i].Cell = p.Cells[slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == l.Cell.Name })]
+	for i, l := range left {
+		replanned := p.Cells[slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == l.Cell.Name })]
+		left[i].Cell = campaign.CellToResume(l.Cell, replanned)
 	}
 	s := suiteForRuns(left, p.Parallel, x.newSuite(p).RunCell)
 	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {

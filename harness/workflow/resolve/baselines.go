@@ -98,7 +98,7 @@ func RunMatchesCell(r compare.JudgedRun, c plan.Cell) bool {
 			return false
 		}
 	}
-	return bytes.Equal(r.Params, c.ComparableParams())
+	return bytes.Equal(recording.ParamsWithoutNotes(r.Params), recording.ParamsWithoutNotes(c.ComparableParams()))
 }
 
 // RecordedReleases returns the releases of a component that have recordings in dir, oldest first.
