@@ -118,8 +118,7 @@ type Prediction struct {
 	SkippedGuards []SkippedGuard
 	// Notes are caveats to show in every report, for example that no model covers the version.
 	Notes []string
-	// Warnings describe harm that the simulation shows, but that the application may prevent. A run
-	// reports what it recorded instead.
+	// Warnings describe harm that depends on an assumption. They do not affect the outcome.
 	Warnings []string
 	// NoOpMoves counts the scripted actions that are predicted to have no effect.
 	NoOpMoves int

@@ -67,6 +67,7 @@ type Verdict struct {
 	Gate          Gate                   `json:"gate"`
 	Model         string                 `json:"model"`
 	Notes         []string               `json:"notes,omitempty"`
+	Warnings      []string               `json:"warnings,omitempty"`
 	Components    []recording.Component  `json:"components"`
 	Cluster       recording.Cluster      `json:"cluster"`
 	// RecordCount is the number of records in the recording, and DurationSec is its duration.
@@ -141,7 +142,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		Format: VerdictFormat, RunID: h.RunID, Drill: h.Drill, Cell: h.Cell, Repetition: h.Repetition,
 		Scenario: h.Scenario, Workload: p.Workload, Event: p.Event,
 		Coverage: p.Coverage, Substitutions: p.Substitutions, SkippedGuards: slices.Clone(p.SkippedGuards), Faults: faultResults(set),
-		Gate: gate, Model: p.Model, Notes: p.Notes, Components: h.Components,
+		Gate: gate, Model: p.Model, Notes: p.Notes, Warnings: p.Warnings, Components: h.Components,
 		Cluster: h.Cluster, RecordCount: set.RecordCount, DurationSec: RoundSeconds(set.End), Claims: []ClaimResult{}, Guards: []GuardResult{},
 	}
 	for _, c := range p.Claims {

@@ -184,7 +184,7 @@ func pageNotes(v judge.Verdict) []string {
 	if HasScriptedReadiness(v) {
 		out = append(out, scriptedReadinessNote)
 	}
-	for _, r := range lossRemarks(v) {
+	for _, r := range remarksOf(v) {
 		out = append(out, r.label+": "+r.text)
 	}
 	out = append(out, notesOf(v)...)

@@ -164,7 +164,7 @@ func (s *junitSuite) properties(v judge.Verdict) {
 	}
 	put("provider", v.Cluster.Provider)
 	put("fidelity", v.Cluster.Fidelity)
-	for _, r := range lossRemarks(v) {
+	for _, r := range remarksOf(v) {
 		put("note", r.label+": "+r.text)
 	}
 	for _, n := range notesOf(v) {

@@ -67,7 +67,7 @@ func markdownRun(b *strings.Builder, r RunData) {
 	for _, e := range sourceEdits(v) {
 		fmt.Fprintf(b, "- Source edited before building: %s\n", md(e))
 	}
-	for _, r := range lossRemarks(v) {
+	for _, r := range remarksOf(v) {
 		fmt.Fprintf(b, "- %s: %s\n", r.label, md(r.text))
 	}
 	for _, n := range notesOf(v) {

@@ -7,25 +7,6 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// A remark is a paragraph with a label, such as "Warning".
-type remark struct{ label, text string }
-
-// lossRemarks returns the predicted number of failed requests, if the run counted real ones, and the
-// warning about pods that stop before the proxy has caught up.
-func lossRemarks(v judge.Verdict) (out []remark) {
-	r := v.Routing
-	if r == nil || isUnusable(v) {
-		return nil
-	}
-	if r.PredictedLoss != nil && v.Requests != nil {
-		out = append(out, remark{"Failure count", groupThousands(v.Requests.Failed) + " measured, " + describeLoss(*r.PredictedLoss)})
-	}
-	if r.Warning != "" {
-		out = append(out, remark{"Warning", r.Warning})
-	}
-	return out
-}
-
 func describeLoss(l judge.PredictedLoss) string {
 	const source = " predicted from the recorded routes and pods"
 	whole := func(n float64) string { return groupThousands(int64(math.Round(n))) }

@@ -48,7 +48,7 @@ func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 // or was predicted to be unsafe.
 func needsAttention(v judge.Verdict) bool {
 	return v.Outcome != judge.Pass || tallyGuards(v).broken+tallyClaims(v).broken > 0 || IsSafeAgainstPrediction(v) ||
-		v.Routing != nil && v.Routing.Warning != ""
+		len(warningsOf(v)) > 0
 }
 
 // runList writes one row per run.
@@ -113,7 +113,7 @@ func (t *textWriter) setup(r RunData) {
 	if state := finalState(v); state != "" {
 		t.paragraph(indent+"Final state: ", state)
 	}
-	for _, r := range lossRemarks(v) {
+	for _, r := range remarksOf(v) {
 		t.paragraph(indent+r.label+": ", r.text)
 	}
 	for _, n := range notesOf(v) {

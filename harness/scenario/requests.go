@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -103,6 +104,11 @@ func (r RequestSettings) Check() error {
 		return NewFieldError("rate", "a rate of 0 sends no requests; set it to 1 or more, or turn off requests")
 	}
 	return RequestParams{WorkPerRequest: Duration(r.WorkPerRequest)}.Check()
+}
+
+// StopSettings returns the settings that decide for how long a deleted pod serves.
+func (r RequestSettings) StopSettings() podstop.Settings {
+	return podstop.Settings{Shutdown: podstop.Shutdown(r.Shutdown), PreStop: r.PreStop}
 }
 
 // NeedsTraefik is the entry of Definition.OptionalComponents for Traefik.

@@ -10,8 +10,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// SharedHost tells the effects of a busy machine from those of a script, for requests whose client, proxy and
-// simulated pods all run on one machine. The rule for late requests covers only stalls of the client.
+// SharedHost distinguishes the effects of a busy machine from those of a script, for requests whose
+// client, proxy and simulated pods all run on one machine. The rule for late requests covers only stalls
+// of the client.
 //
 // A simulated pod never queues: it answers after WorkPerRequest or rejects the request at once. Only a
 // pod on a lost node does not answer. Any other waiting time is therefore caused by the machine.

@@ -30,7 +30,7 @@ type releaseLine struct {
 	// read lists the releases whose source was reviewed, directly or by comparison, and whose
 	// differences from tag are all simulated.
 	read []string
-	// olderPatches is a predicate that says what the releases before tag are known to do, but the model does not.
+	// olderPatches describes what the releases before tag do, but the model does not. It follows "older releases".
 	olderPatches string
 	// change applies the differences from the previous group.
 	change func(*ReleaseRules)

@@ -56,9 +56,9 @@ type Router struct {
 	// goes to the same Service, unless RetriesAcrossServices is set.
 	Attempts              int
 	RetriesAcrossServices bool
-	// Difference says how Reckon's Traefik differs from the usual proxy for this kind of route, or is "".
+	// Difference describes how Reckon's Traefik differs from the usual proxy for this kind of route, or is "".
 	Difference string
-	// SettingNote says where the setting that selects this row comes from, or is "". IsAssumed is true
+	// SettingNote states where the setting that selects this row comes from, or is "". IsAssumed is true
 	// if the user's manifests do not show the setting.
 	SettingNote string
 	IsAssumed   bool

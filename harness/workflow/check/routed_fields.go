@@ -53,8 +53,6 @@ type weightedRouter struct {
 	routeNames func(settings map[string]any, object string) []string
 }
 
-const gatewayAPIPlugin = "argoproj-labs/gatewayAPI"
-
 var weightedRouters = []weightedRouter{
 	{name: "istio", kind: "VirtualService", objects: namesAt("virtualService.name", "virtualServices.*.name"),
 		backends: []string{"spec.http.*.route", "spec.tls.*.route", "spec.tcp.*.route"}, routeNames: istioRouteNames},
@@ -70,7 +68,7 @@ var weightedRouters = []weightedRouter{
 }
 
 func gatewayRouter(kind, key string) weightedRouter {
-	return weightedRouter{name: gatewayAPIPlugin, kind: kind, objects: namesAt(key, key+"s.*.name"),
+	return weightedRouter{name: manifest.GatewayAPIPlugin, kind: kind, objects: namesAt(key, key+"s.*.name"),
 		backends: []string{"spec.rules.*.backendRefs"}}
 }
 
@@ -193,7 +191,7 @@ func (r routedRollout) routeFields(router weightedRouter, o manifest.Object) (ou
 			add(weightsRole, backend.path[:last], true) // the experiment's Services become further backends
 		}
 	}
-	if router.name == gatewayAPIPlugin && o.GetKind() == "HTTPRoute" && r.hasStep("setHeaderRoute.match") {
+	if router.name == manifest.GatewayAPIPlugin && o.GetKind() == "HTTPRoute" && r.hasStep("setHeaderRoute.match") {
 		add(routesRole, []string{"spec", "rules"}, true)
 	}
 	if spec := manifest.MapAt(content, "spec"); router.name == "istio" && spec != nil {

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component/traefik"
 	"reckon.dev/reckon/harness/infra/traffic/simpods"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -39,7 +40,7 @@ func (s *processRuntime) prepareTraefik(ctx context.Context, fail context.Cancel
 		if proxy, err = s.startTraefik(ctx, load, pods); err != nil {
 			return localEntry{}, err
 		}
-		return localEntry{URL: proxy.URL(), Delay: traefik.Throttle}, nil
+		return localEntry{URL: proxy.URL(), Delay: routers.Of(routers.Traefik).Delay}, nil
 	})
 	end := func() {
 		sender.close()

@@ -302,3 +302,6 @@ func keepsSelectedLabels(changes any, rollout *unstructured.Unstructured) bool {
 	}
 	return ok
 }
+
+// AppliedObjects implements userobjects.Applier.
+func (p *Params) AppliedObjects() map[string]*userobjects.Set { return p.Manifests }

@@ -73,8 +73,8 @@ func TestPredictionUsesTheUsersRouter(t *testing.T) {
 			if c.failing == "" && impacts != "" || c.failing != "" && !strings.Contains(impacts, "which makes "+c.failing) {
 				t.Errorf("got the impact %q, want an outage of %q", impacts, c.failing)
 			}
-			if warns := strings.Contains(fmt.Sprint(p.Notes), "allowEmptyServices is assumed"); warns != c.warns {
-				t.Errorf("got the warnings %q", p.Notes)
+			if warns := strings.Contains(fmt.Sprint(p.Warnings), "allowEmptyServices is assumed"); warns != c.warns {
+				t.Errorf("got the warnings %q", p.Warnings)
 			}
 		})
 	}

@@ -128,3 +128,17 @@ func (g generator) ingressSpec() fields {
 	path := fields{"path": "/", "pathType": "Prefix", "backend": fields{"service": fields{"name": service, "port": port}}}
 	return fields{"ingressClassName": class, "rules": []fields{{"http": fields{"paths": []fields{path}}}}}
 }
+
+// weightedBackends returns the stable Service with all traffic and the canary Service with none, as a
+// TraefikService and an HTTPRoute list them.
+func (g generator) weightedBackends() []fields {
+	backend := func(service string, weight int) fields {
+		out := fields{"name": service, "port": 80, "weight": weight}
+		if o := g.set.Find("Service", service); o != nil && userobjects.Get(o, "spec.ports[0].port") != nil {
+			out["port"] = userobjects.Get(o, "spec.ports[0].port")
+		}
+		return out
+	}
+	stable, canary := g.services()
+	return []fields{backend(stable, 100), backend(canary, 0)}
+}

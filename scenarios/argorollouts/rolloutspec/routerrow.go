@@ -15,9 +15,6 @@ import (
 // AllowEmptyServicesParam is the name of the parameter that states Traefik's option.
 const AllowEmptyServicesParam = "allowEmptyServices"
 
-// gatewayAPIPlugin is the key of the Gateway API plugin in trafficRouting.plugins.
-const gatewayAPIPlugin = "argoproj-labs/gatewayAPI"
-
 // RouterSetup holds what the manifests show about a Rollout's router, apart from its field in trafficRouting.
 type RouterSetup struct {
 	// IsGatewayAPI is true if the router is the Gateway API plugin.
@@ -57,30 +54,34 @@ func readRouter(f *manifest.Set, ro manifest.Object) (field string, setup Router
 	case "traefik":
 		setup.Traefik = f.TraefikSettingFor(ro)
 	case "plugins":
-		_, setup.IsGatewayAPI = manifest.MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "plugins")[gatewayAPIPlugin]
+		_, setup.IsGatewayAPI = manifest.MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "plugins")[manifest.GatewayAPIPlugin]
 	}
 	return field, setup
 }
 
-// haveDefaultBackend reports whether all Ingresses of a Rollout have the annotation default-backend, with any prefix.
-func haveDefaultBackend(ro manifest.Object, findIngress func(name string) *unstructured.Unstructured) (all bool) {
+// haveDefaultBackend reports whether all Ingresses of a Rollout have the annotation default-backend.
+func haveDefaultBackend(ro manifest.Object, findIngress func(name string) *unstructured.Unstructured) bool {
+	found := false
 	for _, ref := range manifest.RolloutReferences(ro) {
 		if ref.Kind != "Ingress" {
 			continue
 		}
-		ingress := findIngress(ref.Name)
-		if ingress == nil {
+		if ingress := findIngress(ref.Name); ingress == nil || !hasDefaultBackend(ingress) {
 			return false
 		}
-		all = false
-		for key, value := range ingress.GetAnnotations() {
-			all = all || strings.HasSuffix(key, "/default-backend") && value != ""
-		}
-		if !all {
-			return false
+		found = true
+	}
+	return found
+}
+
+// hasDefaultBackend accepts the annotation with any prefix, because users can choose it.
+func hasDefaultBackend(ingress *unstructured.Unstructured) bool {
+	for key, value := range ingress.GetAnnotations() {
+		if strings.HasSuffix(key, "/default-backend") && value != "" {
+			return true
 		}
 	}
-	return all
+	return false
 }
 
 // row returns the row for a field of trafficRouting.

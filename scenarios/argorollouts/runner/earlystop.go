@@ -41,14 +41,14 @@ func (p *RolloutPlan) podTemplate() map[string]any {
 	return manifest.MapAt(p.paramSource.Objects.TemplateSource().Object, "spec", "template")
 }
 
-// predictWarnings returns the warning about the worst early stop in the trace, if there is one.
-func (p *RolloutPlan) predictWarnings() []string {
+// earlyStopWarnings returns the warning about the worst early stop in the trace, if there is one.
+func (p *RolloutPlan) earlyStopWarnings() []string {
 	if !p.warnsOfEarlyStops() || p.isUnpredicted() {
 		return nil
 	}
 	annotations := map[string]string{
 		podstop.PreStopAnnotation: manifest.StringAt(p.podTemplate(), "metadata", "annotations", podstop.PreStopAnnotation)}
-	serving, known := podstop.ServingTime(annotations, routing.StopSettings(p.Requests))
+	serving, known := podstop.ServingTime(annotations, p.Requests.StopSettings())
 	gap, found := p.shortestScaleDownGap()
 	stop := routing.EarlyStop{Router: routing.SlowerRouter(p.Router(), p.Requests), Gap: gap, Serving: serving}
 	if !known || !found || stop.Exposure() <= 0 {

@@ -120,6 +120,33 @@ func (l *trafficLoad) route(spec *rollouts.Spec, active, canary, stable, weight 
 	}
 }
 
+// routeThroughRouter splits the traffic between the canary and the stable Service as the router does.
+func (l *trafficLoad) routeThroughRouter(canary, stable, weight int) {
+	backends := [...]routers.Backend{
+		{Percent: float64(max(0, 100-weight-l.experiment.Weight())), IsEmpty: l.isEmpty(stable)},
+		{Percent: float64(weight), IsEmpty: l.isEmpty(canary), IsCanary: true},
+	}
+	l.hasEmptyService = l.replicas > 0 && (backends[0].IsEmpty || backends[1].IsEmpty)
+	if l.hasEmptyService && l.router != nil {
+		if i := l.router.Outage(backends[:]); i < 0 {
+			l.router.Distribute(backends[:])
+		} else if l.isIdle && backends[i].Percent < 100 {
+			l.outage = routing.OutageCause(l.router, backends[i].IsCanary)
+		}
+	}
+	l.weight = backends[1].Percent
+	l.assign(stable, int(backends[0].Percent))
+	l.assign(canary, int(backends[1].Percent))
+}
+
+// isEmpty reports whether a Service that selects a version has no available pod. -1 selects all versions.
+func (l *trafficLoad) isEmpty(version int) bool {
+	if version < 0 {
+		return l.totalAvailable() == 0
+	}
+	return l.available[version] == 0
+}
+
 // GuardMeter computes safety metrics, such as the load per pod, for states of a simulated Rollout.
 type GuardMeter struct {
 	Spec rollouts.Spec

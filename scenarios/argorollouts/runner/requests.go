@@ -69,3 +69,10 @@ func (p *RolloutPlan) shortestQuietPeriod() time.Duration {
 	}
 	return p.QuietPeriod
 }
+
+// traefikSettings returns the settings of the requests, with the user's value of allowEmptyServices.
+func (p *RolloutPlan) traefikSettings() scenario.RequestSettings {
+	out := p.Requests
+	out.DropsEmptyServices = p.Router().DropsEmptyServices()
+	return out
+}

@@ -7,48 +7,12 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/routers"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
-	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // Router returns the row of the router that carries the Rollout's traffic.
 func (p *RolloutPlan) Router() routers.Router {
 	return cmp.Or(p.UserRollout, p.paramSource).RouterFor(&p.Spec, p.Requests.UsesTraefik)
-}
-
-// traefikSettings returns the settings of the requests, with the user's value of allowEmptyServices.
-func (p *RolloutPlan) traefikSettings() scenario.RequestSettings {
-	out := p.Requests
-	out.DropsEmptyServices = p.Router().DropsEmptyServices()
-	return out
-}
-
-// routeThroughRouter splits the traffic between the canary and the stable Service as the router does.
-func (l *trafficLoad) routeThroughRouter(canary, stable, weight int) {
-	backends := [...]routers.Backend{
-		{Percent: float64(max(0, 100-weight-l.experiment.Weight())), IsEmpty: l.isEmpty(stable)},
-		{Percent: float64(weight), IsEmpty: l.isEmpty(canary), IsCanary: true},
-	}
-	l.hasEmptyService = l.replicas > 0 && (backends[0].IsEmpty || backends[1].IsEmpty)
-	if l.hasEmptyService && l.router != nil {
-		if i := l.router.Outage(backends[:]); i < 0 {
-			l.router.Distribute(backends[:])
-		} else if l.isIdle && backends[i].Percent < 100 {
-			l.outage = routing.OutageCause(l.router, backends[i].IsCanary)
-		}
-	}
-	l.weight = backends[1].Percent
-	l.assign(stable, int(backends[0].Percent))
-	l.assign(canary, int(backends[1].Percent))
-}
-
-// isEmpty reports whether a Service that selects a version has no available pod. -1 selects all versions.
-func (l *trafficLoad) isEmpty(version int) bool {
-	if version < 0 {
-		return l.totalAvailable() == 0
-	}
-	return l.available[version] == 0
 }
 
 // isIdleAfter reports whether the controller has nothing to do after row i until pods become ready,

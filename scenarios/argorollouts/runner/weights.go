@@ -1,11 +1,9 @@
 package runner
 
 import (
-	"encoding/json"
-	"strings"
-
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/shared/routing"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -74,24 +72,10 @@ func traefikWeightReader(name, service string) func(*series.ObjectView) (series.
 // the named Ingress.
 func albWeightReader(name, root, service string) func(*series.ObjectView) (series.Value, bool) {
 	return func(v *series.ObjectView) (series.Value, bool) {
-		for key, text := range v.Metadata.Annotations {
-			var action struct {
-				ForwardConfig struct {
-					TargetGroups []struct {
-						ServiceName string
-						Weight      int
-					}
-				}
-			}
-			if v.Metadata.Name != name || !strings.HasSuffix(key, "/actions."+root) || json.Unmarshal([]byte(text), &action) != nil {
-				continue
-			}
-			for _, g := range action.ForwardConfig.TargetGroups {
-				if g.ServiceName == service {
-					return intValue(&g.Weight), true
-				}
-			}
+		if v.Metadata.Name != name {
+			return series.Value{}, false
 		}
-		return series.Value{}, false
+		weight, ok := routing.ALBWeight(v.Metadata.Annotations, root, service)
+		return series.Number(weight), ok
 	}
 }

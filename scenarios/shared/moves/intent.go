@@ -29,7 +29,7 @@ func (s Script) Intent(steps []string, initial *userobjects.Set, applied Manifes
 		}
 		switch d.Name {
 		case Update, BadUpdate, UpdateAndScale, RollBack, Patch, RestartPods, Apply, ApplyAgain:
-			out.Requests = append(out.Requests,
+			out.VersionRequests = append(out.VersionRequests,
 				outcome.VersionRequest{Step: steps[i], Move: m.String(), IsManifest: d.Name == Apply || d.Name == ApplyAgain})
 		case Partition:
 			out.HasPartition = out.HasPartition || m.Number() > 0

@@ -267,3 +267,9 @@ func addSeries(p *judge.Prediction, find func(*series.Set) map[string]finding) {
 		return out
 	}
 }
+
+// isEnabled reports whether a guard applies by default or has a limit.
+func (o Options) isEnabled(id string, byDefault bool) bool {
+	_, requested := o.Limits[id]
+	return requested || byDefault
+}

@@ -8,9 +8,9 @@ import (
 
 // Intent holds what a user's script and manifests ask for. It decides which guards on that intent apply.
 type Intent struct {
-	// Requests lists the moves that can ask for a version. HasSelfHeal enables GuardWrongVersion.
-	Requests    []VersionRequest
-	HasSelfHeal bool
+	// VersionRequests lists the moves that can ask for a version. HasSelfHeal enables GuardWrongVersion.
+	VersionRequests []VersionRequest
+	HasSelfHeal     bool
 	// HasPartition enables GuardPartition for a StatefulSet.
 	HasPartition bool
 	// HasSpread is set if the pods have a topology spread constraint with DoNotSchedule. It enables GuardSpread.
@@ -23,12 +23,6 @@ type Intent struct {
 	// OutlastsDeadline is set if the script waits for longer than the progress deadline. It enables
 	// GuardMissedDeadline.
 	OutlastsDeadline bool
-}
-
-// isEnabled reports whether a guard applies by default or has a limit.
-func (o Options) isEnabled(id string, byDefault bool) bool {
-	_, requested := o.Limits[id]
-	return requested || byDefault
 }
 
 // addIntentGuards adds the guards that explain a result better than GuardStuck, and so precede it. It
@@ -45,7 +39,7 @@ func addIntentGuards(p *judge.Prediction, o Options) (templates *series.Replay) 
 	if o.isEnabled(GuardNoEndpoints, len(o.Intent.Services) > 0 && (o.Intent.SelectsEphemeralLabels || o.Intent.ChangesSelection)) {
 		addGuard(p, GuardNoEndpoints, o.Limits, endpoints)
 	}
-	if o.isEnabled(GuardWrongVersion, o.Intent.HasSelfHeal && len(o.Intent.Requests) > 0) {
+	if o.isEnabled(GuardWrongVersion, o.Intent.HasSelfHeal && len(o.Intent.VersionRequests) > 0) {
 		addGuard(p, GuardWrongVersion, o.Limits, nil)
 		templates = templateReplay(o.Workload)
 		defineReplay(p, GuardWrongVersion, templates)
@@ -81,25 +75,4 @@ func addReplayedFinding(p *judge.Prediction, id string, r *series.Replay, o Opti
 		t := newTimeline(set, o)
 		return map[string]finding{id: find(t, t.untilEnd(set.ChangesOf(r)))}
 	})
-}
-
-// untilEnd returns the changes up to the end of the window.
-func (t *timeline) untilEnd(changes []series.ObjectChange) []series.ObjectChange {
-	for len(changes) > 0 && changes[len(changes)-1].Time > t.in.To {
-		changes = changes[:len(changes)-1]
-	}
-	return changes
-}
-
-// whyEndIsUnknown returns why the last recorded state of some resources is not the script's result, or "".
-func (t *timeline) whyEndIsUnknown(resources []string) string {
-	if !t.isComplete {
-		return "the run ended before its last move was complete"
-	}
-	for _, gap := range t.set.GapsOf(resources, series.Interval{From: t.in.To, To: t.in.To}) {
-		if !gap.Lossless || gap.To > t.in.To {
-			return "a watch was interrupted at the end of the recording"
-		}
-	}
-	return ""
 }

@@ -211,3 +211,24 @@ func (t *timeline) findSlowestMove() finding {
 	})
 	return out
 }
+
+// untilEnd returns the changes up to the end of the window.
+func (t *timeline) untilEnd(changes []series.ObjectChange) []series.ObjectChange {
+	for len(changes) > 0 && changes[len(changes)-1].Time > t.in.To {
+		changes = changes[:len(changes)-1]
+	}
+	return changes
+}
+
+// whyEndIsUnknown returns why the last recorded state of some resources is not the script's result, or "".
+func (t *timeline) whyEndIsUnknown(resources []string) string {
+	if !t.isComplete {
+		return "the run ended before its last move was complete"
+	}
+	for _, gap := range t.set.GapsOf(resources, series.Interval{From: t.in.To, To: t.in.To}) {
+		if !gap.Lossless || gap.To > t.in.To {
+			return "a watch was interrupted at the end of the recording"
+		}
+	}
+	return ""
+}

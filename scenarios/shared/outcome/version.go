@@ -68,7 +68,7 @@ func (t *timeline) lastRequest() (request VersionRequest, index int) {
 		i, _ := slices.BinarySearchFunc(t.desired, at, func(p series.Point, at time.Duration) int { return cmp.Compare(p.Time, at) })
 		return i
 	}
-	for _, r := range slices.Backward(t.Intent.Requests) {
+	for _, r := range slices.Backward(t.Intent.VersionRequests) {
 		step := t.set.Step(r.Step)
 		if step == nil {
 			continue

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/model/podstop"
@@ -32,7 +30,7 @@ type Proxied struct {
 	Weights         []judge.Line
 }
 
-// AddTo adds the count of failed requests, what Add adds, and notes on the assumptions to out. It does
+// AddTo is like Add, and also adds the count of failed requests and notes on the assumptions. It does
 // nothing if the run sends no requests.
 func (p Proxied) AddTo(out *judge.Prediction, limits map[string]float64) {
 	if !p.UsesTraefik {
@@ -69,8 +67,7 @@ func (p Proxied) notes() []string {
 }
 
 func (p Proxied) describeShutdown() string {
-	annotations := podAnnotations(p.Objects)
-	serving, known := podstop.ServingTime(annotations, podstop.Settings{Shutdown: podstop.Shutdown(p.Shutdown), PreStop: p.PreStop})
+	serving, known := podstop.ServingTime(p.Objects.PodAnnotations(), p.StopSettings())
 	text := fmt.Sprintf("a deleted pod keeps serving for %g s", serving.Seconds())
 	if serving == 0 {
 		text = "a deleted pod stops accepting requests at once"
@@ -88,21 +85,6 @@ func (p Proxied) describeShutdown() string {
 
 // ManifestPreStop returns for how long the preStop hook in the user's manifests delays SIGTERM.
 func ManifestPreStop(objects *userobjects.Set) time.Duration {
-	d, _ := podstop.ServingTime(podAnnotations(objects), podstop.Settings{Shutdown: podstop.Exit})
+	d, _ := podstop.ServingTime(objects.PodAnnotations(), podstop.Settings{Shutdown: podstop.Exit})
 	return d
-}
-
-// podAnnotations returns the annotations of the workload's pod template, which a Rollout may take from
-// a Deployment.
-func podAnnotations(objects *userobjects.Set) map[string]string {
-	if objects == nil {
-		return nil
-	}
-	for _, o := range append([]*unstructured.Unstructured{objects.Workload()}, objects.OfKind("Deployment")...) {
-		if userobjects.Get(o, "spec.template.spec") != nil {
-			annotations, _, _ := unstructured.NestedStringMap(o.Object, "spec", "template", "metadata", "annotations")
-			return annotations
-		}
-	}
-	return nil
 }

@@ -15,11 +15,6 @@ import (
 	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
-// StopSettings returns the settings that decide for how long a deleted pod serves.
-func StopSettings(s scenario.RequestSettings) podstop.Settings {
-	return podstop.Settings{Shutdown: podstop.Shutdown(s.Shutdown), PreStop: s.PreStop}
-}
-
 // withProxyDelay returns the router with the delay that the user has set, if any. That delay is constant.
 func withProxyDelay(r routers.Router, s scenario.RequestSettings) routers.Router {
 	if s.ProxyDelay != nil {
@@ -159,7 +154,7 @@ func (m *lossMeter) observePod(c *series.ObjectChange, g *podGroup) {
 	switch {
 	case life.isDeleted:
 	case life.isGone || g.isTerminating:
-		serving, _ := podstop.ServingTime(g.annotations, StopSettings(m.RequestSettings))
+		serving, _ := podstop.ServingTime(g.annotations, m.StopSettings())
 		life.isDeleted, life.stopsAt = true, c.Time+serving
 		if !m.UsesTraefik { // with real requests, no delay is shortened below the proxy's
 			life.stopsAt += m.shifts.timeSaved(g.labels[recording.RolloutHashLabel], c.Time)
@@ -188,7 +183,7 @@ func (m *lossMeter) observeShifts(at time.Duration) {
 		if m.workload.Spec.Strategy.Canary.DynamicStableScale && !m.workload.Status.Abort && gap < router.Delay {
 			gap = 0 // no timer runs, so the gap only shows how busy the machine was
 		}
-		serving, known := podstop.ServingTime(rs.annotations, StopSettings(m.RequestSettings))
+		serving, known := podstop.ServingTime(rs.annotations, m.StopSettings())
 		if stop := (EarlyStop{router, gap, serving}); known && stop.Exposure() > m.worstStop.Exposure() {
 			m.worstStop = stop
 		}

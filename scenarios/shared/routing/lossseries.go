@@ -58,13 +58,14 @@ func (h *history) changeAt(t time.Duration) *series.ObjectChange {
 	return &c
 }
 
+// foreignPods is the size of a destination whose pods are not in the recording. It can serve any load.
 const foreignPods = 1000
 
 func (c proxyConfig) poolsAt(t time.Duration, podsNeverStop bool) []pool {
 	out := make([]pool, len(c.backends))
 	for i, b := range c.backends {
 		out[i].percent = b.percent
-		if b.isForeign { // its pods are not in the recording, and are assumed to serve any load
+		if b.isForeign {
 			out[i].serving = foreignPods
 		}
 		for _, p := range b.pods {

@@ -20,8 +20,8 @@ var obstacleAdvice = map[obstacle]string{
 		"set nodeTaintsPolicy: Honor or whenUnsatisfiable: ScheduleAnyway. Required anti-affinity needs spare nodes.",
 }
 
-// describe returns the report on an outage.
-func (o Options) describe(e *outage, set *series.Set) judge.NodeLoss {
+// describeNodeLoss returns the report on a lost node or zone.
+func (o Options) describeNodeLoss(e *nodeLoss, set *series.Set) judge.NodeLoss {
 	out := judge.NodeLoss{Fault: e.Name, DeadTrafficPercent: tenths(e.deadPercent), NoticedSec: seconds(e.noticed),
 		RecoveredSec: seconds(e.recovered), NeededNodes: e.recovered != nil && e.missing > 0}
 	for _, name := range slices.Sorted(maps.Keys(e.versions)) {
@@ -46,7 +46,7 @@ func (o Options) describe(e *outage, set *series.Set) judge.NodeLoss {
 }
 
 // overloadDuring returns the highest load per pod until the recovery if it is above the limit, and otherwise 0.
-func (o Options) overloadDuring(e *outage, set *series.Set) float64 {
+func (o Options) overloadDuring(e *nodeLoss, set *series.Set) float64 {
 	i := slices.IndexFunc(o.Guards, func(g GuardAlias) bool { return g.Metric == GuardOverload })
 	if i < 0 || e.noticed == nil {
 		return 0

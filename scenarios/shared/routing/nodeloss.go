@@ -45,16 +45,16 @@ func AddNodeLoss(p *judge.Prediction, o Options, shortfallGuards ...string) {
 			p.Guards[i].Allowance = allowances[g.ID]
 		}
 	}
-	objects := &series.Replay{Resources: Resources(o.Workload), Decode: o.decodePlacement}
+	objects := &series.Replay{Resources: Resources(o.Workload), Decode: o.decodeObject}
 	guards := &series.Replay{Resources: objects.Resources, Decode: objects.Decode,
 		Run: func(changes []series.ObjectChange, set *series.Set) []*series.Series {
-			return o.followOutages(changes, set).series()
+			return o.followNodeLosses(changes, set).series()
 		}}
 	p.SeriesDefinitions = append(p.SeriesDefinitions,
 		series.Definition{Name: GuardUnreplacedPods, Unit: "pods", Description: UnreplacedPodsDescription, Replay: guards},
 		series.Definition{Name: "routing.placements", Description: "the nodes of the pods", Replay: objects})
 	p.MeasureNodeLosses = func(set *series.Set) []judge.NodeLoss {
-		return lists.Map(o.followOutages(set.ChangesOf(objects), set).outages, func(e *outage) judge.NodeLoss { return o.describe(e, set) })
+		return lists.Map(o.followNodeLosses(set.ChangesOf(objects), set).losses, func(e *nodeLoss) judge.NodeLoss { return o.describeNodeLoss(e, set) })
 	}
 	p.Guards = append(p.Guards, judge.Guard{
 		ID: GuardUnreplacedPods, Title: "Lost pods not replaced", Sentence: UnreplacedPodsDescription, Series: GuardUnreplacedPods,
@@ -71,23 +71,6 @@ func AddNodeLoss(p *judge.Prediction, o Options, shortfallGuards ...string) {
 	})
 }
 
-// placement adds to a pod or a ReplicaSet what decides whether lost pods are replaced.
-type placement struct {
-	*podGroup
-	node                           string
-	isTerminating, isUnschedulable bool
-	// size is a ReplicaSet's spec.replicas.
-	size int
-}
-
-func (o Options) decodePlacement(obj *recording.Object, v *series.ObjectView) (any, error) {
-	decoded, err := decode(o.Workload, obj, v)
-	if g, ok := decoded.(*podGroup); ok {
-		return placement{g, v.Spec.NodeName, v.IsTerminating(), v.HasCondition("PodScheduled", "False"), ptr.Deref(v.Spec.Replicas, 1)}, err
-	}
-	return decoded, err
-}
-
 // An obstacle is the reason why a lost pod has no replacement.
 type obstacle int
 
@@ -98,8 +81,8 @@ const (
 	unschedulable
 )
 
-// An outage follows one fault until the workload has recovered from it.
-type outage struct {
+// A nodeLoss follows one fault until the workload has recovered from it.
+type nodeLoss struct {
 	series.InjectedFault
 	// first is the first change after the nodes were switched off, and before the state until then.
 	first    *series.ObjectChange
@@ -118,35 +101,29 @@ type outage struct {
 
 // unreplaced returns how many pods the workload was still short of when the outage or the script
 // ended. If the nodes return while nothing holds up the replacements, it was too early to tell.
-func (e *outage) unreplaced() float64 {
+func (e *nodeLoss) unreplaced() float64 {
 	if e.recovered != nil && e.obstacle == noObstacle {
 		return 0
 	}
 	return e.missing
 }
 
-func (e *outage) since(at *series.ObjectChange) *time.Duration { return new(at.Time - e.Begin) }
+func (e *nodeLoss) since(at *series.ObjectChange) *time.Duration { return new(at.Time - e.Begin) }
 
-// outageMeter follows the outages of a recording.
-type outageMeter struct {
+// nodeLossMeter follows the node losses of a recording.
+type nodeLossMeter struct {
 	network
 	isStatefulSet bool
-	// placements holds the workload's pods and ReplicaSets, by resource and name.
-	placements map[string]map[string]placement
-	outages    []*outage
-	out        tracks
+	// groups holds the workload's pods and ReplicaSets, by resource and name.
+	groups map[string]map[string]*podGroup
+	losses []*nodeLoss
+	out    tracks
 }
 
-// followOutages replays the changes up to the end of the window.
-func (o Options) followOutages(placed []series.ObjectChange, set *series.Set) *outageMeter {
-	m := &outageMeter{isStatefulSet: o.Workload.Kind == recording.KindStatefulSet, out: tracks{},
-		placements: map[string]map[string]placement{recording.ResourcePods: {}, recording.ResourceReplicaSets: {}}}
-	changes, placements := slices.Clone(placed), map[*podGroup]placement{}
-	for i, c := range changes {
-		if p, ok := c.Decoded.(placement); ok {
-			changes[i].Decoded, placements[p.podGroup] = p.podGroup, p
-		}
-	}
+// followNodeLosses replays the changes up to the end of the window.
+func (o Options) followNodeLosses(changes []series.ObjectChange, set *series.Set) *nodeLossMeter {
+	m := &nodeLossMeter{isStatefulSet: o.Workload.Kind == recording.KindStatefulSet, out: tracks{},
+		groups: map[string]map[string]*podGroup{recording.ResourcePods: {}, recording.ResourceReplicaSets: {}}}
 	h := newHistory(o.Workload, changes, set.End)
 	if h == nil {
 		return m
@@ -163,7 +140,7 @@ func (o Options) followOutages(placed []series.ObjectChange, set *series.Set) *o
 		m.apply(i)
 		m.applyRouting(c)
 		if g, ok := c.Decoded.(*podGroup); ok && h.owns(g) {
-			store(m.placements[c.Resource], c.Name, c, placements[g])
+			store(m.groups[c.Resource], c.Name, c, g)
 		}
 		m.update(c)
 	}
@@ -171,9 +148,9 @@ func (o Options) followOutages(placed []series.ObjectChange, set *series.Set) *o
 }
 
 // begin counts the pods that a fault hits, in the state before the change at.
-func (m *outageMeter) begin(fault series.InjectedFault, at *series.ObjectChange) {
-	e := &outage{InjectedFault: fault, first: at, versions: map[string]judge.LostPods{}, pods: map[string]bool{}}
-	for name, p := range m.placements[recording.ResourcePods] {
+func (m *nodeLossMeter) begin(fault series.InjectedFault, at *series.ObjectChange) {
+	e := &nodeLoss{InjectedFault: fault, first: at, versions: map[string]judge.LostPods{}, pods: map[string]bool{}}
+	for name, p := range m.groups[recording.ResourcePods] {
 		if p.ready == 0 {
 			continue
 		}
@@ -192,14 +169,14 @@ func (m *outageMeter) begin(fault series.InjectedFault, at *series.ObjectChange)
 		routes, _ := m.productionRoutes()
 		e.before, _ = m.measure(routes)
 		e.deadPercent, e.missing = m.percentTo(e.pods, routes), e.lost
-		m.outages = append(m.outages, e)
+		m.losses = append(m.losses, e)
 	}
 }
 
-// update follows the outages that the workload has not recovered from through one change.
-func (m *outageMeter) update(at *series.ObjectChange) {
+// update follows the node losses that the workload has not recovered from through one change.
+func (m *nodeLossMeter) update(at *series.ObjectChange) {
 	lost := 0.0
-	for _, e := range m.outages {
+	for _, e := range m.losses {
 		if e.recovered == nil {
 			m.follow(e, at)
 		}
@@ -211,16 +188,16 @@ func (m *outageMeter) update(at *series.ObjectChange) {
 	m.out.set(seriesLostPercent, at, series.Number(100*lost/max(m.replicas(), 1)))
 }
 
-func (m *outageMeter) replicas() float64 {
+func (m *nodeLossMeter) replicas() float64 {
 	if m.workload == nil {
 		return 0
 	}
 	return float64(ptr.Deref(m.workload.Spec.Replicas, 1))
 }
 
-func (m *outageMeter) follow(e *outage, at *series.ObjectChange) {
-	pods := m.placements[recording.ResourcePods]
-	maps.DeleteFunc(e.pods, func(name string, _ bool) bool { return pods[name].podGroup == nil })
+func (m *nodeLossMeter) follow(e *nodeLoss, at *series.ObjectChange) {
+	pods := m.groups[recording.ResourcePods]
+	maps.DeleteFunc(e.pods, func(name string, _ bool) bool { return pods[name] == nil })
 	routes, _ := m.productionRoutes()
 	if e.noticed == nil {
 		if slices.ContainsFunc(slices.Collect(maps.Keys(e.pods)), func(name string) bool { return pods[name].ready > 0 }) {
@@ -230,7 +207,7 @@ func (m *outageMeter) follow(e *outage, at *series.ObjectChange) {
 		e.noticed = e.since(at)
 	}
 	size := 0.0
-	for _, rs := range m.placements[recording.ResourceReplicaSets] {
+	for _, rs := range m.groups[recording.ResourceReplicaSets] {
 		size += float64(rs.size)
 	}
 	now, _ := m.measure(routes)
@@ -244,7 +221,7 @@ func (m *outageMeter) follow(e *outage, at *series.ObjectChange) {
 }
 
 // percentTo returns the highest share of a route's traffic that goes to the given pods.
-func (m *outageMeter) percentTo(pods map[string]bool, routes []route) (highest float64) {
+func (m *nodeLossMeter) percentTo(pods map[string]bool, routes []route) (highest float64) {
 	for _, r := range routes {
 		sum := 0.0
 		for _, f := range m.routeFlows(r, 100) {
@@ -257,8 +234,8 @@ func (m *outageMeter) percentTo(pods map[string]bool, routes []route) (highest f
 	return highest
 }
 
-func (m *outageMeter) findObstacle(e *outage) (out obstacle) {
-	for name, p := range m.placements[recording.ResourcePods] {
+func (m *nodeLossMeter) findObstacle(e *nodeLoss) (out obstacle) {
+	for name, p := range m.groups[recording.ResourcePods] {
 		switch {
 		case p.isUnschedulable:
 			out = max(out, unschedulable)
@@ -272,9 +249,9 @@ func (m *outageMeter) findObstacle(e *outage) (out obstacle) {
 }
 
 // series returns the series of the guard and of the allowances. Each starts with 0.
-func (m *outageMeter) series() (out []*series.Series) {
+func (m *nodeLossMeter) series() (out []*series.Series) {
 	worst := 0.0
-	for _, e := range m.outages {
+	for _, e := range m.losses {
 		worst = max(worst, e.unreplaced())
 		m.out.set(GuardUnreplacedPods, e.first, series.Number(worst))
 	}

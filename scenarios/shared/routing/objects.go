@@ -31,9 +31,10 @@ type podGroup struct {
 	// size is a ReplicaSet's spec.replicas.
 	size int
 	// annotations are those of the pods.
-	annotations   map[string]string
-	isTerminating bool
-	node          string
+	annotations map[string]string
+	// The remaining fields apply only to a pod.
+	node                           string
+	isTerminating, isUnschedulable bool
 }
 
 // simulatedLoad is the value of recording.LoadAnnotation, or "" if the run sets no load.
@@ -136,6 +137,7 @@ func decode(w recording.Workload, o *recording.Object, v *series.ObjectView) (an
 	case recording.ResourcePods:
 		out := &podGroup{labels: v.Metadata.Labels, owner: v.Controller()}
 		out.annotations, out.node, out.isTerminating = v.Metadata.Annotations, v.Spec.NodeName, v.IsTerminating()
+		out.isUnschedulable = v.HasCondition("PodScheduled", "False")
 		if isReady := v.IsReady(); out.isTerminating {
 			out.isDraining = isReady
 		} else if isReady {

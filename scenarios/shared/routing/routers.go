@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/ptr"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 )
 
@@ -71,6 +72,8 @@ const (
 	kindVirtualService = "VirtualService"
 	kindIngress        = "Ingress"
 	kindTrafficSplit   = "TrafficSplit"
+	kindTraefikService = manifest.KindTraefikService
+	kindIngressRoute   = manifest.KindIngressRoute
 	kindGatewayRoute   = "Gateway API route"
 )
 
@@ -86,7 +89,7 @@ func (t *trafficRouting) writes(kind string) bool {
 	case kindTraefikService, kindIngressRoute:
 		return t.Traefik != nil
 	}
-	_, hasPlugin := t.Plugins["argoproj-labs/gatewayAPI"]
+	_, hasPlugin := t.Plugins[manifest.GatewayAPIPlugin]
 	return hasPlugin
 }
 
@@ -267,6 +270,18 @@ func (in *ingress) albDestinations(backend string) (out []destination) {
 		}
 	}
 	return out
+}
+
+// ALBWeight returns the weight of a Service in the ALB action that replaces a backend, given the
+// annotations of an Ingress.
+func ALBWeight(annotations map[string]string, backend, service string) (weight float64, ok bool) {
+	in := ingress{annotations: annotations}
+	for _, d := range in.albDestinations(backend) {
+		if d.service == service {
+			return d.weight, true
+		}
+	}
+	return 0, false
 }
 
 // ingressRoutes returns a route for each backend. An NGINX canary Ingress takes its share from the

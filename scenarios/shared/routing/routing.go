@@ -32,7 +32,7 @@ type Options struct {
 	Services []string
 	// EntryService optionally names the Service that clients use if no recorded route points to the workload.
 	EntryService string
-	// Demand says which changes of spec.replicas are changes of the traffic. If it is nil, all are.
+	// Demand specifies which changes of spec.replicas are changes of the traffic. If it is nil, all are.
 	Demand Demand
 	// Router is the row of the Rollout's router, which the recorded routes may only stand in for. If it
 	// is zero, each route has the row of its own kind.
@@ -50,12 +50,17 @@ type Options struct {
 // GuardAlias maps the name that a scenario gives a guard to the ID of the metric that it measures.
 type GuardAlias struct{ Name, Metric string }
 
+// decodeObject implements series.Replay.Decode.
+func (o Options) decodeObject(obj *recording.Object, v *series.ObjectView) (any, error) {
+	return decode(o.Workload, obj, v)
+}
+
 // AddGuards adds the guards of o, their series and the report on each Service to p. A guard that p
 // already has keeps its predicted value.
 func AddGuards(p *judge.Prediction, o Options) {
 	replay := &series.Replay{
 		Resources: append(Resources(o.Workload), recording.ResourceScaledObjects),
-		Decode:    func(obj *recording.Object, v *series.ObjectView) (any, error) { return decode(o.Workload, obj, v) },
+		Decode:    o.decodeObject,
 		Run:       o.run,
 	}
 	defs := []series.Definition{{Name: seriesEntry, Description: "how production traffic reaches the pods", Replay: replay}}

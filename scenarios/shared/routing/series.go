@@ -21,6 +21,10 @@ const (
 	prefixProduction = "routing.production/"
 )
 
+// EndpointsSeries names the series that counts the ready endpoints of a Service. AddGuards computes it for
+// each Service that selects a pod of the workload at any time.
+func EndpointsSeries(service string) string { return prefixEndpoints + service }
+
 // tracks collects series by name, and drops points that repeat a value.
 type tracks map[string]*series.Series
 

@@ -8,12 +8,6 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// Kinds of Traefik's route objects.
-const (
-	kindTraefikService = "TraefikService"
-	kindIngressRoute   = "IngressRoute"
-)
-
 // traefikBackend is a Service or, if Kind says so, a TraefikService.
 type traefikBackend struct {
 	Name, Namespace, Kind string

@@ -10,7 +10,7 @@ import (
 )
 
 // Margins by which a timer outlasts the proxy's delay. Controllers store times in whole seconds, so a
-// timer can fire a second early, and on a busy machine Traefik took up to 1.5 s longer than its throttle.
+// timer can fire a second early, and on a busy machine Traefik takes up to 1.5 s longer than its throttle.
 const (
 	proxyMargin = 3 * time.Second
 	// scaleDownMargin is longer, because requests fail as soon as a scale-down delay is too short.

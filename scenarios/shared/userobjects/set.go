@@ -69,6 +69,15 @@ func (s *Set) TemplateSource() *unstructured.Unstructured {
 	return s.Workload()
 }
 
+// PodAnnotations returns the annotations of the workload's pod template. s may be nil.
+func (s *Set) PodAnnotations() map[string]string {
+	if s == nil {
+		return nil
+	}
+	annotations, _, _ := unstructured.NestedStringMap(s.TemplateSource().Object, "spec", "template", "metadata", "annotations")
+	return annotations
+}
+
 // Find returns the object with a kind and name, or nil.
 func (s *Set) Find(kind, name string) *unstructured.Unstructured {
 	if i := slices.IndexFunc(s.Objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == kind && o.GetName() == name }); i >= 0 {

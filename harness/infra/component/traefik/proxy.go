@@ -24,9 +24,6 @@ import (
 // ComponentName identifies the component, its process and its log.
 const ComponentName = "traefik"
 
-// Throttle is Traefik's default for the minimum time between two configurations, providersThrottleDuration.
-const Throttle = 2 * time.Second
-
 // Config specifies how to run a proxy.
 type Config struct {
 	Supervisor *process.Supervisor

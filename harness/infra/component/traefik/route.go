@@ -14,7 +14,7 @@ import (
 	"reckon.dev/reckon/harness/model/routers"
 )
 
-// Route is the way on which requests reach a workload.
+// Route describes how requests reach a workload.
 type Route struct {
 	Kind routers.Kind
 	// Service is the stable Service, or the entry Service of a workload without a router.

@@ -47,8 +47,8 @@ func httpFailure(err error) recording.Failure {
 	return f
 }
 
-// proxyFailure classifies a response that a proxy sent in place of a pod. Its 502 does not tell a refused
-// connection from one that was closed.
+// proxyFailure classifies a response that a proxy sent in place of a pod. Its 502 is the same for a refused
+// connection and for one that was closed.
 func proxyFailure(status int) recording.Failure {
 	cause, reason := recording.CauseOther, "no pod sent this response"
 	switch status {
