@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 )
 
 const (
@@ -34,7 +35,7 @@ func main() {
 	every := flag.Int("every", 1, "run reckon report for only every Nth recording, and reckon judge only as JSON")
 	into := flag.String("record", "", "write this build's missing outputs to a directory, and compare nothing")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	pattern, err := regexp.Compile(*only)
 	switch selected := (selection{pattern, *every}); {
