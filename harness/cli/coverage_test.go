@@ -29,7 +29,7 @@ func unmodeledVersionFlags(s scenario.Scenario) [][]string {
 	}
 	for _, component := range scenario.VersionedComponents(s, cluster.CapabilitiesOf(cluster.ProviderEmbedded)) {
 		// kube-controller-manager must stay within one minor version of Kubernetes. The others have no model.
-		skipped := []string{scenario.ControllerManager, scenario.KEDA, scenario.Prometheus}
+		skipped := []string{scenario.ControllerManager, scenario.KEDA, scenario.Prometheus, scenario.Traefik}
 		if s.Name == "rollout" { // withIstiod observes istiod without predicting it
 			skipped = append(skipped, scenario.Istiod)
 		}

@@ -270,7 +270,7 @@ func TestSkewErrorHasLocation(t *testing.T) {
 
 func TestInvalidOverridesAreRejected(t *testing.T) {
 	t.Parallel()
-	const names = "rollout, replicas, minPodsPerReplicaSet, steps, routing, rollbackWindow, scaleDownDelaySeconds, dynamicStableScale, oldReplicaSet, ramp, quiet, rate, concurrency, work, requests, proxyDelay, shutdown, preStop"
+	const names = "rollout, allowEmptyServices, replicas, minPodsPerReplicaSet, steps, routing, rollbackWindow, scaleDownDelaySeconds, dynamicStableScale, oldReplicaSet, ramp, quiet, rate, concurrency, work, requests, proxyDelay, shutdown, preStop"
 	for name, c := range map[string]struct {
 		o    plan.Overrides
 		want string

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
 const (
@@ -155,7 +156,8 @@ func predictedValues(t *testing.T, c plan.Cell) map[string]string {
 		}
 	}
 	for _, g := range p.Guards {
-		if g.PredictedWorst != nil {
+		// A shortened wait may end before a deadline that the real one outlasts without harm.
+		if g.PredictedWorst != nil && (g.ID != outcome.GuardMissedDeadline || *g.PredictedWorst > 0) {
 			out["guard "+g.ID] = fmt.Sprint(*g.PredictedWorst)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 // AbsentParams holds the parameter that keeps a run from generating referenced objects.
 type AbsentParams struct {
-	Absent []string `json:"absent,omitempty" asked:"yes" doc:"objects that the workload refers to and the manifests lack, but that must not be generated, such as [ServiceAccount/web]"`
+	Absent []string `json:"absent,omitempty" asked:"yes" doc:"missing objects that the workload refers to and that must not be generated, such as [ServiceAccount/web]"`
 }
 
 const (
