@@ -1,5 +1,7 @@
 package judge
 
+import "time"
+
 // PredictedLoss is the number of failed requests that follows from the recorded routes, endpoints and
 // pods. It does not use the recorded requests, and it does not affect the outcome.
 type PredictedLoss struct {
@@ -43,4 +45,14 @@ func (l PredictedLoss) Outlook() LossOutlook {
 		return LossPossible
 	}
 	return LossExpected
+}
+
+// GracePeriodAdvice follows the advice to add a preStop sleep, which the kubelet ends with the grace period.
+const GracePeriodAdvice = "The pod's terminationGracePeriodSeconds must be longer than the sleep."
+
+// SafeStopDelay returns a preStop sleep or scale-down delay that outlasts a proxy's delay. It has a margin
+// of at least a second, because Argo Rollouts rounds its deadlines down to seconds.
+func SafeStopDelay(proxyDelay time.Duration) time.Duration {
+	const step = 5 * time.Second
+	return (proxyDelay + time.Second + step - 1).Truncate(step)
 }

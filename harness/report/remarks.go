@@ -13,7 +13,8 @@ type remark struct{ label, text string }
 // if the run counted real ones, and the warnings.
 func remarksOf(v judge.Verdict) (out []remark) {
 	if r := v.Routing; r != nil && r.PredictedLoss != nil && v.Requests != nil && !isUnusable(v) {
-		out = append(out, remark{"Failure count", groupThousands(v.Requests.Failed) + " measured, " + describeLoss(*r.PredictedLoss)})
+		predicted := describeLoss(*r.PredictedLoss, r.Warning != "")
+		out = append(out, remark{"Failure count", groupThousands(v.Requests.Failed) + " measured, " + predicted})
 	}
 	for _, text := range warningsOf(v) {
 		out = append(out, remark{"Warning", text})

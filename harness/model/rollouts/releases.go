@@ -32,6 +32,8 @@ type releaseLine struct {
 	read []string
 	// olderPatches describes what the releases before tag do, but the model does not. It follows "older releases".
 	olderPatches string
+	// olderPatchesNeedBlueGreen is set if that difference cannot affect a canary.
+	olderPatchesNeedBlueGreen bool
 	// change applies the differences from the previous group.
 	change func(*ReleaseRules)
 	// patches applies the differences between individual releases and tag.
@@ -44,6 +46,7 @@ var releaseLines = []releaseLine{{
 	group: Group17, tag: "v1.7.2", read: []string{"v1.7.2"}, patchedIn: []string{"v1.7.2"},
 	olderPatches: "size a blue-green Rollout's stable ReplicaSet by its active Service, so that scaling during a post-promotion " +
 		"analysis can leave the update stuck",
+	olderPatchesNeedBlueGreen: true,
 	change: func(r *ReleaseRules) {
 		r.SubsetGuard, r.WindowSkipsAnalysis, r.ScalingEventChecksAllSets = SubsetGuardNone, true, true
 		r.ScalesPreviousCanary = true
@@ -120,6 +123,20 @@ func DescribeStandIn(version string) string {
 		text += "; older releases " + line.olderPatches
 	}
 	return text
+}
+
+// StandInMatters reports whether it can affect a set of Rollouts that RulesFor substitutes rules for a
+// release. The answer is no only for a patch release older than the one that its line's model describes.
+func StandInMatters(version string, hasRollouts, hasBlueGreen bool) bool {
+	rules, _ := RulesFor(version)
+	line, release := releaseLines[rules.Group.index()], "v"+strings.TrimPrefix(version, "v")
+	switch {
+	case semver.MajorMinor(release) != semver.MajorMinor(line.tag) || semver.Compare(release, line.tag) >= 0:
+		return true
+	case line.olderPatchesNeedBlueGreen:
+		return hasBlueGreen
+	}
+	return hasRollouts
 }
 
 // index returns the group's position in releaseLines. An unknown group maps to the newest.

@@ -49,11 +49,12 @@ func scaleDownsOf(ro manifest.Object) (out []scaleDown) {
 }
 
 // checkEarlyStop reports a Rollout whose pods can stop before the proxy has seen that they lost their
-// traffic. A preStop hook that does more than sleep is assumed to wait for long enough.
+// traffic. A preStop hook that does more than sleep is assumed to wait for long enough, and an info
+// finding states that assumption.
 func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) (out ruleFinding, violated bool) {
 	causes := scaleDownsOf(o.Object)
 	serving, known := prestop.Delay(&o.PodSpec)
-	if len(causes) == 0 || !known || len(o.PodSpec.Containers) == 0 {
+	if len(causes) == 0 || len(o.PodSpec.Containers) == 0 {
 		return out, false
 	}
 	stop := routing.EarlyStop{Router: rolloutspec.RouterOf(f, o.Object), Serving: serving}
@@ -69,6 +70,10 @@ func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) (out ruleFin
 		Violations: []findings.Violation{{BadOutcome: "pods can stop before the proxy has stopped sending them requests"}},
 	}}
 	w.locate(&out.Finding, o.Object, first.field)
+	if !known { // no fix is proposed, because a sleep would replace the hook
+		out.Severity, out.Summary = findings.SeverityInfo, stop.HookAssumption()
+		return out, true
+	}
 	seconds := int64(stop.SafeDelay() / time.Second)
 	if first.isDelay {
 		out.proposed = append(out.proposed, longerDelayFix(o, causes, seconds))

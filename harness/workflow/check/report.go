@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios"
@@ -32,10 +33,13 @@ func newReportBuilder(o Options, a *evaluator) *reportBuilder {
 func (w *reportBuilder) buildReport(f *manifest.Set, found []ruleFinding) *findings.Report {
 	out := w.report
 	used := scenario.VersionSet{}
-	used.Add(scenario.ArgoRollouts, w.ArgoRolloutsVersion)
+	all := slices.Concat(f.Rollouts, f.DuplicateRollouts)
+	if rollouts.StandInMatters(scenario.ModelVersion(w.ArgoRolloutsVersion), len(all) > 0, slices.ContainsFunc(all, hasBlueGreenStrategy)) {
+		used.Add(scenario.ArgoRollouts, w.ArgoRolloutsVersion)
+	}
 	used.Add(scenario.Kubernetes, kubernetesVersion)
 	out.AddCaveats(findings.Location{}, used.CoverageNotes()...)
-	out.Rollouts, out.Workloads = lists.Map(slices.Concat(f.Rollouts, f.DuplicateRollouts), rolloutOf), lists.Map(f.Workloads, rolloutOf)
+	out.Rollouts, out.Workloads = lists.Map(all, rolloutOf), lists.Map(f.Workloads, rolloutOf)
 	out.Coverage, out.Warnings = w.coverage(f, found), w.warnings(f)
 	for _, s := range out.Coverage.Unrendered {
 		finding := s.Finding()
@@ -52,6 +56,10 @@ func (w *reportBuilder) buildReport(f *manifest.Set, found []ruleFinding) *findi
 		describeGuards(out.GuardDescriptions, w.ArgoRolloutsVersion, one.Finding)
 	}
 	return out
+}
+
+func hasBlueGreenStrategy(ro manifest.Object) bool {
+	return manifest.MapAt(ro.Object, "spec", "strategy")["blueGreen"] != nil
 }
 
 // addFinding adds a finding to a report. An error in a workload that nothing deploys becomes a

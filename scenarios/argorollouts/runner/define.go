@@ -145,14 +145,12 @@ func Predict[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction,
 	out := plan.Predict(in.Guards)
 	plan.limitToCoverage(&out)
 	out.Warnings = plan.routerWarnings()
-	if !in.ForRun { // a run reports the early stops that it recorded
-		out.Warnings = append(out.Warnings, plan.earlyStopWarnings()...)
-	}
 	plan.addRequests(&out, in.Guards)
 	out.Notes = append(out.Notes, p.Remarks()...)
 	if in.ForRun && plan.hasUserObjects() {
 		out.Substitutions, out.Notes = plan.ObjectsToApply().Substitutions, plan.notesForRun(p, out.Notes)
 		out.Substitutions = append(out.Substitutions, plan.Manifests.Substitutions(plan.SharedMoves, out.Substitutions)...)
 	}
+	plan.addEarlyStop(&out, in.ForRun)
 	return out, nil
 }

@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/model/podstop"
@@ -41,20 +42,29 @@ func (p *RolloutPlan) podTemplate() map[string]any {
 	return manifest.MapAt(p.paramSource.Objects.TemplateSource().Object, "spec", "template")
 }
 
-// earlyStopWarnings returns the warning about the worst early stop in the trace, if there is one.
-func (p *RolloutPlan) earlyStopWarnings() []string {
+// addEarlyStop adds the warning about the worst early stop in the trace, if there is one. If the preStop
+// hook may prevent it, it adds a note on that assumption instead.
+func (p *RolloutPlan) addEarlyStop(out *judge.Prediction, forRun bool) {
 	if !p.warnsOfEarlyStops() || p.isUnpredicted() {
-		return nil
+		return
 	}
 	annotations := map[string]string{
 		podstop.PreStopAnnotation: manifest.StringAt(p.podTemplate(), "metadata", "annotations", podstop.PreStopAnnotation)}
 	serving, known := podstop.ServingTime(annotations, p.Requests.StopSettings())
 	gap, found := p.shortestScaleDownGap()
 	stop := routing.EarlyStop{Router: routing.SlowerRouter(p.Router(), p.Requests), Gap: gap, Serving: serving}
-	if !known || !found || stop.Exposure() <= 0 {
-		return nil
+	if !found || stop.Exposure() <= 0 {
+		return
 	}
-	return []string{stop.Warning()}
+	switch {
+	case known && !forRun: // a run reports the early stops that it recorded
+		out.Warnings = append(out.Warnings, stop.Warning())
+	case !known && p.Requests.UsesTraefik:
+		out.Notes = append(out.Notes, "Simulated pods run only the sleep of the preStop hook. If the rest of the hook keeps "+
+			"a pod serving, set the parameter preStop to the whole time.")
+	case !known:
+		out.Notes = append(out.Notes, stop.HookAssumption())
+	}
 }
 
 // shortestScaleDownGap returns the shortest time from a shift of traffic to the scale-down that follows it.

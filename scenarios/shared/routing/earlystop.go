@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/scenarios/shared/timescale"
 )
@@ -20,12 +21,8 @@ type EarlyStop struct {
 // Exposure returns for how long the proxy can send requests to stopped pods. They are safe unless it is positive.
 func (e EarlyStop) Exposure() time.Duration { return e.Router.Delay - e.Gap - e.Serving }
 
-// SafeDelay returns a preStop sleep or scale-down delay that prevents the loss. It has a margin of at
-// least a second, because Argo Rollouts rounds its deadlines down to seconds.
-func (e EarlyStop) SafeDelay() time.Duration {
-	const step = 5 * time.Second
-	return (e.Router.Delay + time.Second + step - 1).Truncate(step)
-}
+// SafeDelay returns a preStop sleep or scale-down delay that prevents the loss.
+func (e EarlyStop) SafeDelay() time.Duration { return judge.SafeStopDelay(e.Router.Delay) }
 
 // IsImmediate reports whether the pods are deleted without a scale-down delay.
 func (e EarlyStop) IsImmediate() bool { return e.Gap < 500*time.Millisecond }
@@ -54,8 +51,16 @@ func (e EarlyStop) Warning() string {
 	if !e.IsImmediate() {
 		remedy += " or a scale-down delay"
 	}
-	return fmt.Sprintf("requests can fail, because %s. %s %s of %s prevents it.", e.Cause(), e.Assumption(), remedy,
-		formatSeconds(e.SafeDelay()))
+	return fmt.Sprintf("requests can fail, because %s. %s %s of %s prevents it. %s", e.Cause(), e.Assumption(), remedy,
+		formatSeconds(e.SafeDelay()), judge.GracePeriodAdvice)
+}
+
+// HookAssumption returns the text that replaces the warning if the preStop hook does more than sleep, so
+// that Serving is only a lower bound.
+func (e EarlyStop) HookAssumption() string {
+	return fmt.Sprintf("The preStop hook is assumed to keep a pod serving for %s, until the change has reached %s. "+
+		"If it does not, requests can fail, because %s. To be sure, start the hook with a sleep of %s. %s",
+		formatSeconds(e.Router.Delay-e.Gap), e.Router.Title, e.Cause(), formatSeconds(e.SafeDelay()), judge.GracePeriodAdvice)
 }
 
 func formatSeconds(d time.Duration) string { return fmt.Sprintf("%g s", tenths(d.Seconds())) }

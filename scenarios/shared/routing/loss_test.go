@@ -164,7 +164,7 @@ func TestEarlyStopWarning(t *testing.T) {
 	}{
 		"weights and pods move together": {script: shift(0), want: "requests can fail, because pods are deleted as soon as traffic shifts " +
 			"away from them. This assumes that a change takes up to 10 s to reach ALB, and that the pods stop serving as soon as they are " +
-			"deleted. A preStop sleep of 15 s prevents it."},
+			"deleted. A preStop sleep of 15 s prevents it. The pod's terminationGracePeriodSeconds must be longer than the sleep."},
 		"a short delay":          {script: shift(5 * time.Second), want: "deleted 5 s after traffic shifts"},
 		"a short preStop":        {preStop: "3s", script: shift(5 * time.Second), want: "stop serving 3 s after they are deleted"},
 		"a long delay":           {script: shift(11 * time.Second)},

@@ -35,7 +35,7 @@ func (s *Set) PrepareForProxy() error {
 			target = route.ObjectKind() + " " + route.Object
 		}
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: kind + " " + traefik.GeneratedName, Applied: generated,
-			Reason: "it leads real requests to " + target + "; only Traefik sees it"})
+			Reason: "Traefik needs a route to " + target + "; this one is not created in the cluster"})
 	}
 	for _, o := range s.Objects {
 		if hidden := route.HiddenSettings(o, s.Objects); len(hidden) > 0 {
