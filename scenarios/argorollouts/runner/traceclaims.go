@@ -32,7 +32,7 @@ func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 		pauses = []rollouts.Rule{rollouts.RuleBlueGreenPause, rollouts.RuleBlueGreenPauseCompleted,
 			rollouts.RuleFastTrack, rollouts.RuleScaleUpPreviewCheckPoint}
 	}
-	maxPods := float64(slices.Max(p.ValueSequence(rollouts.Row.TotalDesiredPods)))
+	maxPods := float64(p.peakDesiredPods())
 	out = append(out,
 		p.NewClaim("most-pods", "Peak desired pods", "the desired pods of all ReplicaSets together peak at the predicted number",
 			judge.BoundCheck{SeriesName: SeriesTotalPods, Extreme: judge.ExtremumMax, Low: maxPods, High: maxPods,
@@ -47,6 +47,24 @@ func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 			v+" ends with the predicted number of available pods", AvailableSeries(v), rollouts.RuleScaleDownDelay))
 	}
 	return slices.Concat(out, p.analysisAndRestartClaims(), p.experimentClaims(), p.steadyStateClaims())
+}
+
+// peakDesiredPods returns the highest sum of all ReplicaSet sizes. A blue-green reconcile scales the new
+// ReplicaSet up before it scales old ones down, so its peak can lie between two rows.
+func (p *RolloutPlan) peakDesiredPods() int {
+	peak := slices.Max(p.ValueSequence(rollouts.Row.TotalDesiredPods))
+	if !p.isBlueGreen() {
+		return peak
+	}
+	before := p.InitialRow.SizeByVersion
+	for i := range p.Rows {
+		after, pods := p.Rows[i].SizeByVersion, 0
+		for _, v := range p.Versions {
+			pods += max(before.Of(v), after.Of(v))
+		}
+		peak, before = max(peak, pods), after
+	}
+	return peak
 }
 
 // analysisAndRestartClaims claims, for each phase, whether an analysis is still running at its end
