@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"slices"
 	"strconv"
@@ -12,6 +13,16 @@ import (
 
 // AllowEmptyServicesAnnotation on a Rollout states whether its Traefik has the option allowEmptyServices.
 const AllowEmptyServicesAnnotation = "reckon.dev/allow-empty-services"
+
+// CheckAllowEmptyServices returns an error if a Rollout that uses Traefik has an invalid value in
+// AllowEmptyServicesAnnotation.
+func CheckAllowEmptyServices(ro Object) error {
+	value, isSet := ro.GetAnnotations()[AllowEmptyServicesAnnotation]
+	if _, err := strconv.ParseBool(value); err == nil || !isSet || HasPlaceholder(value) || !slices.Contains(TrafficRouters(ro), "traefik") {
+		return nil
+	}
+	return fmt.Errorf(`the annotation %s is %q, expected "true" or "false"`, AllowEmptyServicesAnnotation, value)
+}
 
 // TraefikSetting is what one place in the manifests shows about the option allowEmptyServices of
 // Traefik's CRD provider.

@@ -1,6 +1,7 @@
 package rolloutvalidation
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -18,6 +19,12 @@ func mayShareNamespace(a, b string) bool {
 	return a == b || isOpen(a) || isOpen(b)
 }
 
+// isInNamespace reports whether an object is in the reference's namespace. Routes, unlike other kinds,
+// get no default namespace when they are read.
+func (ref reference) isInNamespace(o manifest.Object) bool {
+	return cmp.Or(o.GetNamespace(), ref.Namespace) == ref.Namespace
+}
+
 // find returns the object that a reference names, if exactly one is deployed with the Rollout. Among
 // plain manifests, one in the Rollout's file takes precedence.
 func (r *rollout) find(ref reference) *manifest.Object {
@@ -25,7 +32,7 @@ func (r *rollout) find(ref reference) *manifest.Object {
 	if own := r.set.DeployedWith(r.object, ref.Kind); len(own) < len(all) {
 		all, isOwn = own, func(o manifest.Object) bool { return o.GetName() == ref.Name }
 	}
-	all = lists.Filter(all, func(o manifest.Object) bool { return isOwn(o) && o.GetNamespace() == ref.Namespace })
+	all = lists.Filter(all, func(o manifest.Object) bool { return isOwn(o) && ref.isInNamespace(o) })
 	if len(all) > 1 {
 		all = lists.Filter(all, func(o manifest.Object) bool { return o.File == r.object.File })
 	}
@@ -96,7 +103,9 @@ func isComplete(f *manifest.Set) bool {
 // isUsed reports whether a Rollout that is deployed with an object refers to it.
 func isUsed(f *manifest.Set, o manifest.Object) bool {
 	return slices.ContainsFunc(f.DeployedWith(o, "Rollout"), func(ro manifest.Object) bool {
-		return slices.ContainsFunc(manifest.RolloutReferences(ro), func(ref manifest.Reference) bool {
+		traefik := manifest.Reference{Kind: manifest.KindTraefikService, Name: manifest.TraefikServiceName(ro)}
+		all := append(slices.Concat(manifest.RolloutReferences(ro), manifest.PluginHTTPRoutes(ro)), traefik)
+		return slices.ContainsFunc(all, func(ref manifest.Reference) bool {
 			return ref.Kind == o.GetKind() && ref.Name == o.GetName()
 		})
 	})
@@ -105,7 +114,7 @@ func isUsed(f *manifest.Set, o manifest.Object) bool {
 // nearMiss returns the name of the unused object that a reference probably means, or "".
 func (r *rollout) nearMiss(ref reference, siblings []manifest.Object) string {
 	return NearestName(ref.Name, siblings, func(o manifest.Object) bool {
-		return o.GetNamespace() == ref.Namespace && (ref.Kind != "Service" || r.isSelectedBy(o)) && !isUsed(r.set, o)
+		return ref.isInNamespace(o) && (ref.Kind != "Service" || r.isSelectedBy(o)) && !isUsed(r.set, o)
 	})
 }
 

@@ -40,21 +40,30 @@ func ValidateReferences(f *manifest.Set, o manifest.Object) []Problem {
 	if len(all) > maxReferences {
 		return nil
 	}
-	var out []Problem
+	out := r.unnamedTraefikService()
 	for _, ref := range all {
-		if ref.Name == "" || manifest.HasPlaceholder(ref.Name) {
-			continue
-		}
-		if found := r.find(ref); found == nil {
-			out = append(out, r.missing(ref, all)...)
-		} else if found.Object["spec"] != nil && ref.validate != nil {
-			out = append(out, ref.validate(found.Object)...)
-		}
+		wrong, missing := r.follow(ref, all)
+		out = slices.Concat(out, wrong, missing)
 	}
 	for _, a := range r.analyses() {
 		out = append(out, r.validateAnalysis(a)...)
 	}
 	return out
+}
+
+// follow returns the problems with the content of a referenced object, or with its absence.
+func (r *rollout) follow(ref reference, all []reference) (wrong, missing []Problem) {
+	if ref.Name == "" || manifest.HasPlaceholder(ref.Name) {
+		return nil, nil
+	}
+	found := r.find(ref)
+	if found == nil {
+		return nil, r.missing(ref, all)
+	}
+	if found.Object["spec"] == nil || ref.validate == nil {
+		return nil, nil
+	}
+	return ref.validate(found.Object), nil
 }
 
 func (r *rollout) reference(kind, name, field string) reference {
@@ -66,7 +75,7 @@ func (r *rollout) workloadReference() reference {
 }
 
 func (r *rollout) references() []reference {
-	out := slices.Concat(r.services(), r.ingresses(), r.istioObjects())
+	out := slices.Concat(r.services(), r.ingresses(), r.istioObjects(), r.weightedRoutes())
 	if r.typed.Spec.WorkloadRef != nil {
 		out = append(out, r.workloadReference())
 	}

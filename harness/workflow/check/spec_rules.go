@@ -49,7 +49,7 @@ func (w *reportBuilder) specFindings(f *manifest.Set) (found []ruleFinding, reco
 }
 
 // validateRollout returns the findings about a Rollout's spec and references, and whether its spec
-// stops the controller.
+// stops the controller or the other rules.
 func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (out []ruleFinding, stuck bool) {
 	version, result := scenario.ModelVersion(w.version), rolloutvalidation.Validate(f, ro)
 	rejections, panics := rolloutvalidation.Affecting(version, result.Rejections), rolloutvalidation.Affecting(version, result.Panics)
@@ -72,6 +72,11 @@ func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (ou
 	}
 	if broken := rolloutvalidation.Affecting(version, rolloutvalidation.ValidateReferences(f, ro)); len(broken) > 0 {
 		out = append(out, w.referenceFinding(ro, broken))
+	}
+	if err := manifest.CheckAllowEmptyServices(ro); err != nil {
+		invalid := uncheckedWorkload(ro, err.Error())
+		w.locate(&invalid.Finding, ro, "metadata.annotations["+manifest.AllowEmptyServicesAnnotation+"]")
+		return append(out, invalid), true
 	}
 	out = append(out, w.checkLostLabel(f, ro)...)
 	return slices.Concat(out, w.traefikGroupFindings(f, ro), w.conditionFindings(f, ro)), false

@@ -236,6 +236,7 @@ func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(pa
 	}
 	if err == nil {
 		if isFile {
+			r.noteBrokenRoutes()
 			r.Objects = collectFor(params, f, ro)
 			r.UncoveredFields = slices.Concat(r.UncoveredFields, uncoveredFields(r.Objects))
 		}

@@ -2,12 +2,14 @@ package rolloutspec
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/routers"
 )
@@ -19,8 +21,10 @@ const AllowEmptyServicesParam = "allowEmptyServices"
 type RouterSetup struct {
 	// IsGatewayAPI is true if the router is the Gateway API plugin.
 	IsGatewayAPI bool `json:"gatewayAPI,omitempty"`
-	// HasDefaultBackend is true if every stable Ingress of NGINX has the annotation default-backend.
+	// HasDefaultBackend is true if every stable Ingress of NGINX has a usable default-backend.
 	HasDefaultBackend bool `json:"defaultBackend,omitempty"`
+	// IgnoresDefaultBackend is true if they all have that annotation, but one names no usable Service.
+	IgnoresDefaultBackend bool `json:"ignoresDefaultBackend,omitempty"`
 	// Traefik is zero if the router is not Traefik, or if the manifests do not show its option.
 	Traefik manifest.TraefikSetting `json:"traefik,omitzero"`
 }
@@ -45,12 +49,18 @@ func readRouter(f *manifest.Set, ro manifest.Object) (field string, setup Router
 	}
 	switch field {
 	case "nginx":
-		setup.HasDefaultBackend = haveDefaultBackend(ro, func(name string) *unstructured.Unstructured {
+		backends := defaultBackends(ro, func(name string) *unstructured.Unstructured {
 			if o := f.ResolveReference(ro, "Ingress", name); o != nil {
 				return o.Unstructured
 			}
 			return nil
 		})
+		// ingress-nginx ignores a default backend without endpoints, so the stable Service cannot be its own.
+		stable := manifest.StringAt(ro.Object, "spec", "strategy", "canary", "stableService")
+		setup.IgnoresDefaultBackend = slices.ContainsFunc(backends, func(name string) bool {
+			return name == stable || f.ResolveReference(ro, "Service", name) == nil
+		})
+		setup.HasDefaultBackend = len(backends) > 0 && !setup.IgnoresDefaultBackend
 	case "traefik":
 		setup.Traefik = f.TraefikSettingFor(ro)
 	case "plugins":
@@ -59,29 +69,31 @@ func readRouter(f *manifest.Set, ro manifest.Object) (field string, setup Router
 	return field, setup
 }
 
-// haveDefaultBackend reports whether all Ingresses of a Rollout have the annotation default-backend.
-func haveDefaultBackend(ro manifest.Object, findIngress func(name string) *unstructured.Unstructured) bool {
-	found := false
+// defaultBackends returns the Services that a Rollout's Ingresses name in the annotation default-backend.
+// It returns nil unless each Ingress has the annotation.
+func defaultBackends(ro manifest.Object, findIngress func(name string) *unstructured.Unstructured) (out []string) {
 	for _, ref := range manifest.RolloutReferences(ro) {
 		if ref.Kind != "Ingress" {
 			continue
 		}
-		if ingress := findIngress(ref.Name); ingress == nil || !hasDefaultBackend(ingress) {
-			return false
+		ingress := findIngress(ref.Name)
+		if ingress == nil || defaultBackendOf(ingress) == "" {
+			return nil
 		}
-		found = true
+		out = append(out, defaultBackendOf(ingress))
 	}
-	return found
+	return out
 }
 
-// hasDefaultBackend accepts the annotation with any prefix, because users can choose it.
-func hasDefaultBackend(ingress *unstructured.Unstructured) bool {
-	for key, value := range ingress.GetAnnotations() {
-		if strings.HasSuffix(key, "/default-backend") && value != "" {
-			return true
+// defaultBackendOf accepts the annotation with any prefix, because users can choose it.
+func defaultBackendOf(ingress *unstructured.Unstructured) string {
+	annotations := ingress.GetAnnotations()
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		if strings.HasSuffix(key, "/default-backend") && annotations[key] != "" {
+			return annotations[key]
 		}
 	}
-	return false
+	return ""
 }
 
 // row returns the row for a field of trafficRouting.
@@ -124,9 +136,9 @@ func (s *UserRollout) Router() routers.Router {
 		return *s.router
 	}
 	setup := s.RouterSetup
-	if objects := s.Objects; objects != nil { // older recordings have no RouterSetup
-		setup.HasDefaultBackend = setup.HasDefaultBackend || haveDefaultBackend(manifest.Object{Unstructured: objects.Workload()},
-			func(name string) *unstructured.Unstructured { return objects.Find("Ingress", name) })
+	if objects := s.Objects; objects != nil && !setup.IgnoresDefaultBackend { // older recordings have no RouterSetup
+		setup.HasDefaultBackend = setup.HasDefaultBackend || defaultBackends(manifest.Object{Unstructured: objects.Workload()},
+			func(name string) *unstructured.Unstructured { return objects.Find("Ingress", name) }) != nil
 	}
 	return setup.row(s.routerField())
 }
@@ -170,6 +182,9 @@ func (s *UserRollout) RouterFor(spec *rollouts.Spec, usesTraefik bool) routers.R
 
 // readRouterSetup stores the setup of the Rollout's router. The parameter in m overrides the manifests.
 func (r *manifestReader) readRouterSetup(m *Manifest) error {
+	if err := manifest.CheckAllowEmptyServices(r.from); err != nil {
+		return err
+	}
 	var field string
 	field, r.RouterSetup = readRouter(r.manifests, r.from)
 	if m.AllowEmptyServices == nil {
@@ -180,4 +195,17 @@ func (r *manifestReader) readRouterSetup(m *Manifest) error {
 	}
 	r.RouterSetup.Traefik = manifest.TraefikSetting{DropsEmptyServices: !*m.AllowEmptyServices, Source: "the parameter of that name"}
 	return nil
+}
+
+// noteBrokenRoutes notes the routes in which the controller cannot set a weight. The model does not
+// simulate that failure, so a Rollout with an unusable route has no prediction.
+func (r *manifestReader) noteBrokenRoutes() {
+	unusable, missing := rolloutvalidation.ValidateWeightedRoutes(r.manifests, r.from)
+	for _, p := range slices.Concat(unusable, missing) {
+		r.note(noteBrokenRoute, p.Message)
+	}
+	if len(unusable) > 0 {
+		r.UncoveredFields = append(r.UncoveredFields, unusable[0].Field)
+		r.SimulationLimit = unusable[0].String() + ", so the controller cannot set a weight; correct the route or its name"
+	}
 }

@@ -40,6 +40,8 @@ var (
 			"Service %s, which selects only the stable pods"})
 	noteAssumesNoPanic = scenario.RegisterText(scenario.StoredText{
 		Stored: "%v. This result assumes that it does not"})
+	noteBrokenRoute = scenario.RegisterText(scenario.StoredText{
+		Stored: "the Rollout's route may not work on your cluster: %v"})
 	noteNoRollbackWindow = scenario.RegisterText(scenario.StoredText{
 		Stored: "spec.rollbackWindow is not set, so a rollback runs every canary step"})
 	noteIgnoredFields      = scenario.RegisterText(scenario.StoredText{Stored: "the prediction ignores %v"})

@@ -54,10 +54,17 @@ func (n *network) routerOf(r route) routers.Router {
 	if t := n.workload.Spec.Strategy.Canary.TrafficRouting; out.Kind == "" || t == nil || t.hasSeveralRouters() {
 		out = routers.Of(n.kindOf(r))
 	}
-	if in := n.ingresses[r.name]; r.kind == kindIngress && in != nil && in.annotation("default-backend") != "" {
+	if in := n.ingresses[r.name]; r.kind == kindIngress && in != nil && n.hasDefaultBackend(in) {
 		return out.WithDefaultBackend()
 	}
 	return out
+}
+
+// hasDefaultBackend reports whether an Ingress names a recorded Service other than the stable one as its
+// default backend. Options.Router accounts for a Service that is only in the manifests.
+func (n *network) hasDefaultBackend(in *ingress) bool {
+	name := in.annotation("default-backend")
+	return n.services[name] != nil && name != n.workload.Spec.Strategy.Canary.StableService
 }
 
 func (t *trafficRouting) hasSeveralRouters() bool {

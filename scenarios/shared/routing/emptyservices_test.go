@@ -50,6 +50,12 @@ func TestEmptyServices(t *testing.T) {
 	}{
 		{"NGINX without a stable pod", routers.Router{}, lasting, 1, 100, nginxOutage},
 		{"a default backend", routers.Of(routers.NGINX), func(r *tape) { r.nginx("100", paused, "x/default-backend: canary"); r.emptyStable() }, 1, 0, ""},
+		{"a default backend that does not exist", routers.Of(routers.NGINX),
+			func(r *tape) { r.nginx("100", paused, "x/default-backend: nope"); r.emptyStable() }, 1, 100, nginxOutage},
+		{"the stable Service as default backend", routers.Of(routers.NGINX),
+			func(r *tape) { r.nginx("100", paused, "x/default-backend: stable"); r.emptyStable() }, 1, 100, nginxOutage},
+		{"a default backend that only the manifests have", routers.Of(routers.NGINX).WithDefaultBackend(),
+			func(r *tape) { r.nginx("100", paused, "x/default-backend: errors"); r.emptyStable() }, 1, 0, ""},
 		{"an empty canary's share is load on the stable pods", routers.Router{}, func(r *tape) {
 			r.nginx("25", "", "")
 			r.pods("False", "b1", "a1", "a2")

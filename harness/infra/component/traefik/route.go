@@ -38,6 +38,9 @@ const (
 // carry its requests. objects are the other objects of its namespace.
 func FindRoute(workload *unstructured.Unstructured, objects []*unstructured.Unstructured) (Route, error) {
 	route, err := declaredRoute(workload)
+	if err == nil {
+		err = route.checkServiceTypes(objects)
+	}
 	if err != nil {
 		return Route{}, refusal(workload, err)
 	}
@@ -59,6 +62,16 @@ func FindRoute(workload *unstructured.Unstructured, objects []*unstructured.Unst
 	}
 	route.Object = objects[i].GetName()
 	return route, nil
+}
+
+// checkServiceTypes returns an error if one of the route's Services is an alias for a DNS name.
+func (r Route) checkServiceTypes(objects []*unstructured.Unstructured) error {
+	for _, name := range []string{r.Service, r.CanaryService} {
+		if o := find(objects, kindService, name); o != nil && textAt(o.Object, "spec", "type") == "ExternalName" {
+			return fmt.Errorf("its Service %q has the type ExternalName, so it does not lead to the pods; use a Service that selects them", name)
+		}
+	}
+	return nil
 }
 
 func refusal(workload *unstructured.Unstructured, reason error) error {

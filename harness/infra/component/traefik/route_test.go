@@ -89,6 +89,19 @@ func TestFindRoute(t *testing.T) {
 	}
 }
 
+func TestExternalNameServicesAreRefused(t *testing.T) {
+	t.Parallel()
+	for kind, strategy := range strategies {
+		for name, want := range map[string]bool{"stable": true, "canary": kind != routers.None, "unrelated": false} {
+			alias := parse(t, "{apiVersion: v1, kind: Service, metadata: {name: "+name+"}, spec: {type: ExternalName}}")
+			_, err := FindRoute(rollout(t, strategy), append(alias, routesTo(t, "other.example", "4711", 0)...))
+			if (err != nil) != want || want && !strings.Contains(err.Error(), `"`+name+`" has the type ExternalName`) {
+				t.Errorf("%s with the alias %s: got %v", kind, name, err)
+			}
+		}
+	}
+}
+
 func TestEntryServiceOfAWorkloadWithoutARouter(t *testing.T) {
 	t.Parallel()
 	service := func(name, spec string) string {

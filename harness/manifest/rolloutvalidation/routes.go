@@ -1,0 +1,86 @@
+package rolloutvalidation
+
+import (
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+// ValidateWeightedRoutes is the part of ValidateReferences that checks a TraefikService and the
+// HTTPRoutes of the Gateway API plugin. The controller does not validate these: it fails each time that
+// it sets a weight. unusable lists the routes with the wrong content or without a name.
+func ValidateWeightedRoutes(f *manifest.Set, o manifest.Object) (unusable, missing []Problem) {
+	r, err := resolve(f, o)
+	if err != nil {
+		return nil, nil
+	}
+	all := r.weightedRoutes()
+	if len(all) > maxReferences {
+		return nil, nil
+	}
+	unusable = r.unnamedTraefikService()
+	for _, ref := range all {
+		wrong, absent := r.follow(ref, all)
+		unusable, missing = append(unusable, wrong...), append(missing, absent...)
+	}
+	return unusable, missing
+}
+
+const traefikServicePath = routingPath + ".traefik.weightedTraefikServiceName"
+
+func (r *rollout) unnamedTraefikService() []Problem {
+	if traefik := r.routing().Traefik; traefik == nil || traefik.WeightedTraefikServiceName != "" {
+		return nil
+	}
+	return []Problem{r.problem(traefikServicePath, "trafficRouting.traefik names no TraefikService")}
+}
+
+func (r *rollout) weightedRoutes() (out []reference) {
+	if traefik := r.routing().Traefik; traefik != nil {
+		ref := r.reference(manifest.KindTraefikService, traefik.WeightedTraefikServiceName, traefikServicePath)
+		ref.validate = func(content map[string]any) []Problem {
+			return r.missingBackends(ref, "spec.weighted.services", manifest.MapsIn(manifest.MapAt(content, "spec", "weighted"), "services"),
+				manifest.MapAt(content, "spec", "weighted")["services"])
+		}
+		out = append(out, ref)
+	}
+	path := append(yamlpos.SplitPath(routingPath), "plugins", manifest.GatewayAPIPlugin)
+	config, at := manifest.MapAt(r.object.Object, path...), yamlpos.JoinPath(path)
+	for _, route := range manifest.PluginHTTPRoutes(r.object) {
+		ref := reference{Reference: route, field: at + ".httpRoute"}
+		isNamed := func(item map[string]any) bool { return item["name"] == route.Name }
+		if i := slices.IndexFunc(manifest.MapsIn(config, "httpRoutes"), isNamed); i >= 0 {
+			ref.field = fmt.Sprintf("%s.httpRoutes[%d].name", at, i)
+		}
+		ref.validate = func(content map[string]any) []Problem {
+			var backends []map[string]any
+			for _, rule := range manifest.MapsIn(manifest.MapAt(content, "spec"), "rules") {
+				backends = append(backends, manifest.MapsIn(rule, "backendRefs")...)
+			}
+			return r.missingBackends(ref, "its backendRefs", backends, manifest.MapAt(content, "spec")["rules"])
+		}
+		out = append(out, ref)
+	}
+	return out
+}
+
+// missingBackends reports the stable and the canary Service if they are not among a route's backends.
+// The controller compares only the names (getService in rollout/trafficrouting/traefik/traefik.go, v1.9.2).
+// written is the field that holds the backends, which may be a placeholder as a whole.
+func (r *rollout) missingBackends(route reference, where string, backends []map[string]any, written any) (out []Problem) {
+	if text, _ := written.(string); manifest.HasPlaceholder(text) {
+		return nil
+	}
+	for _, want := range [][2]string{{"stable", r.canary().StableService}, {"canary", r.canary().CanaryService}} {
+		role, name := want[0], want[1]
+		mayBeNamed := func(backend map[string]any) bool {
+			return backend["name"] == name || manifest.HasPlaceholder(backend["name"])
+		}
+		if name != "" && !manifest.HasPlaceholder(name) && !slices.ContainsFunc(backends, mayBeNamed) {
+			out = append(out, r.problem(route.field, "%s %s does not have the %s Service %s in %s", route.Kind, route.Name, role, name, where))
+		}
+	}
+	return out
+}
