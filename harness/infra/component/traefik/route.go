@@ -75,7 +75,7 @@ func (r Route) checkServiceTypes(objects []*unstructured.Unstructured) error {
 }
 
 func refusal(workload *unstructured.Unstructured, reason error) error {
-	return fmt.Errorf("cannot send real requests to %s %s: %w, or run without requests to get a predicted count of failures",
+	return fmt.Errorf("cannot send real requests to %s %s: %w, or run without requests",
 		workload.GetKind(), workload.GetName(), reason)
 }
 
