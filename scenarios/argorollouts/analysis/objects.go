@@ -156,9 +156,9 @@ const maxRoutedReplicas = 4
 
 // limitReplicas lowers a replica count from the manifest. The time that pods take to appear is not
 // shortened, so it would count many times over.
-func (p *Params) limitReplicas(func(string) string) error {
+func (p *Params) limitReplicas() {
 	if !p.IsFromManifest("replicas") {
-		return nil
+		return
 	}
 	if canary := p.rollout().Spec.Strategy.Canary; canary == nil || canary.TrafficRouting != nil {
 		p.Replicas = min(p.Replicas, maxRoutedReplicas)
@@ -167,7 +167,6 @@ func (p *Params) limitReplicas(func(string) string) error {
 		})
 	}
 	p.Replicas = max(p.Replicas, 1)
-	return nil
 }
 
 // objectsToApply returns the objects of the run, apart from the addresses of the providers.

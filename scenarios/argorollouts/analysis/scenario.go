@@ -22,7 +22,7 @@ var Scenario = scenario.Definition[*Params]{
 	Defaults:             defaultParams,
 	RequiredCapabilities: scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityMesh}),
 	Components:           components,
-	LoadParamFiles:       (*Params).limitReplicas,
+	LoadParamFiles:       (*Params).load,
 	Check:                (*Params).check,
 	ShortenTimes:         (*Params).shortenTimes,
 	Predict:              (*Params).predictWithSetUp,

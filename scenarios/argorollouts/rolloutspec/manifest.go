@@ -86,6 +86,18 @@ type UserRollout struct {
 	object *v1alpha1.Rollout
 	// router is the value that UseRouter has set, or nil.
 	router *routers.Router
+	// loadedSet and loadedRollout are what Load has read for an AnalysisMeasurer.
+	loadedSet     *manifest.Set
+	loadedRollout manifest.Object
+}
+
+// LoadedManifests returns the manifests that Load has read for an AnalysisMeasurer, and the Rollout among
+// them. They are not stored, so the set is nil except while a run is planned.
+func (m *Manifest) LoadedManifests() (*manifest.Set, manifest.Object) {
+	if m.UserRollout == nil {
+		return nil, manifest.Object{}
+	}
+	return m.UserRollout.loadedSet, m.UserRollout.loadedRollout
 }
 
 // ManifestHolder is implemented by parameters that embed Manifest.
@@ -202,6 +214,9 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	// Rollout.
 	companions := lists.Filter(f.AutoscalersAndPDBs, func(o manifest.Object) bool { return o.RenderingID == ro.RenderingID })
 	read := holder.Source().UserRollout
+	if _, ok := params.(AnalysisMeasurer); ok {
+		read.loadedSet, read.loadedRollout = f, ro
+	}
 	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(companions...), found.Notes)
 	return nil
 }
