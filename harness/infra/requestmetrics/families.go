@@ -19,6 +19,10 @@ type family struct {
 	buckets            []float64
 	unit               time.Duration
 	statusLabel        string
+	// statusFormat, errorLabels and counts are those of a Metric.
+	statusFormat StatusFormat
+	errorLabels  labels
+	counts       Outcome
 	// isInPod is true if the pod that serves a request exports the series. They then get that pod's
 	// target labels, and end with it.
 	isInPod bool

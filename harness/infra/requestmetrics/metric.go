@@ -2,10 +2,12 @@ package requestmetrics
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,6 +26,32 @@ const (
 	Histogram MetricType = "histogram"
 )
 
+// StatusFormat is the form of the values of Metric.StatusLabel.
+type StatusFormat string
+
+// The formats of a status, which give 500 and 5xx.
+const (
+	StatusCode  StatusFormat = "code"
+	StatusClass StatusFormat = "class"
+)
+
+// Format returns the label value for an HTTP status.
+func (f StatusFormat) Format(status int) string {
+	if f == StatusClass {
+		return strconv.Itoa(status/100) + "xx"
+	}
+	return strconv.Itoa(status)
+}
+
+// Outcome tells failed requests from the others.
+type Outcome string
+
+// The values of Metric.Counts.
+const (
+	Errors    Outcome = "errors"
+	Successes Outcome = "successes"
+)
+
 // Metric declares a metric that each pod of the application exports.
 type Metric struct {
 	// Name is the name of a counter, or that of a histogram without _bucket, _sum or _count.
@@ -33,8 +61,14 @@ type Metric struct {
 	// Labels holds labels in addition to those of the pod. A value can contain ${pod}, ${hash},
 	// ${version}, ${service} and ${namespace}.
 	Labels map[string]string `json:"labels,omitempty"`
-	// StatusLabel names the label that holds the HTTP status code. Without it, errors are not visible.
+	// StatusLabel names the label that holds the HTTP status code.
 	StatusLabel string `json:"statusLabel,omitempty"`
+	// StatusFormat defaults to StatusCode.
+	StatusFormat StatusFormat `json:"statusFormat,omitempty"`
+	// ErrorLabels replaces values in Labels for a request that failed, as in result="error".
+	ErrorLabels map[string]string `json:"errorLabels,omitempty"`
+	// Counts restricts a counter to the requests with one outcome.
+	Counts Outcome `json:"counts,omitempty"`
 	// Buckets holds the upper bounds of a histogram, and defaults to those of the Prometheus client
 	// libraries. The unit is milliseconds if Name ends in _milliseconds or _ms, and seconds otherwise.
 	Buckets []float64 `json:"buckets,omitempty"`
@@ -67,7 +101,7 @@ func ValidateMetrics(metrics []Metric) error {
 
 // Validate returns an error if the metric cannot be exported.
 func (m Metric) Validate() error {
-	if err := cmp.Or(m.validateShape(), m.validateLabels()); err != nil {
+	if err := cmp.Or(m.validateShape(), m.validateOutcomes(), m.validateLabels()); err != nil {
 		return fmt.Errorf("metric %q: %w", m.Name, err)
 	}
 	return nil
@@ -94,8 +128,21 @@ func (m Metric) validateShape() error {
 	return nil
 }
 
+func (m Metric) validateOutcomes() error {
+	switch {
+	case m.StatusFormat != "" && m.StatusFormat != StatusCode && m.StatusFormat != StatusClass:
+		return fmt.Errorf("unknown statusFormat %q; expected %s (500) or %s (5xx), and use errorLabels for words",
+			m.StatusFormat, StatusCode, StatusClass)
+	case m.StatusFormat != "" && m.StatusLabel == "":
+		return errors.New("statusFormat needs a statusLabel; add one")
+	case m.Counts != "" && m.Counts != Errors && m.Counts != Successes:
+		return fmt.Errorf("unknown value %q for counts; expected %s or %s", m.Counts, Errors, Successes)
+	}
+	return nil
+}
+
 func (m Metric) validateLabels() error {
-	names := slices.Sorted(maps.Keys(m.Labels))
+	names := slices.Concat(slices.Sorted(maps.Keys(m.Labels)), slices.Sorted(maps.Keys(m.ErrorLabels)))
 	if m.StatusLabel != "" {
 		if slices.Contains(names, m.StatusLabel) {
 			return fmt.Errorf("label %s is also the statusLabel; remove it from labels", m.StatusLabel)
@@ -106,6 +153,8 @@ func (m Metric) validateLabels() error {
 		switch {
 		case !labelName.MatchString(name):
 			return fmt.Errorf("invalid label name %q; expected one that matches %s", name, labelName)
+		case strings.Contains(m.ErrorLabels[name], "${"):
+			return fmt.Errorf("label %s: errorLabels cannot have placeholders; move it to labels", name)
 		case name == instanceLabel || name == bucketLabel:
 			return fmt.Errorf("label %s is set automatically; remove it", name)
 		case strings.Contains(placeholders("", recording.RequestFlow{}).Replace(m.Labels[name]), "${"):
@@ -122,7 +171,8 @@ func placeholders(namespace string, f recording.RequestFlow) *strings.Replacer {
 }
 
 func (m Metric) family(namespace string) *family {
-	out := &family{counter: m.Name, unit: time.Second, statusLabel: m.StatusLabel, isInPod: true}
+	out := &family{counter: m.Name, unit: time.Second, statusLabel: m.StatusLabel, isInPod: true,
+		statusFormat: m.StatusFormat, errorLabels: m.ErrorLabels, counts: m.Counts}
 	out.labels = func(f recording.RequestFlow) labels {
 		l, replacer := labels{}, placeholders(namespace, f)
 		for name, value := range m.Labels {

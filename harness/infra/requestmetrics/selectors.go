@@ -75,6 +75,12 @@ func (c *catalog) candidates(namespace string, families []*family) (out []candid
 				}
 				for _, name := range fam.names() {
 					choices := map[string][]string{promql.NameLabel: {name}, bucketLabel: fam.bucketLabels(name), fam.statusLabel: statuses}
+					if fam.statusFormat == StatusClass {
+						choices[fam.statusLabel] = []string{"1xx", "2xx", "3xx", "4xx", "5xx"}
+					}
+					for label, value := range fam.errorLabels {
+						choices[label] = []string{l[label], value}
+					}
 					if fam.counter == istioCounter {
 						choices[flagsLabel] = envoyFlags
 					}

@@ -6,7 +6,6 @@ import (
 	"math"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
@@ -165,7 +164,17 @@ func (s *simulation) talliesOf(f recording.RequestFlow, status int) map[*family]
 			continue
 		}
 		if fam.statusLabel != "" {
-			l[fam.statusLabel] = strconv.Itoa(status)
+			l[fam.statusLabel] = fam.statusFormat.Format(status)
+		}
+		outcome := Successes
+		if status >= http.StatusInternalServerError {
+			outcome = Errors
+			maps.Copy(l, fam.errorLabels)
+		}
+		// A counter of one outcome starts at 0, unless it has labels that depend on the outcome.
+		isCounted := fam.counts == "" || fam.counts == outcome
+		if !isCounted && (fam.statusLabel != "" || len(fam.errorLabels) > 0) {
+			continue
 		}
 		key := tallyKey{family: fam, labels: string(encodeLabels(l))}
 		if fam.isInPod {
@@ -176,7 +185,9 @@ func (s *simulation) talliesOf(f recording.RequestFlow, status int) map[*family]
 			t = &tally{labels: l, buckets: make([]float64, len(fam.buckets))}
 			s.tallies[key] = t
 		}
-		out[fam] = t
+		if isCounted {
+			out[fam] = t
+		}
 	}
 	return out
 }
