@@ -54,11 +54,13 @@ type referableIndex struct {
 	byUnit map[unitAndKind][]Object
 	byName map[kindAndName][]Object
 	// canaries holds Flagger's Canaries by their target.
-	canaries map[kindAndName][]Object
+	canaries   map[kindAndName][]Object
+	monitoring monitoringIndex
 }
 
 func newReferableIndex(all []Object) referableIndex {
-	index := referableIndex{map[unitAndKind][]Object{}, map[kindAndName][]Object{}, map[kindAndName][]Object{}}
+	index := referableIndex{map[unitAndKind][]Object{}, map[kindAndName][]Object{}, map[kindAndName][]Object{},
+		newMonitoringIndex(all)}
 	for _, o := range all {
 		kind, group := o.GetKind(), o.GroupVersionKind().Group
 		if isFlaggerCanary(o) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/scrape"
 )
 
 // ScrapeInterval is the simulated time between two samples of a series.
@@ -25,6 +26,8 @@ type Config struct {
 	Speed float64
 	// Namespace and Workload are the names that appear in labels.
 	Namespace, Workload string
+	// Scrape specifies the intervals and the target labels.
+	Scrape scrape.Config
 	// Metrics lists the application's own metrics.
 	Metrics []Metric
 	// CountsRequests makes the metrics come from Exporter.CountRequests. The flows then only provide

@@ -40,6 +40,7 @@ func describeQuery(text string) description {
 		return description{Invalid: "invalid query: " + err.Error(), IsSyntaxError: true}
 	}
 	out := description{WithoutRequests: map[Data]Result{NoSeries: NoSeries.evaluate(expr), IdleSeries: IdleSeries.evaluate(expr)}}
+	out.Query.Needs = sampleNeeds(expr)
 	if err := out.Query.visit(expr, 0, 0); err != nil {
 		out.Invalid = err.Error()
 	}
@@ -64,7 +65,7 @@ func parseInSandbox(text string) (Query, error) {
 	if d.Invalid != "" {
 		return Query{}, errors.New(d.Invalid)
 	}
-	out := Query{Window: d.Query.Window, Lookback: d.Query.Lookback}
+	out := Query{Window: d.Query.Window, Lookback: d.Query.Lookback, Needs: d.Query.Needs}
 	for _, s := range d.Query.Selectors {
 		compiled := make(Selector, len(s))
 		for i, m := range s {

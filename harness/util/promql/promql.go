@@ -20,6 +20,8 @@ type Query struct {
 	// Window is the longest range, such as 5 minutes for rate(x[5m]). The range of a subquery adds to those
 	// within it. Lookback also includes offsets. Both are 0 if only the latest samples are read.
 	Window, Lookback time.Duration
+	// Needs lists how often each metric must be scraped.
+	Needs []SampleNeed
 }
 
 // Selector selects the series that satisfy all of its matchers. A metric name comes first.
@@ -44,7 +46,7 @@ func Parse(text string) (Query, error) {
 	if err != nil {
 		return Query{}, fmt.Errorf("invalid query: %w", err)
 	}
-	var q Query
+	q := Query{Needs: sampleNeeds(expr)}
 	err = q.visit(expr, 0, 0)
 	return q, err
 }

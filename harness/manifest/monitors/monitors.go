@@ -1,0 +1,145 @@
+// Package monitors reads from ServiceMonitors and PodMonitors how the Prometheus Operator scrapes a workload.
+package monitors
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/scrape"
+)
+
+// operatorInterval is the default of a Prometheus object's scrapeInterval.
+const operatorInterval = 30 * time.Second
+
+// monitor is a ServiceMonitor or a PodMonitor.
+type monitor struct {
+	object manifest.Object
+	monitorSpec
+}
+
+type monitorSpec struct {
+	Selector          metav1.LabelSelector `json:"selector"`
+	NamespaceSelector struct {
+		Any        bool     `json:"any"`
+		MatchNames []string `json:"matchNames"`
+	} `json:"namespaceSelector"`
+	JobLabel            string     `json:"jobLabel"`
+	TargetLabels        []string   `json:"targetLabels"`
+	PodTargetLabels     []string   `json:"podTargetLabels"`
+	Endpoints           []endpoint `json:"endpoints"`
+	PodMetricsEndpoints []endpoint `json:"podMetricsEndpoints"`
+}
+
+type endpoint struct {
+	Port              string              `json:"port"`
+	PortNumber        int32               `json:"portNumber"`
+	TargetPort        *intstr.IntOrString `json:"targetPort"`
+	Path              string              `json:"path"`
+	Interval          string              `json:"interval"`
+	Relabelings       []scrape.Relabeling `json:"relabelings"`
+	MetricRelabelings []scrape.Relabeling `json:"metricRelabelings"`
+}
+
+// Read returns how the monitors in the manifests scrape a workload. It assumes that the Prometheus that
+// is queried selects all of them.
+func Read(f *manifest.Set, w manifest.Object) scrape.Config {
+	r := reader{workload: readWorkload(f, w)}
+	for _, o := range f.MonitoringObjects(w, "Prometheus") {
+		if d, err := parseInterval(manifest.StringAt(o.Object, "spec", "scrapeInterval")); err == nil {
+			r.Default = scrape.Interval{Duration: d, Source: o.String()}
+		}
+	}
+	for _, o := range slices.Concat(f.MonitoringObjects(w, "ServiceMonitor"), f.MonitoringObjects(w, "PodMonitor")) {
+		if err := r.read(o); err != nil {
+			r.Notes = append(r.Notes, fmt.Sprintf("%s in %s is not used: %v", o, o.Location(), err))
+		}
+	}
+	return r.Config
+}
+
+type reader struct {
+	scrape.Config
+	workload *workload
+}
+
+func (r *reader) read(o manifest.Object) error {
+	m, spec := monitor{object: o}, manifest.MapAt(o.Object, "spec")
+	// The fields are converted as far as possible, so an error matters only if the monitor is the workload's.
+	invalid := manifest.ConvertUnstructured(spec, &m.monitorSpec)
+	selector, err := metav1.LabelSelectorAsSelector(&m.Selector)
+	if err != nil || spec["selector"] == nil || !m.watches(r.workload.namespace) {
+		return nil
+	}
+	var candidates []candidate
+	if o.GetKind() == "PodMonitor" {
+		if r.workload.hasPod(selector) {
+			candidates = lists.Map(m.PodMetricsEndpoints, func(e endpoint) candidate { return candidate{m, e, nil, selector} })
+		}
+	} else {
+		for _, s := range r.workload.services {
+			for _, e := range m.Endpoints {
+				if selector.Matches(labels.Set(s.Labels)) {
+					candidates = append(candidates, candidate{m, e, &s, labels.SelectorFromSet(s.Spec.Selector)})
+				}
+			}
+		}
+	}
+	if len(candidates) > 0 && invalid != nil {
+		return invalid
+	}
+	return r.addJobs(candidates)
+}
+
+// addJobs adds the jobs of one monitor. It returns an error if there are candidates, but none can be used.
+func (r *reader) addJobs(candidates []candidate) (first error) {
+	isUsed := false
+	for _, c := range candidates {
+		job, err := c.job(r.workload, r.Default)
+		if err != nil {
+			first = cmp.Or(first, err)
+			continue
+		}
+		isUsed = true
+		jobs := &r.App
+		if c.isSidecar() {
+			jobs = &r.Sidecar
+		}
+		// Only one port of a pod serves a given metric. The first one is assumed.
+		isRepeated := slices.ContainsFunc(*jobs, func(j scrape.Job) bool { return j.Monitor == job.Monitor && j.Service == job.Service })
+		if !isRepeated && r.workload.isKeptBy(job) {
+			*jobs = append(*jobs, job)
+		}
+	}
+	if isUsed {
+		return nil
+	}
+	return first
+}
+
+// watches reports whether the monitor looks at a namespace. An unknown namespace may be any.
+func (m monitor) watches(namespace string) bool {
+	switch s := m.NamespaceSelector; {
+	case s.Any || namespace == "":
+		return true
+	case len(s.MatchNames) > 0:
+		return slices.Contains(s.MatchNames, namespace)
+	}
+	return cmp.Or(m.object.GetNamespace(), namespace) == namespace
+}
+
+func parseInterval(text string) (time.Duration, error) {
+	d, err := model.ParseDuration(text)
+	if err != nil || time.Duration(d) < time.Second || time.Duration(d) > time.Hour {
+		return 0, fmt.Errorf("interval is %q, expected a duration from 1s to 1h", text)
+	}
+	return time.Duration(d).Round(time.Second), nil
+}
