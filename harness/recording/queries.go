@@ -54,6 +54,8 @@ type RequestFlow struct {
 	// describes the pods that a ReplicaSet can create, and Percent is 0.
 	Pod       string
 	PodLabels map[string]string
+	// OtherServices lists the Services in the namespace that do not select PodLabels, sorted by name.
+	OtherServices []string
 }
 
 // IngressPath is a path of an NGINX Ingress.

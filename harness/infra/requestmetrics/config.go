@@ -14,9 +14,6 @@ import (
 	"reckon.dev/reckon/harness/util/scrape"
 )
 
-// ScrapeInterval is the simulated time between two samples of a series.
-const ScrapeInterval = 15 * time.Second
-
 // Config configures an Exporter.
 type Config struct {
 	// PrometheusURL is the base URL of an empty Prometheus that accepts remote writes. It must scrape
@@ -28,6 +25,8 @@ type Config struct {
 	Namespace, Workload string
 	// Scrape specifies the intervals and the target labels.
 	Scrape scrape.Config
+	// CountsUndefinedHosts makes ingress-nginx count the requests to an Ingress without a fixed host.
+	CountsUndefinedHosts bool
 	// Metrics lists the application's own metrics.
 	Metrics []Metric
 	// CountsRequests makes the metrics come from Exporter.CountRequests. The flows then only provide

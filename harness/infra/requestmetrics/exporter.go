@@ -123,7 +123,7 @@ func (e *Exporter) SetDown(down bool) {
 
 // poll follows the flows closely enough that a change is late by a fraction of a scrape interval.
 func (e *Exporter) poll(ctx context.Context) {
-	period := time.Duration(float64(ScrapeInterval) / e.config.Speed / 8)
+	period := time.Duration(float64(e.simulation.tick) / e.config.Speed / 8)
 	ticker := time.NewTicker(min(max(period, 25*time.Millisecond), 250*time.Millisecond))
 	defer ticker.Stop()
 	for {

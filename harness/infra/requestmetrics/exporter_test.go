@@ -23,6 +23,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/prometheus"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/scrape"
 	"reckon.dev/reckon/harness/util/testutil/await"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 )
@@ -212,10 +213,10 @@ func TestPrometheusAnswersWithTheSimulatedTraffic(t *testing.T) {
 			`histogram_quantile(0.5, sum by (le) (rate(istio_request_duration_milliseconds_bucket{version="v2"}[5m])))`: "1000",
 		}},
 		{"no traffic", canaryFlows(10), Load{}, 10 * time.Minute, map[string]string{canaryTotal: "0", canaryRatio: "NaN"}},
-		{"pod relabeled", relabeled, healthy, ScrapeInterval, map[string]string{
+		{"pod relabeled", relabeled, healthy, scrape.AssumedInterval, map[string]string{
 			`count(http_requests_total{pod="web-b-1",code="200"})`: "1", `count(http_requests_total{role="stable",code="200"})`: "1",
 		}},
-		{"pod gone", canaryFlows(0)[:2], healthy, ScrapeInterval, map[string]string{
+		{"pod gone", canaryFlows(0)[:2], healthy, scrape.AssumedInterval, map[string]string{
 			`http_requests_total{pod="web-b-1"}`: "", `count(istio_requests_total{destination_version="v2",response_code="200"})`: "1",
 		}},
 		{"no endpoint", []recording.RequestFlow{{Percent: 100, Service: "canary"}}, healthy, 10 * time.Minute, map[string]string{

@@ -3,11 +3,11 @@ package requestmetrics
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"strings"
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/scrape"
 )
 
 // labels is a label set. A label with an empty value counts as missing.
@@ -26,6 +26,12 @@ type family struct {
 	// isInPod is true if the pod that serves a request exports the series. They then get that pod's
 	// target labels, and end with it.
 	isInPod bool
+	// isDeclared is true for a Metric.
+	isDeclared bool
+	// needsFixedHost is true if requests to an Ingress without a fixed host are not counted. Queries for
+	// them are valid, and have no result.
+	needsFixedHost bool
+	scrape         scrape.Config
 	// labels returns the labels for the requests of a flow, or nil if the program does not see them.
 	labels func(recording.RequestFlow) labels
 }
@@ -58,10 +64,15 @@ func (c Config) families() []*family {
 	out := []*family{
 		istio(false, c.istioSourceLabels), istio(true, c.istioDestinationLabels),
 		{counter: nginxCounter, histogram: nginxHistogram, buckets: clientBuckets, unit: time.Second, statusLabel: "status",
-			labels: c.nginxLabels},
+			labels: c.nginxLabels, needsFixedHost: !c.CountsUndefinedHosts},
 	}
 	for _, m := range c.Metrics {
-		out = append(out, m.family(c.Namespace))
+		declared := m.family(c.Namespace)
+		declared.isDeclared = true
+		out = append(out, declared)
+	}
+	for _, f := range out {
+		f.scrape = c.Scrape
 	}
 	return out
 }
@@ -134,21 +145,13 @@ func (c Config) nginxLabels(f recording.RequestFlow) labels {
 	return withTargetLabels(out, namespace, pod, labels{"app.kubernetes.io/name": "ingress-nginx"})
 }
 
-var invalidLabelCharacter = regexp.MustCompile(`[^a-zA-Z0-9_]`)
+// IsFixedHost reports whether ingress-nginx counts the requests for the host of an Ingress rule by default
+// (internal/ingress/metric/collectors/socket.go).
+func IsFixedHost(host string) bool { return host != "" && !strings.HasPrefix(host, "*") }
 
-// withTargetLabels returns own with the labels that the usual kubernetes-pods scrape job attaches. The
-// kubernetes_ labels are those of its older form.
+// withTargetLabels returns own with the labels that the usual kubernetes-pods scrape job attaches.
 func withTargetLabels(own labels, namespace, pod string, podLabels labels) labels {
-	out := labels{}
-	for name, value := range podLabels {
-		// Prometheus 2 rejects a name that starts with a digit. max makes a collision deterministic.
-		name = invalidLabelCharacter.ReplaceAllString(name, "_")
-		if labelName.MatchString(name) {
-			out[name] = max(out[name], value)
-		}
-	}
-	maps.Copy(out, labels{"job": "kubernetes-pods", instanceLabel: pod, "namespace": namespace, "pod": pod,
-		"kubernetes_namespace": namespace, "kubernetes_pod_name": pod})
+	out := scrape.PodJobLabels(scrape.Pod{Namespace: namespace, Name: pod, Labels: podLabels})
 	maps.Copy(out, own)
 	return out
 }

@@ -36,6 +36,7 @@ func (c *catalog) add(workload string, flows []recording.RequestFlow) {
 		if f.Pod == "" && f.PodLabels != nil {
 			f.Pod = workload + "-" + f.PodLabels[recording.RolloutHashLabel] + "-xxxxx"
 		}
+		f.OtherServices = nil
 		c.pods[f.Pod+string(encodeLabels(f.PodLabels))] = f
 	}
 }
@@ -70,9 +71,6 @@ func (c *catalog) candidates(namespace string, families []*family) (out []candid
 				if l == nil || fam.isInPod && f.Pod == "" {
 					continue
 				}
-				if fam.isInPod {
-					l = withTargetLabels(l, namespace, f.Pod, f.PodLabels)
-				}
 				for _, name := range fam.names() {
 					choices := map[string][]string{promql.NameLabel: {name}, bucketLabel: fam.bucketLabels(name), fam.statusLabel: statuses}
 					if fam.statusFormat == StatusClass {
@@ -84,7 +82,7 @@ func (c *catalog) candidates(namespace string, families []*family) (out []candid
 					if fam.counter == istioCounter {
 						choices[flagsLabel] = envoyFlags
 					}
-					out = append(out, candidate{l, choices})
+					out = append(out, fam.scrapedCandidates(candidate{l, choices}, name, podOf(namespace, f))...)
 				}
 			}
 		}

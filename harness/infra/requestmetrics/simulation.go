@@ -10,8 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/promql"
-	"reckon.dev/reckon/harness/util/text"
+	"reckon.dev/reckon/harness/util/scrape"
 )
 
 // latencySigma is the standard deviation of the logarithm of the latency.
@@ -23,8 +22,13 @@ type simulation struct {
 	families  []*family
 	load      Load
 	flows     []recording.RequestFlow
-	// pods holds the labels of the pods that exist.
-	pods map[string]labels
+	// pods holds the pods that exist.
+	pods         map[string]scrape.Pod
+	scrapeConfig scrape.Config
+	// tick divides every scrape interval.
+	tick time.Duration
+	// exported holds the encoded labels of the series of all tallies.
+	exported map[string]bool
 	// isCounting is true while real requests are counted, and none are generated. paths holds the flow of
 	// those requests for each pod.
 	isCounting bool
@@ -54,22 +58,24 @@ type tally struct {
 	labels     labels
 	count, sum float64
 	buckets    []float64 // cumulative
-	// series is nil until the first scrape. podLabels and exported are the labels that it was built from.
-	series              []*series
-	podLabels, exported labels
+	// series is nil until the first scrape. It is keyed by the encoded labels, and was built for pod.
+	series map[string]scrapedSeries
+	pod    scrape.Pod
 }
 
 func newSimulation(c Config, load Load) *simulation {
+	_, tick := c.Scrape.Intervals()
 	return &simulation{namespace: c.Namespace, families: c.families(), load: load, due: map[string]*dueRequests{},
 		dueErrors: map[string]float64{}, tallies: map[tallyKey]*tally{},
+		scrapeConfig: c.Scrape, tick: tick, exported: map[string]bool{},
 		isCounting: c.CountsRequests, paths: map[string]recording.RequestFlow{}}
 }
 
 func (s *simulation) setFlows(flows []recording.RequestFlow) {
-	s.flows, s.pods = flows, map[string]labels{}
+	s.flows, s.pods = flows, map[string]scrape.Pod{}
 	for _, f := range flows {
 		if f.Pod != "" {
-			s.pods[f.Pod] = f.PodLabels
+			s.pods[f.Pod] = podOf(s.namespace, f)
 		}
 	}
 	if s.isCounting {
@@ -82,10 +88,10 @@ func (s *simulation) setLoad(load Load) {
 	s.load = load
 }
 
-// advanceTo generates the requests until t, and a sample of each series at every multiple of ScrapeInterval.
+// advanceTo generates the requests until t, and a sample of each series at every multiple of its interval.
 func (s *simulation) advanceTo(t time.Duration) {
 	for s.now < t {
-		scrapeAt := s.now.Truncate(ScrapeInterval) + ScrapeInterval
+		scrapeAt := s.now.Truncate(s.tick) + s.tick
 		next := min(t, scrapeAt)
 		for _, f := range s.flows {
 			rate := s.load.RequestsPerSecond
@@ -160,7 +166,7 @@ func (s *simulation) talliesOf(f recording.RequestFlow, status int) map[*family]
 	out := map[*family]*tally{}
 	for _, fam := range s.families {
 		l := fam.labels(f)
-		if l == nil {
+		if l == nil || fam.needsFixedHost && !IsFixedHost(f.Ingress.Host) {
 			continue
 		}
 		if fam.statusLabel != "" {
@@ -192,39 +198,6 @@ func (s *simulation) talliesOf(f recording.RequestFlow, status int) map[*family]
 	return out
 }
 
-// scrape adds a sample to every series. Like Prometheus, it marks a series as stale when its pod is gone
-// or has other labels.
-func (s *simulation) scrape() {
-	for key, t := range s.tallies {
-		podLabels, exists := s.pods[key.pod]
-		if key.family.isInPod && !exists {
-			s.markStale(t)
-			delete(s.tallies, key)
-			continue
-		}
-		if t.series == nil || !maps.Equal(podLabels, t.podLabels) {
-			exported := t.labels
-			t.podLabels = podLabels
-			if key.family.isInPod {
-				exported = withTargetLabels(t.labels, s.namespace, key.pod, podLabels)
-			}
-			if string(encodeLabels(exported)) != string(encodeLabels(t.exported)) {
-				s.markStale(t)
-				t.exported, t.series = exported, key.family.newSeries(exported)
-			}
-		}
-		for i, value := range t.values(key.family) {
-			s.batch.add(t.series[i], s.now, value)
-		}
-	}
-}
-
-func (s *simulation) markStale(t *tally) {
-	for _, one := range t.series {
-		s.batch.add(one, s.now, staleMarker)
-	}
-}
-
 // values returns the current values in the order of family.newSeries.
 func (t *tally) values(f *family) (out []float64) {
 	if f.counter != "" {
@@ -234,26 +207,6 @@ func (t *tally) values(f *family) (out []float64) {
 		out = slices.Concat(out, []float64{t.count, t.sum}, lists.Map(t.buckets, math.Round), []float64{t.count})
 	}
 	return out
-}
-
-func (f *family) newSeries(common labels) (out []*series) {
-	l := maps.Clone(common)
-	for _, name := range f.names() {
-		l[promql.NameLabel] = name
-		for _, bound := range f.bucketLabels(name) {
-			l[bucketLabel] = bound
-			out = append(out, &series{labels: encodeLabels(l)})
-		}
-	}
-	return out
-}
-
-// bucketLabels returns the values of the le label for one of the family's names.
-func (f *family) bucketLabels(name string) []string {
-	if !isBucket(name) {
-		return []string{""}
-	}
-	return append(lists.Map(f.buckets, text.Decimal), "+Inf")
 }
 
 // percentByVersion returns the share of the production traffic that each version receives.

@@ -29,6 +29,11 @@ type Config struct {
 	Sidecar []Job `json:"sidecar,omitempty"`
 	// Labels are added to every target in the workload's pods.
 	Labels Labels `json:"labels,omitempty"`
+	// CopiesPodLabels, if it is true, makes the jobs copy all labels of the pod too. If it is false, the
+	// kubernetes-pods job copies none.
+	CopiesPodLabels *bool `json:"copiesPodLabels,omitempty"`
+	// HasFloatBounds is true if the bound of a bucket is stored as "1.0" instead of "1", as in Prometheus 3.
+	HasFloatBounds bool `json:"floatBounds,omitempty"`
 	// Notes describes the monitors that are meant for the workload but cannot be used.
 	Notes []string `json:"notes,omitempty"`
 }
@@ -94,16 +99,42 @@ func (c Config) DefaultInterval() Interval {
 	return Interval{cmp.Or(c.Default.Duration, AssumedInterval), c.Default.Source}
 }
 
+// SetInterval replaces every interval.
+func (c *Config) SetInterval(interval Interval) {
+	c.Default = interval
+	for _, jobs := range [][]Job{c.App, c.Sidecar} {
+		for i := range jobs {
+			jobs[i].Interval = interval
+		}
+	}
+}
+
+// Intervals returns the longest interval, and the longest time of which every interval is a multiple.
+func (c Config) Intervals() (longest, divisor time.Duration) {
+	longest = c.DefaultInterval().Duration
+	divisor = longest
+	for _, job := range slices.Concat(c.App, c.Sidecar) {
+		longest = max(longest, job.Interval.Duration)
+		for rest := job.Interval.Duration; rest > 0; {
+			divisor, rest = rest, divisor%rest
+		}
+	}
+	return longest, divisor
+}
+
 // foreignMetric matches the metrics that come from outside the workload's pods, or from Linkerd's proxy.
 var foreignMetric = regexp.MustCompile(`^((nginx_ingress_controller|traefik|kube|kubelet|container|node|probe)_|` +
 	`(route_)?(request_total|response_total|response_latency_ms))|:`)
+
+// IsFromPod reports whether a metric comes from the application or from Istio's sidecar.
+func IsFromPod(metric string) bool { return !foreignMetric.MatchString(metric) }
 
 // JobsOf returns the jobs that scrape a metric, or nil if they are not known.
 func (c Config) JobsOf(metric string) []Job {
 	switch {
 	case strings.HasPrefix(metric, "istio_"), strings.HasPrefix(metric, "envoy_"):
 		return c.Sidecar
-	case foreignMetric.MatchString(metric):
+	case !IsFromPod(metric):
 		return nil
 	}
 	return c.App
@@ -121,16 +152,22 @@ func (c Config) IntervalOf(metric string) Interval {
 // AppTargets returns the targets through which the application's own metrics of a pod are scraped.
 func (c Config) AppTargets(pod Pod) []Target { return c.targets(c.App, pod) }
 
-// SidecarTargets returns the targets through which Istio's metrics of a pod are scraped.
-func (c Config) SidecarTargets(pod Pod) []Target { return c.targets(c.Sidecar, pod) }
+// TargetsOf returns the targets through which a metric of a pod is scraped.
+func (c Config) TargetsOf(metric string, pod Pod) []Target { return c.targets(c.JobsOf(metric), pod) }
 
 func (c Config) targets(jobs []Job, pod Pod) (out []Target) {
 	if len(jobs) == 0 {
+		if c.CopiesPodLabels != nil && !*c.CopiesPodLabels {
+			pod.Labels = nil
+		}
 		out = []Target{{Labels: PodJobLabels(pod), Interval: c.DefaultInterval().Duration}}
 	}
 	for _, job := range jobs {
 		if !job.Selects(pod.Labels) || slices.Contains(pod.OtherServices, job.Service) {
 			continue
+		}
+		if c.CopiesPodLabels != nil && *c.CopiesPodLabels {
+			job.Relabelings = append([]Relabeling{{Action: "labelmap", Regex: MetaPrefix + "pod_label_(.+)"}}, job.Relabelings...)
 		}
 		if l := job.targetLabels(pod); l != nil {
 			out = append(out, Target{Labels: l, Interval: job.Interval.Duration, metricRelabelings: job.MetricRelabelings})

@@ -26,6 +26,7 @@ func (p *Params) load(func(string) string) error {
 	p.limitReplicas()
 	in := planInput{queries: p.plannedQueries()}
 	in.manifests, in.rollout = p.LoadedManifests()
+	p.loadScrape(in)
 	if in.manifests == nil { // the sample
 		return nil
 	}

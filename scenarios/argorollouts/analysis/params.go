@@ -5,6 +5,7 @@ package analysis
 import (
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/scrape"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
@@ -18,9 +19,17 @@ type Params struct {
 	RequestsPerSecond        float64                 `json:"requestsPerSecond" min:"0" max:"1000000" doc:"requests that all versions receive together"`
 	PreviewRequestsPerSecond float64                 `json:"previewRequestsPerSecond" min:"0" max:"1000000" doc:"test requests to the preview Service of a blue-green Rollout"`
 	Metrics                  []requestmetrics.Metric `json:"metrics,omitempty" doc:"the application's own metrics, each with name, type (counter or histogram), labels, statusLabel and buckets"`
+	ScrapeInterval           scenario.Duration       `json:"scrapeInterval,omitempty" min:"0s" max:"1h" unset:"0s" doc:"time between two samples; 0s reads it from the ServiceMonitors and PodMonitors, or assumes 15s"`
+	TargetLabels             map[string]string       `json:"targetLabels,omitempty" doc:"labels that your scrape adds to the series of every pod, such as {job: checkout}"`
+	CopiesPodLabels          *bool                   `json:"copiesPodLabels,omitempty" doc:"whether your scrape copies all labels of a pod to its series; unset: read from the monitors, or assumed"`
+	CountsUndefinedHosts     bool                    `json:"countsUndefinedHosts,omitempty" doc:"whether your ingress-nginx has metrics for an Ingress without a fixed host"`
 	Replicas                 int                     `json:"replicas" min:"1" max:"500" doc:"spec.replicas of the Rollout"`
 	Namespace                string                  `json:"namespace,omitempty" doc:"namespace in the labels of the metrics; empty uses the Rollout's"`
 	Speedup                  int                     `json:"speedup,omitempty" min:"0" max:"3600" unset:"0" doc:"simulated seconds per real second; 0 chooses it from the Rollout's durations"`
+	// Scrape is how Prometheus scrapes the pods, according to the manifests and the parameters.
+	Scrape scrape.Config `json:"scrape,omitzero" derived:"yes"`
+	// AmbiguousQueries names the metrics whose result depends on which Service is the oldest.
+	AmbiguousQueries []string `json:"ambiguousQueries,omitempty" derived:"yes"`
 	// ChosenSpeedup is set when the run is planned, unless the user set Speedup or --real-time.
 	ChosenSpeedup int `json:"chosenSpeedup,omitempty" derived:"yes"`
 }

@@ -78,6 +78,8 @@ func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) 
 	switch scripted := p.ScriptedMetrics(); {
 	case len(unknown) > 0:
 		return describeUnknownSeries(unknown)
+	case c != CasePrometheusDown && p.ambiguityOf(u) != "":
+		return p.ambiguityOf(u)
 	case u.ending == undecided || u.ending != promoted && !stopped:
 		return "the update was " + string(u.ending) + ", and no metric decided that"
 	case u.ending != promoted && c != CaseSmallestErrorRate && p.isStoppedLate(u.highestStep):

@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/scenarios/shared/routing"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -46,8 +46,8 @@ func (p *Params) run(ctx context.Context, st *driver.Driver) (err error) {
 	s.exporter, err = requestmetrics.Start(ctx, requestmetrics.Config{
 		PrometheusURL: st.Prometheus.URL(), Speed: float64(p.SimulatedSecondsPerSecond()), Namespace: p.metricsNamespace(),
 		Workload: s.workload.Name, Metrics: p.Metrics, Flows: s.flows, Record: st.Recorder.RecordExternal,
-		CountsRequests: s.hasRealPods(),
-	}, s.healthyLoad())
+		CountsRequests: s.hasRealPods(), Scrape: p.scrapeFor(st.Versions), CountsUndefinedHosts: p.CountsUndefinedHosts,
+	}, requestmetrics.Load{}) // requests before the first pod is ready would create a 5xx series
 	if err != nil {
 		return fmt.Errorf("starting the exporter: %w", err)
 	}
@@ -97,7 +97,14 @@ func (s *script) setUp(ctx context.Context, alwaysPassesURL string) error {
 	if err := s.objects.Create(ctx, s.driver); err != nil {
 		return err
 	}
-	if err := s.awaitHealthy(ctx); err != nil || !s.hasRealPods() {
+	if err := s.awaitHealthy(ctx); err != nil {
+		return err
+	}
+	// The exporter must know the ready pods before the first case starts its load.
+	if err := s.driver.Recorder.Sync(ctx); err != nil {
+		return err
+	}
+	if err := s.exporter.Advance(ctx, 0); err != nil || !s.hasRealPods() {
 		return err
 	}
 	return s.startRequests(ctx)
@@ -196,8 +203,8 @@ func (s *script) runUpdate(ctx context.Context, step string, c Case, errorPercen
 		if version, err = s.prepare(ctx, c, behavior); err != nil {
 			return err
 		}
-		const staleness = 5 * time.Minute // how far back an instant selector reads
-		return s.exporter.Advance(ctx, s.timeline().longestLookback()+staleness+requestmetrics.ScrapeInterval)
+		interval, _ := s.Scrape.Intervals()
+		return s.exporter.Advance(ctx, s.timeline().longestLookback()+promql.Staleness+interval)
 	})
 	if err != nil {
 		return err

@@ -57,6 +57,10 @@ func Flows(o Options, objects []recording.Object) ([]recording.RequestFlow, erro
 			out = append(out, idle)
 		}
 	}
+	services := slices.Sorted(maps.Keys(n.services))
+	for i, f := range out {
+		out[i].OtherServices = lists.Filter(services, func(name string) bool { return !hasLabels(f.PodLabels, n.services[name].selector) })
+	}
 	return out, nil
 }
 
