@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/harness/util/scrape"
 )
 
@@ -29,6 +30,15 @@ type Config struct {
 	CountsUndefinedHosts bool
 	// Metrics lists the application's own metrics.
 	Metrics []Metric
+	// Rules lists the recording rules to evaluate, each after those that it reads.
+	Rules Rules
+	// Reads lists the selectors of the queries and the rules. The metrics of Linkerd, Traefik and
+	// kube-state-metrics, and up, are exported only if one of them names the metric.
+	Reads []promql.Selector
+	// Services holds the Services by name.
+	Services map[string]Service
+	// Objects is called after Flows, if a metric needs the objects.
+	Objects func() (Objects, error)
 	// CountsRequests makes the metrics come from Exporter.CountRequests. The flows then only provide
 	// the labels, and the load only fills the time that Exporter.Advance skips.
 	CountsRequests bool
@@ -57,4 +67,7 @@ type Behavior struct {
 	ErrorRate float64
 	// Latency is the median. Latencies are log-normal, and the 99th percentile is 1.8 times the median.
 	Latency time.Duration
+	// Crashes puts each pod in a crash loop, which only up and kube-state-metrics show. It has no effect
+	// in Load.Default.
+	Crashes bool
 }

@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Exporter writes request metrics to Prometheus and serves the query gateway. It is safe for
@@ -32,6 +35,7 @@ type Exporter struct {
 	writtenAt  time.Duration
 	simulation *simulation
 	catalog    catalog
+	rules      []*ruleState
 	// queries lists the distinct queries that Prometheus has evaluated.
 	queries          []string
 	isDown, isClosed bool
@@ -53,6 +57,7 @@ func Start(ctx context.Context, cfg Config, load Load) (*Exporter, error) {
 	}
 	// The empty transport ignores HTTP_PROXY.
 	e := &Exporter{config: cfg, client: &http.Client{Transport: &http.Transport{}}, simulation: newSimulation(cfg, load)}
+	e.rules = lists.Map(cfg.Rules, func(r Rule) *ruleState { return &ruleState{Rule: r, series: gaugeSet{}} })
 	if err := e.readFlows(ctx); err != nil {
 		return nil, err
 	}
@@ -160,7 +165,7 @@ func (e *Exporter) readFlows(ctx context.Context) error {
 	}
 	e.simulation.setFlows(flows)
 	e.catalog.add(e.config.Workload, flows)
-	return nil
+	return e.simulation.states.readObjects(e.simulation)
 }
 
 func (e *Exporter) write(ctx context.Context) error {
@@ -169,6 +174,9 @@ func (e *Exporter) write(ctx context.Context) error {
 	}
 	e.writtenAt = e.simulation.now
 	err := e.simulation.batch.write(ctx, e.client, e.config.PrometheusURL)
+	if err == nil {
+		err = e.evaluateRules(ctx)
+	}
 	if err == nil {
 		return nil
 	}
@@ -186,7 +194,8 @@ func (e *Exporter) UnknownSelectors() []recording.UnknownSelector {
 }
 
 func (e *Exporter) unknownSelectors() []recording.UnknownSelector {
-	return findUnknownSelectors(e.queries, e.catalog.candidates(e.config.Namespace, e.simulation.families))
+	candidates := slices.AppendSeq(e.catalog.candidates(e.config.Namespace, e.simulation.families), maps.Values(e.simulation.states.possible))
+	return append(findUnknownSelectors(e.queries, e.config.Rules, candidates), e.failedRules()...)
 }
 
 // Close stops the exporter. It records the unknown selectors only now, when all versions of the workload

@@ -66,7 +66,15 @@ func (c Config) families() []*family {
 		{counter: nginxCounter, histogram: nginxHistogram, buckets: clientBuckets, unit: time.Second, statusLabel: "status",
 			labels: c.nginxLabels, needsFixedHost: !c.CountsUndefinedHosts},
 	}
+	for _, f := range c.proxyFamilies() {
+		if c.exportsOnDemand(f.names()...) {
+			out = append(out, f)
+		}
+	}
 	for _, m := range c.Metrics {
+		if m.Name == Up {
+			continue
+		}
 		declared := m.family(c.Namespace)
 		declared.isDeclared = true
 		out = append(out, declared)

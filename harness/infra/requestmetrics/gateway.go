@@ -71,7 +71,7 @@ func (e *Exporter) prepare(ctx context.Context, q *recording.Query) error {
 	defer e.mu.Unlock()
 	err := e.catchUp(ctx)
 	q.SimulatedNS, q.PercentByVersion = int64(e.simulation.now), e.simulation.percentByVersion()
-	q.MixesVersions = e.simulation.mixesVersions(q.Text)
+	q.MixesVersions = e.simulation.mixesVersions(q.Text, e.config.Rules)
 	switch {
 	case err != nil:
 		return err

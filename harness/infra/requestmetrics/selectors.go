@@ -91,9 +91,9 @@ func (c *catalog) candidates(namespace string, families []*family) (out []candid
 }
 
 // findUnknownSelectors returns the selectors in queries that match no candidate.
-func findUnknownSelectors(queries []string, candidates []candidate) (out []recording.UnknownSelector) {
+func findUnknownSelectors(queries []string, rules Rules, candidates []candidate) (out []recording.UnknownSelector) {
 	for _, text := range queries {
-		q, err := promql.Parse(text)
+		q, err := rules.Expand(text)
 		if err != nil {
 			reason := "its selectors cannot be checked: " + err.Error()
 			out = append(out, recording.UnknownSelector{Query: text, Selector: text, Reason: reason})
@@ -146,8 +146,8 @@ func valuesOf(candidates []candidate, label string) []string {
 }
 
 // mixesVersions reports whether a selector of the query matches the current requests of several versions.
-func (s *simulation) mixesVersions(query string) bool {
-	q, err := promql.Parse(query)
+func (s *simulation) mixesVersions(query string, rules Rules) bool {
+	q, err := rules.Expand(query)
 	if err != nil {
 		return false
 	}

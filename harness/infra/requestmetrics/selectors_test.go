@@ -34,7 +34,7 @@ func TestUnknownSelectors(t *testing.T) {
 		`istio_requests_total{reporter="source",pod=~"web-b-.*"}`: `no series has pod=~"web-b-.*" together with the labels before it`,
 		`sum(`: "its selectors cannot be checked",
 	} {
-		got := findUnknownSelectors([]string{query}, candidates)
+		got := findUnknownSelectors([]string{query}, nil, candidates)
 		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.HasPrefix(got[0].Reason, want)) {
 			t.Errorf("%s: got %+v, expected %q", query, got, want)
 		}
@@ -58,7 +58,7 @@ func TestMixesVersions(t *testing.T) {
 	} {
 		s := newSimulation(Config{Namespace: "shop", Workload: "web"}, Load{})
 		s.setFlows(canaryFlows(c.weight))
-		if got := s.mixesVersions(c.query); got != c.want {
+		if got := s.mixesVersions(c.query, nil); got != c.want {
 			t.Errorf("%s at weight %g: got %t", c.query, c.weight, got)
 		}
 	}

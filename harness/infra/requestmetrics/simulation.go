@@ -20,6 +20,7 @@ const latencySigma = 0.25
 type simulation struct {
 	namespace string
 	families  []*family
+	states    *stateExporter
 	load      Load
 	flows     []recording.RequestFlow
 	// pods holds the pods that exist.
@@ -68,7 +69,7 @@ func newSimulation(c Config, load Load) *simulation {
 	return &simulation{namespace: c.Namespace, families: c.families(), load: load, due: map[string]*dueRequests{},
 		dueErrors: map[string]float64{}, tallies: map[tallyKey]*tally{},
 		scrapeConfig: c.Scrape, tick: tick, exported: map[string]bool{},
-		isCounting: c.CountsRequests, paths: map[string]recording.RequestFlow{}}
+		states: newStateExporter(c), isCounting: c.CountsRequests, paths: map[string]recording.RequestFlow{}}
 }
 
 func (s *simulation) setFlows(flows []recording.RequestFlow) {

@@ -46,7 +46,7 @@ func (f *family) targets(pod scrape.Pod) []scrape.Target {
 	switch name := f.names()[0]; {
 	case f.isDeclared:
 		return f.scrape.AppTargets(pod)
-	case f.isInPod:
+	case f.isInPod && scrape.IsFromPod(name):
 		return f.scrape.TargetsOf(name, pod)
 	default:
 		return []scrape.Target{{Interval: f.scrape.IntervalOf(name).Duration}}
@@ -56,6 +56,7 @@ func (f *family) targets(pod scrape.Pod) []scrape.Target {
 // scrape adds a sample to every series that is due. Like Prometheus, it marks a series as stale when its
 // target is gone or has other labels.
 func (s *simulation) scrape() {
+	s.states.scrape(s)
 	for key, t := range s.tallies {
 		pod, exists := s.pods[key.pod]
 		if key.family.isInPod && !exists {

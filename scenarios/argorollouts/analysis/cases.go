@@ -16,6 +16,8 @@ const (
 	CaseHealthy Case = "healthy"
 	CaseErrors  Case = "errors"
 	CaseSlow    Case = "slow"
+	// In CaseCrashes the new pods are in a crash loop, and answer the requests correctly.
+	CaseCrashes Case = "crashes"
 	// In CaseNoTraffic and CasePrometheusDown the new version has errors, but no metric shows them.
 	CaseNoTraffic      Case = "no-traffic"
 	CasePrometheusDown Case = "prometheus-down"
@@ -26,7 +28,7 @@ const (
 )
 
 // Cases returns the cases that the run goes through, in order. CaseAll includes CaseRollback only for
-// a Rollout with a rollbackWindow.
+// a Rollout with a rollbackWindow, and CaseCrashes only for an analysis that reads the pods' health.
 func (p *Params) Cases() []Case {
 	if p.Case == CaseSmallestErrorRate { // an analysis that stops every version catches nothing
 		return []Case{CaseHealthy, p.Case}
@@ -34,8 +36,15 @@ func (p *Params) Cases() []Case {
 	if p.Case != CaseAll {
 		return []Case{p.Case}
 	}
-	all := []Case{CaseHealthy, CaseErrors, CaseSlow, CaseNoTraffic, CasePrometheusDown, CaseRollback, CaseSmallestErrorRate}
-	return slices.DeleteFunc(all, func(c Case) bool { return c == CaseRollback && !p.HasRollbackWindow() })
+	all := []Case{CaseHealthy, CaseErrors, CaseSlow, CaseCrashes, CaseNoTraffic, CasePrometheusDown, CaseRollback, CaseSmallestErrorRate}
+	return slices.DeleteFunc(all, func(c Case) bool {
+		return c == CaseRollback && !p.HasRollbackWindow() || c == CaseCrashes && !p.ReadsPodHealth
+	})
+}
+
+// hasVisibleFault reports whether the new version has a fault that the metrics show and the analyses must catch.
+func (c Case) hasVisibleFault() bool {
+	return c == CaseErrors || c == CaseSlow || c == CaseCrashes || c == CaseSmallestErrorRate
 }
 
 // HasRollbackWindow reports whether the Rollout sets spec.rollbackWindow.

@@ -10,14 +10,17 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // A timeline computes how long the parts of an update take in simulated time.
-type timeline struct{ *userobjects.Set }
+type timeline struct {
+	*userobjects.Set
+	rules requestmetrics.Rules
+}
 
 // values returns the texts that a field can have, one for each value of the argument that it refers to.
 func (t timeline) values(o *unstructured.Unstructured, field string) []string {
@@ -176,7 +179,7 @@ func (t timeline) queryWindow(m metricField) (window, lookback time.Duration) {
 	if match := rangeStart.FindStringSubmatch(withArgs("rangeQuery.start")); match != nil {
 		span, _ = time.ParseDuration(match[1])
 	}
-	query, _ := promql.Parse(withArgs("query"))
+	query, _ := t.rules.Expand(withArgs("query"))
 	return query.Window + span, query.Lookback + span
 }
 

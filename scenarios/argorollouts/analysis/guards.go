@@ -36,6 +36,8 @@ var caseGuards = []caseGuard{
 		CaseErrors, isMissed},
 	{guardSlowMissed, "Slow version not caught",
 		"checks whether a slow version is not caught; checked by default only if a metric looks at latency", CaseSlow, isMissed},
+	{"crashes-missed", "Crashes not caught",
+		"checks whether a version whose pods keep crashing passes an analysis that reads up, restarts or readiness", CaseCrashes, isMissed},
 	{"no-traffic-aborted", "Aborted without traffic",
 		"checks whether an update without traffic is aborted by an empty result or NaN that its conditions do not test for",
 		CaseNoTraffic, (*recordedUpdate).isStoppedByAccident},
@@ -92,9 +94,9 @@ func (p *Params) guard(g caseGuard, limits map[string]float64) judge.Guard {
 		InconclusiveReason: func(set *series.Set) string { return p.resultOf(set, g.of).caveat },
 		SkipReason: func(set *series.Set) string {
 			if g.id == guardMissedErrorRate {
-				return searchSkipReason(set)
+				return p.searchSkipReason(set)
 			}
-			if u := readUpdate(set, CaseSlow.Step()); g.id == guardSlowMissed && !hasLimit && u != nil &&
+			if u := p.readUpdate(set, CaseSlow.Step()); g.id == guardSlowMissed && !hasLimit && u != nil &&
 				!p.looksAtLatency(set) && isMissed(u) {
 				return "no Prometheus metric looks at latency; add --guard " + guardSlowMissed + "=0 to require one"
 			}

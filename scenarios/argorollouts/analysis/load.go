@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -23,9 +24,11 @@ type planInput struct {
 
 // load stores everything that the run needs from the user's manifests in the derived parameters.
 func (p *Params) load(func(string) string) error {
-	p.limitReplicas()
 	in := planInput{queries: p.plannedQueries()}
 	in.manifests, in.rollout = p.LoadedManifests()
+	p.loadRecordingRules(in)
+	p.ReadsPodHealth = slices.ContainsFunc(p.plannedSelectors(), requestmetrics.ReadsPodHealth)
+	p.limitReplicas()
 	p.loadScrape(in)
 	if in.manifests == nil { // the sample
 		return nil

@@ -155,12 +155,12 @@ func (p *Params) manifestError(format string, args ...any) error {
 const maxRoutedReplicas = 4
 
 // limitReplicas lowers a replica count from the manifest. The time that pods take to appear is not
-// shortened, so it would count many times over.
+// shortened, so it would count many times over. An analysis of the pods' health may count them, so it gets all.
 func (p *Params) limitReplicas() {
 	if !p.IsFromManifest("replicas") {
 		return
 	}
-	if canary := p.rollout().Spec.Strategy.Canary; canary == nil || canary.TrafficRouting != nil {
+	if canary := p.rollout().Spec.Strategy.Canary; !p.ReadsPodHealth && (canary == nil || canary.TrafficRouting != nil) {
 		p.Replicas = min(p.Replicas, maxRoutedReplicas)
 		p.UserRollout.Notes = slices.DeleteFunc(p.UserRollout.Notes, func(note string) bool {
 			return rolloutspec.ParseStoredNote(note).Autoscaler != ""

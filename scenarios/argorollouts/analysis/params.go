@@ -12,7 +12,7 @@ import (
 // Params holds the parameters of the analysis scenario.
 type Params struct {
 	rolloutspec.Manifest
-	Case                     Case                    `json:"case" enum:"all,healthy,errors,slow,no-traffic,prometheus-down,rollback,smallest-error-rate" doc:"what the analyses have to judge"`
+	Case                     Case                    `json:"case" enum:"all,healthy,errors,slow,crashes,no-traffic,prometheus-down,rollback,smallest-error-rate" doc:"what the analyses have to judge"`
 	ErrorPercent             float64                 `json:"errorPercent" min:"0" max:"100" doc:"percentage of a bad version's requests that fail with status 500"`
 	Latency                  scenario.Duration       `json:"latency" min:"1ms" max:"1m" doc:"median response time of a healthy version"`
 	SlowLatency              scenario.Duration       `json:"slowLatency" min:"1ms" max:"1m" doc:"median response time of a slow version"`
@@ -30,6 +30,10 @@ type Params struct {
 	Scrape scrape.Config `json:"scrape,omitzero" derived:"yes"`
 	// AmbiguousQueries names the metrics whose result depends on which Service is the oldest.
 	AmbiguousQueries []string `json:"ambiguousQueries,omitempty" derived:"yes"`
+	// Rules lists the recording rules that the queries need.
+	Rules requestmetrics.Rules `json:"recordingRules,omitempty" derived:"yes"`
+	// ReadsPodHealth is true if a query reads up, or the status of pods from kube-state-metrics.
+	ReadsPodHealth bool `json:"readsPodHealth,omitempty" derived:"yes"`
 	// ChosenSpeedup is set when the run is planned, unless the user set Speedup or --real-time.
 	ChosenSpeedup int `json:"chosenSpeedup,omitempty" derived:"yes"`
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
+	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/manifest/metriceval"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
@@ -22,7 +23,7 @@ import (
 // A symptom is what is wrong with a bad version.
 type symptom struct {
 	name string
-	// selector matches the text of the selectors that can show the symptom.
+	// selector matches the text of the selectors that can show the symptom. It is nil for symptomCrashes.
 	selector *regexp.Regexp
 }
 
@@ -30,14 +31,21 @@ var (
 	symptomErrors  = symptom{"errors", regexp.MustCompile(`(?i)(code|status|outcome|result)\w*[=!]|err|fail|success|[=~]"5`)}
 	symptomAny     = symptom{"requests", regexp.MustCompile(``)}
 	symptomLatency = symptom{"latency", regexp.MustCompile(`^\w*(_bucket|_sum)\b`)}
+	symptomCrashes = symptom{name: "crashes"}
 )
+
+func (s symptom) showsIn(selector promql.Selector) bool {
+	if requestmetrics.ReadsPodHealth(selector) {
+		return s == symptomCrashes || s == symptomAny
+	}
+	return s != symptomCrashes && s.selector.MatchString(selector.String())
+}
 
 // metricsFor returns the update's metrics whose query can show a symptom, or cannot be parsed.
 func (u *recordedUpdate) metricsFor(s symptom) []recordedMetric {
 	return lists.Filter(u.metrics, func(m recordedMetric) bool {
-		query, err := promql.Parse(m.spec.Provider.Prometheus.Query)
-		return err != nil ||
-			slices.ContainsFunc(query.Selectors, func(one promql.Selector) bool { return s.selector.MatchString(one.String()) })
+		query, err := u.rules.Expand(m.spec.Provider.Prometheus.Query)
+		return err != nil || slices.ContainsFunc(query.Selectors, s.showsIn)
 	})
 }
 
@@ -86,6 +94,8 @@ func (u *recordedUpdate) whyPromoted(s symptom, errorPercent float64) string {
 	switch {
 	case len(u.runs) == 0:
 		return "no analysis ran"
+	case len(relevant) == 0 && len(u.metricsFor(symptomCrashes)) > 0:
+		return "no Prometheus metric looks at " + s.name + ", and pods with this fault stay up and ready; case=crashes tests what the analysis does read"
 	case len(relevant) == 0:
 		return "no Prometheus metric looks at " + s.name
 	}
@@ -113,7 +123,7 @@ func (u *recordedUpdate) whyPromoted(s symptom, errorPercent float64) string {
 	case !slices.ContainsFunc(m.Measurements, hasData):
 		return fmt.Sprintf("metric %s has no data (%s), and its condition accepts that", m.Name, last.Value)
 	}
-	if causes := u.dilutionOf(m); causes != "" && s != symptomAny && !showsErrorRate(last.Value, errorPercent) {
+	if causes := u.dilutionOf(m); causes != "" && s != symptomAny && s != symptomCrashes && !showsErrorRate(last.Value, errorPercent) {
 		return fmt.Sprintf("%s (metric %s measured %s)", causes, m.Name, formatMeasured(last.Value))
 	}
 	return fmt.Sprintf("metric %s measured %s, which its condition accepts", m.Name, formatMeasured(last.Value))
@@ -132,7 +142,7 @@ func (u *recordedUpdate) dilutionOf(m recordedMetric) string {
 	}
 	last := queries[len(queries)-1]
 	age := time.Duration(last.SimulatedNS) - u.start
-	if query, err := promql.Parse(last.Text); err == nil && query.Window > age {
+	if query, err := u.rules.Expand(last.Text); err == nil && query.Window > age {
 		causes = append(causes, fmt.Sprintf("the range window of %s is longer than the %s that the update had lasted",
 			formatSimulated(query.Window), formatSimulated(age)))
 	}

@@ -31,7 +31,7 @@ func (p *Params) resultOf(set *series.Set, c Case) caseResult {
 	if c == CaseSmallestErrorRate {
 		return p.searchErrorRates(set).caseResult
 	}
-	u := readUpdate(set, c.Step())
+	u := p.readUpdate(set, c.Step())
 	if u == nil {
 		return caseResult{caveat: fmt.Sprintf("the run did not complete the case %s", c)}
 	}
@@ -48,17 +48,20 @@ func (p *Params) describe(c Case, u *recordedUpdate) string {
 		CaseHealthy:        "a healthy " + noun,
 		CaseErrors:         fmt.Sprintf("a %s with %g %% errors", noun, p.ErrorPercent),
 		CaseSlow:           fmt.Sprintf("a %s that responds in %s instead of %s", noun, p.SlowLatency, p.Latency),
+		CaseCrashes:        "a " + noun + " whose pods keep crashing",
 		CaseNoTraffic:      "without traffic, a " + noun,
 		CasePrometheusDown: "while Prometheus is down, a " + noun,
 		CaseRollback:       fmt.Sprintf("a rollback to a version with %g %% errors", p.ErrorPercent),
 	}[c] + " is " + string(u.ending)
 	switch {
-	case u.ending != promoted && (c == CaseErrors || c == CaseSlow) && !u.isCaught() && u.ending != undecided:
+	case u.ending != promoted && c.hasVisibleFault() && !u.isCaught() && u.ending != undecided:
 		return text + ", but not for that reason," + u.describeStop()
 	case u.ending != promoted:
 		return text + u.describeStop()
 	case c == CaseHealthy:
 		return text + " after " + formatSimulated(u.length)
+	case c == CaseCrashes: // in production, the unready pods may still stall the update
+		return strings.TrimSuffix(text, string(promoted)) + "not stopped by the analysis: " + u.whyPromoted(symptomCrashes, 0)
 	case c == CaseSlow:
 		return text + ": " + u.whyPromoted(symptomLatency, 0)
 	case c == CaseRollback && len(u.runs) == 0 && p.HasRollbackWindow():
@@ -84,7 +87,7 @@ func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) 
 		return "the update was " + string(u.ending) + ", and no metric decided that"
 	case u.ending != promoted && c != CaseSmallestErrorRate && p.isStoppedLate(u.highestStep):
 		return "the update was " + string(u.ending) + " only " + afterLastWait + ", which shortened time prolongs; use --real-time"
-	case u.ending == promoted && len(scripted) > 0 && len(u.runs) > 0 && (c == CaseErrors || c == CaseSlow || c == CaseSmallestErrorRate):
+	case u.ending == promoted && len(scripted) > 0 && len(u.runs) > 0 && c.hasVisibleFault():
 		return "metrics of other providers were not run and might have stopped it: " + suggest.List(scripted, maxNames)
 	}
 	return ""
@@ -117,9 +120,9 @@ func (p *Params) searchErrorRates(set *series.Set) (out errorRateSearch) {
 	var caught []float64
 	var lastMissed *recordedUpdate
 	for _, percent := range slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(ErrorPercentLadder), p.ErrorPercent)))) {
-		u := readUpdate(set, SearchStep(percent))
+		u := p.readUpdate(set, SearchStep(percent))
 		if u == nil && percent == p.ErrorPercent {
-			u = readUpdate(set, CaseErrors.Step())
+			u = p.readUpdate(set, CaseErrors.Step())
 		}
 		if u == nil {
 			continue
@@ -191,7 +194,7 @@ func (p *Params) summarize(set *series.Set, results []judge.GuardResult) judge.S
 	table := judge.Table{Title: "What the analysis did (times are simulated)", Head: []string{"case", "outcome"}}
 	for _, c := range p.Cases() {
 		r := p.resultOf(set, c)
-		if r.sentence == "" || c == CaseSmallestErrorRate && searchSkipReason(set) != "" {
+		if r.sentence == "" || c == CaseSmallestErrorRate && p.searchSkipReason(set) != "" {
 			continue
 		}
 		if r.caveat != "" {
@@ -211,8 +214,8 @@ func (p *Params) summarize(set *series.Set, results []judge.GuardResult) judge.S
 }
 
 // searchSkipReason returns why the script did not search for the smallest error rate, or "".
-func searchSkipReason(set *series.Set) string {
-	if u := readUpdate(set, CaseHealthy.Step()); u != nil && u.ending != promoted {
+func (p *Params) searchSkipReason(set *series.Set) string {
+	if u := p.readUpdate(set, CaseHealthy.Step()); u != nil && u.ending != promoted {
 		return "a healthy version is not promoted either"
 	}
 	return ""

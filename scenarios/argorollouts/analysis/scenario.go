@@ -45,6 +45,8 @@ func (p *Params) check(versions map[string]string) error {
 		return scenario.NewFieldError("errorPercent", "a bad version needs errors; set a value above 0, or use case=healthy")
 	case p.RequestsPerSecond <= 0:
 		return scenario.NewFieldError("requestsPerSecond", "set a value above 0, or use case=no-traffic")
+	case p.Case == CaseCrashes && !p.ReadsPodHealth:
+		return scenario.NewFieldError("case", "crashes show only in up and kube-state-metrics, and no query reads those; use case=errors")
 	case p.SlowLatency <= p.Latency:
 		return scenario.NewFieldError("slowLatency", "%s is not above latency (%s); raise it", p.SlowLatency, p.Latency)
 	}
@@ -68,7 +70,8 @@ func (p *Params) check(versions map[string]string) error {
 // predictWithSetUp adds notes on what the script assumes to the prediction.
 func (p *Params) predictWithSetUp(in scenario.PredictionInput) (judge.Prediction, error) {
 	out, err := p.predict(in)
-	out.Notes = slices.Concat(out.Notes, p.scrapeNotes(in.Versions), p.setUpNotes(), p.realPodNotes(in.Capabilities), p.Remarks())
+	out.Notes = slices.Concat(out.Notes, p.scrapeNotes(in.Versions), p.recordingRuleNotes(), p.podStateNotes(), p.setUpNotes(),
+		p.realPodNotes(in.Capabilities), p.Remarks())
 	return out, err
 }
 

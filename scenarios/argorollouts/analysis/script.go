@@ -47,6 +47,7 @@ func (p *Params) run(ctx context.Context, st *driver.Driver) (err error) {
 		PrometheusURL: st.Prometheus.URL(), Speed: float64(p.SimulatedSecondsPerSecond()), Namespace: p.metricsNamespace(),
 		Workload: s.workload.Name, Metrics: p.Metrics, Flows: s.flows, Record: st.Recorder.RecordExternal,
 		CountsRequests: s.hasRealPods(), Scrape: p.scrapeFor(st.Versions), CountsUndefinedHosts: p.CountsUndefinedHosts,
+		Rules: p.Rules, Reads: p.plannedSelectors(), Services: p.serviceNames(), Objects: s.clusterObjects,
 	}, requestmetrics.Load{}) // requests before the first pod is ready would create a 5xx series
 	if err != nil {
 		return fmt.Errorf("starting the exporter: %w", err)
@@ -159,7 +160,7 @@ func (s *script) runCase(ctx context.Context, c Case) error {
 		return s.search(ctx)
 	}
 	errorPercent := s.ErrorPercent
-	if c == CaseHealthy || c == CaseSlow {
+	if c == CaseHealthy || c == CaseSlow || c == CaseCrashes {
 		errorPercent = 0
 	}
 	return s.runUpdate(ctx, c.Step(), c, errorPercent)
@@ -194,7 +195,7 @@ func (s *script) runUpdate(ctx context.Context, step string, c Case, errorPercen
 	if c == CaseNoTraffic {
 		load.RequestsPerSecond, load.PreviewRequestsPerSecond = 0, 0
 	}
-	behavior := requestmetrics.Behavior{ErrorRate: errorPercent / 100, Latency: load.Default.Latency}
+	behavior := requestmetrics.Behavior{ErrorRate: errorPercent / 100, Latency: load.Default.Latency, Crashes: c == CaseCrashes}
 	if c == CaseSlow {
 		behavior.Latency = s.SlowLatency.AsTimeDuration()
 	}

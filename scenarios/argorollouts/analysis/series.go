@@ -29,7 +29,7 @@ func (p *Params) updates(set *series.Set) []*recordedUpdate {
 	var out []*recordedUpdate
 	for _, step := range set.Steps {
 		if slices.Contains(steps, step.Name) && step.Ended {
-			out = append(out, readUpdate(set, step.Name))
+			out = append(out, p.readUpdate(set, step.Name))
 		}
 	}
 	return out
@@ -82,7 +82,7 @@ func (p *Params) computeSeries(set *series.Set) []*series.Series {
 			add(seriesErrored, change.Point(series.Value{}), series.Number(float64(errored)))
 		}
 	}
-	if u := readUpdate(set, CaseRollback.Step()); u != nil && u.ending != undecided {
+	if u := p.readUpdate(set, CaseRollback.Step()); u != nil && u.ending != undecided {
 		add(claimRollbackSkips, u.decision, series.Number(float64(len(u.runs))))
 	}
 	return out

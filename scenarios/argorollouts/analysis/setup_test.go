@@ -57,7 +57,7 @@ func TestSpeedupLeavesWholeSeconds(t *testing.T) {
 			if got := p.timeline().updateLength(); got != c.length || p.SimulatedSecondsPerSecond() != c.speedup {
 				t.Errorf("length %s and speedup %d, expected %s and %d", got, p.SimulatedSecondsPerSecond(), c.length, c.speedup)
 			}
-			if short := (timeline{p.objectsToApply()}).updateLength(); c.file != "background" && short*time.Duration(c.speedup) != c.length {
+			if short := (timeline{Set: p.objectsToApply()}).updateLength(); c.file != "background" && short*time.Duration(c.speedup) != c.length {
 				t.Errorf("the shortened update takes %s", short)
 			}
 		})

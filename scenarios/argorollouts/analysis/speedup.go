@@ -109,7 +109,7 @@ func (t timeline) shortestTimer() (shortest time.Duration) {
 	return shortest
 }
 
-func (p *Params) timeline() timeline { return timeline{p.UserObjects()} }
+func (p *Params) timeline() timeline { return timeline{p.UserObjects(), p.Rules} }
 
 // isStoppedLate reports whether an update that was stopped had already completed its last pause, analysis
 // or Experiment. Only the background analysis can stop it then, while the last pods start. That takes
@@ -162,7 +162,7 @@ func (p *Params) ShorteningNote() string {
 
 // shorten divides the durations in s by k, which checkSpeedup has accepted.
 func shorten(s *userobjects.Set, k int, reason string) {
-	t, ro := timeline{s}, s.Workload()
+	t, ro := timeline{Set: s}, s.Workload()
 	seconds := func(d time.Duration) int { return (int(d/time.Second) + k - 1) / k }
 	for _, timer := range t.timers() {
 		short := seconds(t.duration(timer.object, timer.field))

@@ -9,6 +9,7 @@ import (
 	analysisutil "github.com/argoproj/argo-rollouts/utils/analysis"
 	"k8s.io/utils/ptr"
 
+	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
@@ -39,6 +40,8 @@ type recordedUpdate struct {
 	runs          []*v1alpha1.AnalysisRun
 	metrics       []recordedMetric
 	queries       []series.Query
+	// rules holds the recording rules that the queries can read.
+	rules requestmetrics.Rules
 }
 
 // A recordedMetric is one metric of an AnalysisRun.
@@ -68,12 +71,12 @@ var objectChanges = &series.Replay{
 }
 
 // readUpdate returns the update of a script step, or nil if the run did not complete the step.
-func readUpdate(set *series.Set, stepName string) *recordedUpdate {
+func (p *Params) readUpdate(set *series.Set, stepName string) *recordedUpdate {
 	step := set.Step(stepName)
 	if step == nil || !step.Ended {
 		return nil
 	}
-	u := &recordedUpdate{ending: undecided, decision: series.Point{Time: step.End}}
+	u := &recordedUpdate{ending: undecided, rules: p.Rules, decision: series.Point{Time: step.End}}
 	var oldHash, newHash string
 	versions, earlierRuns := map[string]string{}, map[string]bool{}
 	for _, change := range set.ChangesOf(objectChanges) {
