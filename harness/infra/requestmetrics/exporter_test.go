@@ -10,8 +10,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,13 +17,10 @@ import (
 	"testing"
 	"time"
 
-	"reckon.dev/reckon/harness/infra/cluster/embedded"
-	"reckon.dev/reckon/harness/infra/component/prometheus"
-	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/infra/component/prometheus/prometheustest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/scrape"
 	"reckon.dev/reckon/harness/util/testutil/await"
-	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // frozen is a speed at which only Advance moves the clock noticeably.
@@ -139,32 +134,6 @@ func (f *fixture) expect(query, want string) {
 	}
 }
 
-func startPrometheus(t *testing.T) *prometheus.Server {
-	binary := filepath.Join(tier.BinariesDir(t), prometheus.ComponentName)
-	if _, err := os.Stat(binary); err != nil {
-		t.Skipf("Prometheus is not installed: %v", err)
-	}
-	ports, release, err := embedded.ReservePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	supervisor := process.NewSupervisor(process.Options{})
-	t.Cleanup(func() {
-		_ = supervisor.Close(context.Background())
-		release()
-	})
-	server, err := prometheus.New(prometheus.Config{Supervisor: supervisor, Binary: binary, TempDir: t.TempDir(), LogDir: t.TempDir(),
-		Port: ports[0], OnCrash: func(err error) { t.Error(err) }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Close(context.Background()) })
-	if err := server.Start(await.Context(t)); err != nil {
-		t.Fatal(err)
-	}
-	return server
-}
-
 func TestPrometheusAnswersWithTheSimulatedTraffic(t *testing.T) {
 	t.Parallel()
 	const (
@@ -175,7 +144,7 @@ func TestPrometheusAnswersWithTheSimulatedTraffic(t *testing.T) {
 	healthy := canaryLoad(100, Behavior{Latency: 20 * time.Millisecond})
 	relabeled := canaryFlows(10)
 	relabeled[2].PodLabels["role"] = "stable"
-	f := start(t, startPrometheus(t).URL(), frozen)
+	f := start(t, prometheustest.Start(t).URL(), frozen)
 	// The phases follow each other in one Prometheus.
 	for _, phase := range []struct {
 		name     string
@@ -241,7 +210,7 @@ func TestPrometheusAnswersWithTheSimulatedTraffic(t *testing.T) {
 
 func TestGateway(t *testing.T) {
 	t.Parallel()
-	server := startPrometheus(t)
+	server := prometheustest.Start(t)
 	f := start(t, server.URL(), 100)
 	f.advance(10 * time.Minute)
 	const isFresh = `time() - max(timestamp(http_requests_total)) < bool 15`
