@@ -23,6 +23,7 @@ func TestAnalysisTemplatesGetTheExpectedVerdict(t *testing.T) {
 		{"correct", "healthy", "", "is promoted after", tier.Wide},
 		{"averages", "errors", "errors-missed", "averages", tier.Wide},
 		{"errors-on-no-data", "healthy", "healthy-stopped", "errors in a row", tier.Wide},
+		{"no-errors-yet", "healthy", "healthy-stopped", "returns no series", tier.Wide},
 		{"long-window", "errors", "errors-missed", "range window of 30 min", tier.Wide},
 		{"never-fails", "errors", "errors-missed", "failureLimit", tier.Wide},
 		{"background", "errors", "", "at weight 10 %", tier.Wide},
