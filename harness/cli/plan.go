@@ -93,7 +93,7 @@ func (a *app) outputPlan(p *plan.Plan, output string) error {
 		*plan.Plan
 		Hash  string   `json:"hash"`
 		Notes []string `json:"notes,omitempty"`
-	}{p, p.Hash(), planVersionNotes(p)}, func(page *report.Printer) { printPlan(page, p) })
+	}{p, p.Hash(), slices.Concat(planVersionNotes(p), p.ScenarioNotes())}, func(page *report.Printer) { printPlan(page, p) })
 }
 
 func printPlan(page *report.Printer, p *plan.Plan) {
@@ -112,10 +112,7 @@ func printPlan(page *report.Printer, p *plan.Plan) {
 	}
 	page.PrintTable([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "DURATION", "GATE"}, rows...)
 	page.PrintParagraph("", "")
-	for _, note := range planVersionNotes(p) {
-		page.PrintParagraph("note: ", note)
-	}
-	for _, note := range p.ShorteningNotes() {
+	for _, note := range slices.Concat(planVersionNotes(p), p.ScenarioNotes(), p.ShorteningNotes()) {
 		page.PrintParagraph("note: ", note)
 	}
 	for _, line := range resourceNotes(p) {

@@ -27,6 +27,11 @@ type ShorteningExplainer interface {
 	ShorteningNote() string
 }
 
+// PlanExplainer is implemented by parameters that derive values which the user should see before a run.
+type PlanExplainer interface {
+	PlanNotes() []string
+}
+
 // ShorteningInput holds what a shortening depends on besides the parameters. It has no versions,
 // because runs are compared across versions only if their parameters are equal.
 type ShorteningInput struct {

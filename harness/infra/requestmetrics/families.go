@@ -19,10 +19,14 @@ type family struct {
 	buckets            []float64
 	unit               time.Duration
 	statusLabel        string
-	// statusFormat, errorLabels and counts are those of a Metric.
-	statusFormat StatusFormat
-	errorLabels  labels
-	counts       Outcome
+	// A summary has quantiles, and no series for its buckets.
+	quantiles []float64
+	isSummary bool
+	// The next four fields are those of a Metric.
+	newVersionLabels labels
+	statusFormat     StatusFormat
+	errorLabels      labels
+	counts           Outcome
 	// isInPod is true if the pod that serves a request exports the series. They then get that pod's
 	// target labels, and end with it.
 	isInPod bool
@@ -170,7 +174,13 @@ func (f *family) names() (out []string) {
 		out = append(out, f.counter)
 	}
 	if f.histogram != "" {
-		out = append(out, f.histogram+"_count", f.histogram+"_sum", f.histogram+"_bucket")
+		out = append(out, f.histogram+"_count", f.histogram+"_sum")
+	}
+	if len(f.quantiles) > 0 {
+		out = append(out, f.histogram)
+	}
+	if f.histogram != "" && !f.isSummary {
+		out = append(out, f.histogram+"_bucket")
 	}
 	return out
 }

@@ -2,6 +2,7 @@ package requestmetrics
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"go.yaml.in/yaml/v3"
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
@@ -24,6 +27,17 @@ const (
 	Counter MetricType = "counter"
 	// Histogram measures their duration.
 	Histogram MetricType = "histogram"
+	// Summary measures it with quantiles that each pod computes.
+	Summary MetricType = "summary"
+)
+
+// Unit is the unit of a duration.
+type Unit string
+
+// The values of Metric.Unit.
+const (
+	Seconds      Unit = "seconds"
+	Milliseconds Unit = "milliseconds"
 )
 
 // StatusFormat is the form of the values of Metric.StatusLabel.
@@ -67,12 +81,49 @@ type Metric struct {
 	StatusFormat StatusFormat `json:"statusFormat,omitempty"`
 	// ErrorLabels replaces values in Labels for a request that failed, as in result="error".
 	ErrorLabels map[string]string `json:"errorLabels,omitempty"`
+	// NewVersionLabels replaces values in Labels for the version under test.
+	NewVersionLabels map[string]string `json:"newVersionLabels,omitempty"`
 	// Counts restricts a counter to the requests with one outcome.
 	Counts Outcome `json:"counts,omitempty"`
 	// Buckets holds the upper bounds of a histogram, and defaults to those of the Prometheus client
-	// libraries. The unit is milliseconds if Name ends in _milliseconds or _ms, and seconds otherwise.
+	// libraries.
 	Buckets []float64 `json:"buckets,omitempty"`
+	// Quantiles holds those of a summary, or of a histogram that also publishes some.
+	Quantiles []float64 `json:"quantiles,omitempty"`
+	// Unit defaults to Milliseconds if Name ends in _milliseconds or _ms, and to Seconds otherwise.
+	Unit Unit `json:"unit,omitempty"`
 }
+
+// String returns the declaration as YAML in flow style.
+func (m Metric) String() string {
+	var node yaml.Node
+	raw, _ := json.Marshal(m) // it keeps the order and the names of the fields
+	if err := yaml.Unmarshal(raw, &node); err != nil {
+		return string(raw)
+	}
+	unquote(&node)
+	out, _ := yaml.Marshal(&node)
+	return strings.TrimSpace(string(out))
+}
+
+// plainWord matches the strings that no version of YAML reads as another type.
+var plainWord = regexp.MustCompile(`^[a-zA-Z][\w-]{3,}$|^(app|job|pod|env|uri)$`)
+
+// unquote removes the quotes that a document does not need. The encoder restores those of true and null.
+func unquote(node *yaml.Node) {
+	if node.Kind == yaml.ScalarNode && plainWord.MatchString(node.Value) {
+		node.Style = 0
+	}
+	for _, child := range node.Content {
+		unquote(child)
+	}
+}
+
+// SeriesNames returns the names of the metric's series.
+func (m Metric) SeriesNames() []string { return m.family("").names() }
+
+// BucketBounds returns the upper bounds of a histogram, which may be the default ones.
+func (m Metric) BucketBounds() []float64 { return m.family("").buckets }
 
 var (
 	metricName = regexp.MustCompile(`^[a-zA-Z_:][a-zA-Z0-9_:]*$`)
@@ -101,7 +152,7 @@ func ValidateMetrics(metrics []Metric) error {
 
 // Validate returns an error if the metric cannot be exported.
 func (m Metric) Validate() error {
-	if err := cmp.Or(m.validateShape(), m.validateOutcomes(), m.validateLabels()); err != nil {
+	if err := cmp.Or(m.validateShape(), m.validateDurations(), m.validateOutcomes(), m.validateLabels()); err != nil {
 		return fmt.Errorf("metric %q: %w", m.Name, err)
 	}
 	return nil
@@ -114,16 +165,28 @@ func (m Metric) validateShape() error {
 	switch {
 	case !metricName.MatchString(m.Name):
 		return fmt.Errorf("invalid name; expected one that matches %s", metricName)
-	case m.Type != "" && m.Type != Counter && m.Type != Histogram:
-		return fmt.Errorf("unknown type %q; expected %s or %s", m.Type, Counter, Histogram)
+	case m.Type != "" && m.Type != Counter && m.Type != Histogram && m.Type != Summary:
+		return fmt.Errorf("unknown type %q; expected %s, %s or %s", m.Type, Counter, Histogram, Summary)
 	case isBucket(m.Name):
 		return fmt.Errorf("the name ends in _bucket; declare %s with type %s", strings.TrimSuffix(m.Name, "_bucket"), Histogram)
 	case slices.ContainsFunc(m.family("").names(), isBuiltIn):
 		return fmt.Errorf("%s is always exported; remove the declaration", m.Name)
 	case m.Type != Histogram && len(m.Buckets) > 0:
-		return fmt.Errorf("a counter has no buckets; remove them, or set type to %s", Histogram)
+		return fmt.Errorf("a %s has no buckets; remove them, or set type to %s", cmp.Or(m.Type, Counter), Histogram)
 	case !slices.IsSorted(m.Buckets) || len(lists.Unique(m.Buckets)) < len(m.Buckets) || len(m.Buckets) > 0 && m.Buckets[0] <= 0:
 		return fmt.Errorf("buckets are %v; expected positive numbers in increasing order", m.Buckets)
+	}
+	return nil
+}
+
+func (m Metric) validateDurations() error {
+	switch {
+	case m.Unit != "" && m.Unit != Seconds && m.Unit != Milliseconds:
+		return fmt.Errorf("unknown unit %q; expected %s or %s", m.Unit, Seconds, Milliseconds)
+	case cmp.Or(m.Type, Counter) == Counter && (m.Unit != "" || len(m.Quantiles) > 0):
+		return fmt.Errorf("a counter has no unit and no quantiles; remove them, or set type to %s", Summary)
+	case len(lists.Unique(m.Quantiles)) < len(m.Quantiles) || slices.ContainsFunc(m.Quantiles, func(q float64) bool { return !(q > 0 && q <= 1) }):
+		return fmt.Errorf("quantiles are %v; expected distinct numbers above 0 and up to 1", m.Quantiles)
 	}
 	return nil
 }
@@ -142,7 +205,8 @@ func (m Metric) validateOutcomes() error {
 }
 
 func (m Metric) validateLabels() error {
-	names := slices.Concat(slices.Sorted(maps.Keys(m.Labels)), slices.Sorted(maps.Keys(m.ErrorLabels)))
+	names := slices.Concat(slices.Sorted(maps.Keys(m.Labels)), slices.Sorted(maps.Keys(m.ErrorLabels)),
+		slices.Sorted(maps.Keys(m.NewVersionLabels)))
 	if m.StatusLabel != "" {
 		if slices.Contains(names, m.StatusLabel) {
 			return fmt.Errorf("label %s is also the statusLabel; remove it from labels", m.StatusLabel)
@@ -153,8 +217,8 @@ func (m Metric) validateLabels() error {
 		switch {
 		case !labelName.MatchString(name):
 			return fmt.Errorf("invalid label name %q; expected one that matches %s", name, labelName)
-		case strings.Contains(m.ErrorLabels[name], "${"):
-			return fmt.Errorf("label %s: errorLabels cannot have placeholders; move it to labels", name)
+		case strings.Contains(m.ErrorLabels[name]+m.NewVersionLabels[name], "${"):
+			return fmt.Errorf("label %s: only labels can have placeholders; move it there", name)
 		case name == instanceLabel || name == bucketLabel:
 			return fmt.Errorf("label %s is set automatically; remove it", name)
 		case strings.Contains(placeholders("", recording.RequestFlow{}).Replace(m.Labels[name]), "${"):
@@ -172,7 +236,7 @@ func placeholders(namespace string, f recording.RequestFlow) *strings.Replacer {
 
 func (m Metric) family(namespace string) *family {
 	out := &family{counter: m.Name, unit: time.Second, statusLabel: m.StatusLabel, isInPod: true,
-		statusFormat: m.StatusFormat, errorLabels: m.ErrorLabels, counts: m.Counts}
+		statusFormat: m.StatusFormat, errorLabels: m.ErrorLabels, newVersionLabels: m.NewVersionLabels, counts: m.Counts}
 	out.labels = func(f recording.RequestFlow) labels {
 		l, replacer := labels{}, placeholders(namespace, f)
 		for name, value := range m.Labels {
@@ -183,11 +247,12 @@ func (m Metric) family(namespace string) *family {
 		}
 		return l
 	}
-	if m.Type != Histogram {
+	if m.Type != Histogram && m.Type != Summary {
 		return out
 	}
 	out.counter, out.histogram, out.buckets = "", m.Name, clientBuckets
-	if strings.HasSuffix(m.Name, "_milliseconds") || strings.HasSuffix(m.Name, "_ms") {
+	out.quantiles, out.isSummary = m.Quantiles, m.Type == Summary
+	if m.Unit == Milliseconds || m.Unit == "" && (strings.HasSuffix(m.Name, "_milliseconds") || strings.HasSuffix(m.Name, "_ms")) {
 		out.unit, out.buckets = time.Millisecond, lists.Map(clientBuckets, func(seconds float64) float64 { return 1000 * seconds })
 	}
 	if len(m.Buckets) > 0 {

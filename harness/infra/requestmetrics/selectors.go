@@ -72,12 +72,14 @@ func (c *catalog) candidates(namespace string, families []*family) (out []candid
 					continue
 				}
 				for _, name := range fam.names() {
-					choices := map[string][]string{promql.NameLabel: {name}, bucketLabel: fam.bucketLabels(name), fam.statusLabel: statuses}
+					choices := map[string][]string{promql.NameLabel: {name}, fam.boundLabel(name): fam.bucketLabels(name), fam.statusLabel: statuses}
 					if fam.statusFormat == StatusClass {
 						choices[fam.statusLabel] = []string{"1xx", "2xx", "3xx", "4xx", "5xx"}
 					}
-					for label, value := range fam.errorLabels {
-						choices[label] = []string{l[label], value}
+					for _, others := range []labels{fam.errorLabels, fam.newVersionLabels} {
+						for label, value := range others {
+							choices[label] = []string{l[label], value}
+						}
 					}
 					if fam.counter == istioCounter {
 						choices[flagsLabel] = envoyFlags

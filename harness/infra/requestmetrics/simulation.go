@@ -173,6 +173,9 @@ func (s *simulation) talliesOf(f recording.RequestFlow, status int) map[*family]
 		if fam.statusLabel != "" {
 			l[fam.statusLabel] = fam.statusFormat.Format(status)
 		}
+		if _, isNew := s.load.ByVersion[f.PodLabels[recording.VersionLabel]]; isNew {
+			maps.Copy(l, fam.newVersionLabels)
+		}
 		outcome := Successes
 		if status >= http.StatusInternalServerError {
 			outcome = Errors
@@ -205,9 +208,16 @@ func (t *tally) values(f *family) (out []float64) {
 		out = append(out, t.count)
 	}
 	if f.histogram != "" {
-		out = slices.Concat(out, []float64{t.count, t.sum}, lists.Map(t.buckets, math.Round), []float64{t.count})
+		out = slices.Concat(out, []float64{t.count, t.sum}, lists.Map(f.quantiles, t.quantile), lists.Map(t.buckets, math.Round), []float64{t.count})
 	}
 	return out
+}
+
+// quantile returns a quantile of the log-normal distribution that has the mean of the tally.
+func (t *tally) quantile(q float64) float64 {
+	const highest = 0.9999 // stands for the maximum
+	median := t.sum / t.count / math.Exp(latencySigma*latencySigma/2)
+	return median * math.Exp(latencySigma*math.Sqrt2*math.Erfinv(2*min(q, highest)-1))
 }
 
 // percentByVersion returns the share of the production traffic that each version receives.

@@ -100,10 +100,11 @@ func (s *simulation) setSeries(t *tally, desired map[string]scrapedSeries) {
 func (f *family) newSeries(common labels, pod scrape.Pod) map[string]scrapedSeries {
 	out := map[string]scrapedSeries{}
 	for _, target := range f.targets(pod) {
-		own, index := maps.Clone(common), 0
+		index := 0
 		for _, name := range f.names() {
+			own := maps.Clone(common)
 			for _, bound := range f.bucketLabels(name) {
-				own[promql.NameLabel], own[bucketLabel] = name, bound
+				own[promql.NameLabel], own[f.boundLabel(name)] = name, bound
 				if l := target.Series(own); l != nil {
 					encoded := encodeLabels(l)
 					out[string(encoded)] = scrapedSeries{&series{labels: encoded}, index, target.Interval}
@@ -115,9 +116,19 @@ func (f *family) newSeries(common labels, pod scrape.Pod) map[string]scrapedSeri
 	return out
 }
 
-// bucketLabels returns the values of the le label for one of the family's names.
+// boundLabel returns the label that tells apart the series of one of the family's names.
+func (f *family) boundLabel(name string) string {
+	if name == f.histogram {
+		return "quantile"
+	}
+	return bucketLabel
+}
+
+// bucketLabels returns the values of boundLabel.
 func (f *family) bucketLabels(name string) []string {
 	switch {
+	case name == f.histogram:
+		return lists.Map(f.quantiles, text.Decimal)
 	case !isBucket(name):
 		return []string{""}
 	case f.scrape.HasFloatBounds:

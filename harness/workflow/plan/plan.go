@@ -154,6 +154,17 @@ func (p *Plan) ShorteningNotes() []string {
 	return lists.Unique(out)
 }
 
+// ScenarioNotes returns the distinct notes of the cells' scenarios on what they have derived.
+func (p *Plan) ScenarioNotes() (out []string) {
+	for _, c := range p.Cells {
+		_, params, _ := c.LoadScenario() // planning has validated the cell
+		if explainer, ok := params.(scenario.PlanExplainer); ok {
+			out = append(out, explainer.PlanNotes()...)
+		}
+	}
+	return lists.Unique(out)
+}
+
 // numberDuplicates makes cell names unique by appending #2, #3 and so on.
 func (p *Plan) numberDuplicates() {
 	seen := map[string]int{}

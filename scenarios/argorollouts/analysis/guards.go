@@ -97,7 +97,7 @@ func (p *Params) guard(g caseGuard, limits map[string]float64) judge.Guard {
 				return p.searchSkipReason(set)
 			}
 			if u := p.readUpdate(set, CaseSlow.Step()); g.id == guardSlowMissed && !hasLimit && u != nil &&
-				!p.looksAtLatency(set) && isMissed(u) {
+				!p.looksAtLatency(set) && isMissed(u) && p.standInCaveat(CaseSlow, u) == "" {
 				return "no Prometheus metric looks at latency; add --guard " + guardSlowMissed + "=0 to require one"
 			}
 			return ""

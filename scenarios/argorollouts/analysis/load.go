@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/scenarios/argorollouts/analysis/inference"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -24,6 +25,7 @@ type planInput struct {
 
 // load stores everything that the run needs from the user's manifests in the derived parameters.
 func (p *Params) load(func(string) string) error {
+	p.inferNamespace()
 	in := planInput{queries: p.plannedQueries()}
 	in.manifests, in.rollout = p.LoadedManifests()
 	p.loadRecordingRules(in)
@@ -33,14 +35,9 @@ func (p *Params) load(func(string) string) error {
 	if in.manifests == nil { // the sample
 		return nil
 	}
+	p.inferMetrics(in)
 	return nil
 }
-
-// Stand-ins for the pod template hashes, which are known only in a run. They are as long as real ones.
-const (
-	latestHash = "latesthash"
-	stableHash = "stablehash"
-)
 
 // A plannedQuery is the query of a Prometheus metric with the arguments of one analysis.
 type plannedQuery struct {
@@ -62,12 +59,7 @@ func (p *Params) plannedQueries() (out []plannedQuery) {
 		args := p.argsAt(analysis)
 		for _, m := range metricsOf(t.templatesAt(analysis)...) {
 			text, _ := m.get("provider.prometheus.query").(string)
-			text = rolloutspec.ArgReference.ReplaceAllStringFunc(text, func(ref string) string {
-				if value, ok := args[rolloutspec.ArgReference.FindStringSubmatch(ref)[1]]; ok {
-					return value
-				}
-				return ref
-			})
+			text = substituteArgs(text, args)
 			if text == "" || strings.Contains(text, "{{") {
 				continue
 			}
@@ -77,6 +69,16 @@ func (p *Params) plannedQueries() (out []plannedQuery) {
 		}
 	}
 	return out
+}
+
+// substituteArgs replaces the references to args in a text, and keeps the others.
+func substituteArgs(text string, args map[string]string) string {
+	return rolloutspec.ArgReference.ReplaceAllStringFunc(text, func(ref string) string {
+		if value, ok := args[rolloutspec.ArgReference.FindStringSubmatch(ref)[1]]; ok {
+			return value
+		}
+		return ref
+	})
 }
 
 // argsAt returns the arguments of the analysis at a path in the Rollout, including the templates' defaults.
@@ -107,9 +109,9 @@ func (p *Params) argValue(o *unstructured.Unstructured, arg string) (value strin
 	field, _ := userobjects.Get(o, arg+".valueFrom.fieldRef.fieldPath").(string)
 	switch hash, key := userobjects.Get(o, arg+".valueFrom.podTemplateHashValue"), metadataKey.FindStringSubmatch(field); {
 	case hash == "Stable" || field == "status.stableRS":
-		return stableHash, true
+		return inference.StableHash, true
 	case hash != nil || field == "status.currentPodHash":
-		return latestHash, true
+		return inference.LatestHash, true
 	case field == "metadata.namespace":
 		return p.metricsNamespace(), true
 	case key != nil:
@@ -126,9 +128,9 @@ func (p *Params) argValue(o *unstructured.Unstructured, arg string) (value strin
 		isStable := slices.ContainsFunc(userobjects.Items(o, experiment+".templates"), func(template string) bool {
 			return userobjects.Get(o, template+".name") == match[1] && userobjects.Get(o, template+".specRef") == "stable"
 		})
-		hash := latestHash
+		hash := inference.LatestHash
 		if isStable {
-			hash = stableHash
+			hash = inference.StableHash
 		}
 		if match[2] == "podTemplateHash" {
 			return hash

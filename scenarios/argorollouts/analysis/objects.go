@@ -67,7 +67,7 @@ func (p *Params) metricsNamespace() string {
 	if namespace, _, ok := strings.Cut(p.UserRollout.Name, "/"); ok {
 		return cmp.Or(p.Namespace, namespace)
 	}
-	return cmp.Or(p.Namespace, "default")
+	return cmp.Or(p.Namespace, p.Inferred.Namespace, "default")
 }
 
 // A metricField locates one metric of an AnalysisTemplate.
@@ -178,6 +178,7 @@ func (p *Params) objectsToApply() *userobjects.Set {
 	for _, o := range s.OfKind("HorizontalPodAutoscaler", "ScaledObject") {
 		s.Remove(o, "the number of replicas is fixed")
 	}
+	p.applyStandIns(s)
 	forEachArg(s, func(o *unstructured.Unstructured, arg string) {
 		if userobjects.Get(o, arg+".valueFrom.fieldRef.fieldPath") == "metadata.namespace" {
 			s.Replace(o, arg, map[string]any{"name": userobjects.Get(o, arg+".name"), "value": p.metricsNamespace()},

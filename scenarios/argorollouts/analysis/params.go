@@ -18,7 +18,7 @@ type Params struct {
 	SlowLatency              scenario.Duration       `json:"slowLatency" min:"1ms" max:"1m" doc:"median response time of a slow version"`
 	RequestsPerSecond        float64                 `json:"requestsPerSecond" min:"0" max:"1000000" doc:"requests that all versions receive together"`
 	PreviewRequestsPerSecond float64                 `json:"previewRequestsPerSecond" min:"0" max:"1000000" doc:"test requests to the preview Service of a blue-green Rollout"`
-	Metrics                  []requestmetrics.Metric `json:"metrics,omitempty" doc:"the application's own metrics, each with name, type (counter or histogram), labels, statusLabel and buckets"`
+	Metrics                  []requestmetrics.Metric `json:"metrics,omitempty" doc:"the application's own metrics, each with name, type, labels, statusLabel and more; those that it omits are inferred from the queries"`
 	ScrapeInterval           scenario.Duration       `json:"scrapeInterval,omitempty" min:"0s" max:"1h" unset:"0s" doc:"time between two samples; 0s reads it from the ServiceMonitors and PodMonitors, or assumes 15s"`
 	TargetLabels             map[string]string       `json:"targetLabels,omitempty" doc:"labels that your scrape adds to the series of every pod, such as {job: checkout}"`
 	CopiesPodLabels          *bool                   `json:"copiesPodLabels,omitempty" doc:"whether your scrape copies all labels of a pod to its series; unset: read from the monitors, or assumed"`
@@ -34,6 +34,8 @@ type Params struct {
 	Rules requestmetrics.Rules `json:"recordingRules,omitempty" derived:"yes"`
 	// ReadsPodHealth is true if a query reads up, or the status of pods from kube-state-metrics.
 	ReadsPodHealth bool `json:"readsPodHealth,omitempty" derived:"yes"`
+	// Inferred holds the metrics that Metrics does not declare.
+	Inferred Inferred `json:"inferred,omitzero" derived:"yes"`
 	// ChosenSpeedup is set when the run is planned, unless the user set Speedup or --real-time.
 	ChosenSpeedup int `json:"chosenSpeedup,omitempty" derived:"yes"`
 }

@@ -30,7 +30,7 @@ type symptom struct {
 var (
 	symptomErrors  = symptom{"errors", regexp.MustCompile(`(?i)(code|status|outcome|result)\w*[=!]|err|fail|success|[=~]"5`)}
 	symptomAny     = symptom{"requests", regexp.MustCompile(``)}
-	symptomLatency = symptom{"latency", regexp.MustCompile(`^\w*(_bucket|_sum)\b`)}
+	symptomLatency = symptom{"latency", regexp.MustCompile(`^\w*(_bucket|_sum)\b|[{,]quantile=`)}
 	symptomCrashes = symptom{name: "crashes"}
 )
 

@@ -90,7 +90,7 @@ func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) 
 	case u.ending == promoted && len(scripted) > 0 && len(u.runs) > 0 && c.hasVisibleFault():
 		return "metrics of other providers were not run and might have stopped it: " + suggest.List(scripted, maxNames)
 	}
-	return ""
+	return p.standInCaveat(c, u)
 }
 
 // describeUnknownSeries names each metric once for each reason. Both halves of a ratio usually have

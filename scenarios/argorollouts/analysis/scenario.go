@@ -58,7 +58,7 @@ func (p *Params) check(versions map[string]string) error {
 	if err := requestmetrics.ValidateMetrics(p.Metrics); err != nil {
 		return scenario.NewFieldError("metrics", "%v", err)
 	}
-	if err := cmp.Or(p.checkScrape(), p.checkTemplates()); err != nil {
+	if err := cmp.Or(p.checkScrape(), p.checkTemplates(), p.checkInferred()); err != nil {
 		return err
 	}
 	if err := p.timeline().checkSpeedup(p.SimulatedSecondsPerSecond()); err != nil {
@@ -70,8 +70,8 @@ func (p *Params) check(versions map[string]string) error {
 // predictWithSetUp adds notes on what the script assumes to the prediction.
 func (p *Params) predictWithSetUp(in scenario.PredictionInput) (judge.Prediction, error) {
 	out, err := p.predict(in)
-	out.Notes = slices.Concat(out.Notes, p.scrapeNotes(in.Versions), p.recordingRuleNotes(), p.podStateNotes(), p.setUpNotes(),
-		p.realPodNotes(in.Capabilities), p.Remarks())
+	out.Notes = slices.Concat(out.Notes, p.PlanNotes(), p.scrapeNotes(in.Versions), p.recordingRuleNotes(), p.podStateNotes(),
+		p.setUpNotes(), p.realPodNotes(in.Capabilities), p.Remarks())
 	return out, err
 }
 

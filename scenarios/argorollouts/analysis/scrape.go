@@ -134,7 +134,9 @@ func (p *Params) scrapeNotes(versions map[string]string) []string {
 		}
 	}
 	for _, job := range slices.Concat(p.Scrape.App, p.Scrape.Sidecar) {
-		out = append(out, fmt.Sprintf("the pods' series have the labels that %s in %s attaches", job.Monitor, job.Location))
+		if job.Monitor != "" { // the others are inferred
+			out = append(out, fmt.Sprintf("the pods' series have the labels that %s in %s attaches", job.Monitor, job.Location))
+		}
 	}
 	return lists.Unique(append(out, p.Scrape.Notes...))
 }

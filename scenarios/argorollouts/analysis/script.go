@@ -45,7 +45,7 @@ func (p *Params) run(ctx context.Context, st *driver.Driver) (err error) {
 	s.workload = recording.Workload{Kind: recording.KindRollout, Name: s.objects.Workload().GetName()}
 	s.exporter, err = requestmetrics.Start(ctx, requestmetrics.Config{
 		PrometheusURL: st.Prometheus.URL(), Speed: float64(p.SimulatedSecondsPerSecond()), Namespace: p.metricsNamespace(),
-		Workload: s.workload.Name, Metrics: p.Metrics, Flows: s.flows, Record: st.Recorder.RecordExternal,
+		Workload: s.workload.Name, Metrics: p.exportedMetrics(), Flows: s.flows, Record: st.Recorder.RecordExternal,
 		CountsRequests: s.hasRealPods(), Scrape: p.scrapeFor(st.Versions), CountsUndefinedHosts: p.CountsUndefinedHosts,
 		Rules: p.Rules, Reads: p.plannedSelectors(), Services: p.serviceNames(), Objects: s.clusterObjects,
 	}, requestmetrics.Load{}) // requests before the first pod is ready would create a 5xx series

@@ -1,0 +1,196 @@
+// Package inference derives the declarations of an application's request metrics from the queries that
+// read them. It takes names, types and the application's own labels from the queries, but the labels that
+// select pods from the manifests, so that a query for the wrong pods does not get data.
+package inference
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"reckon.dev/reckon/harness/infra/requestmetrics"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/harness/util/scrape"
+	"reckon.dev/reckon/harness/util/suggest"
+)
+
+// Query is a query whose arguments are resolved.
+type Query struct {
+	promql.Query
+	// Template is the query as it is written, with references to arguments.
+	Template string
+	// Threshold is the largest number in the conditions on its result.
+	Threshold float64
+}
+
+// Result holds what Infer has derived.
+type Result struct {
+	Metrics []requestmetrics.Metric
+	// Scrape is that of the Workload, with the jobs and labels that the queries imply.
+	Scrape scrape.Config
+	// Assumptions describes what the result relies on and the manifests do not show.
+	Assumptions []string
+	// Gaps has an element for each query. It is nil if the query's series are exported.
+	Gaps []*Gap
+}
+
+// A Gap is the reason why the series of a query cannot be inferred.
+type Gap struct {
+	Kind   GapKind
+	Reason string
+}
+
+// GapKind classifies a Gap. A higher kind says more against the query.
+type GapKind int
+
+const (
+	// Resource means that the query reads the state of pods or processes, which requests do not change.
+	Resource GapKind = iota
+	// Unknown means that the series may depend on the requests, but it is not evident how.
+	Unknown
+	// Mismatch means that the query probably selects nothing in production either.
+	Mismatch
+)
+
+func newGap(kind GapKind, format string, args ...any) *Gap {
+	return &Gap{kind, fmt.Sprintf(format, args...)}
+}
+
+// A use is one selector of a query.
+type use struct {
+	query *Query
+	// name is the name of the series, and matchers holds the other conditions.
+	name     string
+	matchers []promql.Matcher
+}
+
+func usesOf(q *Query) []use {
+	return lists.Map(q.Selectors, func(s promql.Selector) use {
+		if len(s) > 0 && s[0].Label == promql.NameLabel && s[0].Operator == "=" {
+			return use{q, s[0].Value, s[1:]}
+		}
+		return use{q, "", s}
+	})
+}
+
+func matchersByLabel(uses []use) map[string][]promql.Matcher {
+	out := map[string][]promql.Matcher{}
+	for _, u := range uses {
+		for _, m := range u.matchers {
+			out[m.Label] = append(out[m.Label], m)
+		}
+	}
+	return out
+}
+
+// Infer returns the metrics that the queries read, apart from the declared and built-in ones.
+func Infer(w Workload, queries []Query, declared []requestmetrics.Metric) Result {
+	var all []use
+	for i := range queries {
+		all = append(all, usesOf(&queries[i])...)
+	}
+	pods := newPodSelector(w, all, declared)
+	out := Result{Scrape: pods.Scrape, Assumptions: pods.assumptions}
+	var accepted []use
+	var metrics []*draft
+	for i := range queries {
+		uses := lists.Filter(usesOf(&queries[i]), func(u use) bool {
+			return u.name == "" || !requestmetrics.IsBuiltIn(u.name) && declarationOf(u.name, declared) == nil
+		})
+		// The earlier queries take precedence, so that one query that contradicts them is the only gap.
+		drafts, gap := inferAll(pods, slices.Concat(accepted, uses), declared)
+		if gap == nil {
+			accepted, metrics = append(accepted, uses...), drafts
+		}
+		out.Gaps = append(out.Gaps, gap)
+	}
+	for _, d := range metrics {
+		out.Metrics, out.Assumptions = append(out.Metrics, d.Metric), append(out.Assumptions, d.assumptions...)
+	}
+	out.Assumptions = lists.Unique(out.Assumptions)
+	return out
+}
+
+func declarationOf(series string, declared []requestmetrics.Metric) *requestmetrics.Metric {
+	i := slices.IndexFunc(declared, func(m requestmetrics.Metric) bool { return slices.Contains(m.SeriesNames(), series) })
+	if i < 0 {
+		return nil
+	}
+	return &declared[i]
+}
+
+// inferAll returns a metric for each name, or else the gap of the highest kind.
+func inferAll(pods *podSelector, uses []use, declared []requestmetrics.Metric) (out []*draft, worst *Gap) {
+	for _, group := range lists.GroupBy(uses, func(u use) string { return baseName(u.name) }) {
+		d := &draft{uses: group, Metric: requestmetrics.Metric{Name: baseName(group[0].name)}}
+		gap := d.infer(pods, uses)
+		if gap == nil {
+			gap = d.checkAgainst(slices.Concat(declared, lists.Map(out, func(d *draft) requestmetrics.Metric { return d.Metric })))
+		}
+		if gap == nil {
+			out = append(out, d)
+		} else if worst == nil || gap.Kind > worst.Kind {
+			worst = gap
+		}
+	}
+	return out, worst
+}
+
+// A draft is a metric while it is inferred from its uses.
+type draft struct {
+	requestmetrics.Metric
+	uses        []use
+	assumptions []string
+}
+
+func (d *draft) assume(format string, args ...any) {
+	d.assumptions = append(d.assumptions, fmt.Sprintf(format, args...))
+}
+
+func set(labels *map[string]string, name, value string) {
+	if *labels == nil {
+		*labels = map[string]string{}
+	}
+	(*labels)[name] = value
+}
+
+func (d *draft) infer(pods *podSelector, all []use) *Gap {
+	if gap := d.inferType(all); gap != nil {
+		return gap
+	}
+	byLabel := matchersByLabel(d.uses)
+	for _, label := range slices.Sorted(maps.Keys(byLabel)) {
+		var gap *Gap
+		switch matchers := byLabel[label]; {
+		case label == "le" || label == "quantile":
+			gap = d.inferBounds(matchers)
+		case pods.describesPods(label, matchers):
+			gap = pods.infer(d, label, matchers)
+		case isOutcomeLabel(label, matchers):
+			gap = d.inferOutcome(label, matchers)
+		default:
+			gap = d.inferOwnLabel(label, matchers)
+		}
+		if gap != nil {
+			return &Gap{gap.Kind, d.Name + ": " + gap.Reason}
+		}
+	}
+	if d.Counts == requestmetrics.Errors && d.StatusLabel == "" && len(d.ErrorLabels) == 0 {
+		d.assume("%s exists with the value 0 before the first error; if it has labels of its own, add one to errorLabels", d.Name)
+	}
+	return nil
+}
+
+// checkAgainst rejects a metric that cannot be exported beside the others, or that looks like a misspelling of one.
+func (d *draft) checkAgainst(others []requestmetrics.Metric) *Gap {
+	if err := requestmetrics.ValidateMetrics(append(others, d.Metric)); err != nil {
+		return newGap(Unknown, "%v", err)
+	}
+	for _, other := range others {
+		if other.Counts == d.Counts && suggest.Distance(other.Name, d.Name) <= 2 {
+			return newGap(Mismatch, "the queries read both %s and %s, and one of them is probably misspelled", other.Name, d.Name)
+		}
+	}
+	return nil
+}

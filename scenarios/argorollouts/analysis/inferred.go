@@ -1,0 +1,240 @@
+package analysis
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/infra/requestmetrics"
+	"reckon.dev/reckon/harness/manifest/metriceval"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/harness/util/text"
+	"reckon.dev/reckon/scenarios/argorollouts/analysis/inference"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
+)
+
+// Inferred holds what was derived from the queries when the run was planned.
+type Inferred struct {
+	// Namespace is the one that the queries select, if the manifests have none.
+	Namespace   string                  `json:"namespace,omitempty"`
+	Metrics     []requestmetrics.Metric `json:"metrics,omitempty"`
+	Assumptions []string                `json:"assumptions,omitempty"`
+	Unmeasured  []UnmeasuredMetric      `json:"unmeasured,omitempty"`
+	// Untestable explains why no case that reads series can get a verdict, or is "".
+	Untestable string `json:"untestable,omitempty"`
+}
+
+// An UnmeasuredMetric is a metric of an analysis whose series could not be inferred.
+type UnmeasuredMetric struct {
+	Template string `json:"template"`
+	Name     string `json:"name"`
+	Reason   string `json:"reason"`
+	// StandIn is a query whose result the conditions accept. It replaces the metric's query, so that the other
+	// metrics can be tested. It is empty if the query is probably wrong, or if the conditions accept nothing.
+	StandIn string `json:"standIn,omitempty"`
+	// IgnoresRequests is true if errors and latency do not change what the metric reads.
+	IgnoresRequests bool `json:"ignoresRequests,omitempty"`
+}
+
+func (m UnmeasuredMetric) String() string { return "metric " + m.Name + " (" + m.Reason + ")" }
+
+var (
+	workloadNamespaceLabel = regexp.MustCompile(`^((exported|kubernetes|k8s|dst|destination_workload|destination_service)_)?namespace$`)
+	namespaceName          = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
+	serviceHost            = regexp.MustCompile(`^[-a-z0-9]+\\?\.([-a-z0-9]+)\\?\.svc\b`)
+)
+
+// namespaceIn returns the namespace of the workload that a matcher selects, or "".
+func namespaceIn(m promql.Matcher) string {
+	host := serviceHost.FindStringSubmatch(m.Value)
+	switch {
+	case strings.HasPrefix(m.Operator, "!") || m.Value == "ingress-nginx":
+		return ""
+	case m.Label == "destination_service" && host != nil:
+		return host[1]
+	case workloadNamespaceLabel.MatchString(m.Label) && namespaceName.MatchString(m.Value):
+		return m.Value
+	}
+	return ""
+}
+
+// inferNamespace takes the namespace from the queries, if they agree and nothing else specifies it.
+func (p *Params) inferNamespace() {
+	p.Inferred = Inferred{}
+	if p.Namespace != "" || p.UserRollout == nil || strings.Contains(p.UserRollout.Name, "/") {
+		return
+	}
+	var found []string
+	for _, q := range p.plannedQueries() {
+		found = append(found, lists.Map(slices.Concat(q.Selectors...), namespaceIn)...)
+	}
+	found = lists.Unique(lists.Filter(found, func(name string) bool { return name != "" && name != "default" }))
+	if len(found) == 1 {
+		p.Inferred.Namespace = found[0]
+		p.Inferred.Assumptions = []string{"the Rollout is deployed in the namespace " + found[0] + ", which its manifests do not specify"}
+	}
+}
+
+// inferMetrics derives the metrics that the queries read and the user has not declared.
+func (p *Params) inferMetrics(in planInput) {
+	queries := lists.Map(in.queries, func(q plannedQuery) inference.Query {
+		template, _ := q.metric.get("provider.prometheus.query").(string)
+		return inference.Query{Query: q.Query, Template: template, Threshold: slices.Max(append(thresholdsOf(p.conditionsOf(q)), 0))}
+	})
+	result := inference.Infer(inference.ReadWorkload(in.manifests, in.rollout, p.metricsNamespace(), p.Scrape), queries, p.Metrics)
+	out := &p.Inferred
+	p.Scrape, out.Metrics, out.Assumptions = result.Scrape, result.Metrics, append(out.Assumptions, result.Assumptions...)
+	var wrong []UnmeasuredMetric
+	mayFailForCertain := p.hasUnplannedQuery(in.queries)
+	for i, q := range in.queries {
+		standIn, gap := standInFor(q.text, p.conditionsOf(q)), result.Gaps[i]
+		mayFailForCertain = mayFailForCertain || standIn == ""
+		if gap == nil {
+			continue
+		}
+		m := UnmeasuredMetric{Template: q.metric.template.GetName(), Name: fmt.Sprint(q.metric.get("name")), Reason: gap.Reason,
+			StandIn: standIn, IgnoresRequests: gap.Kind == inference.Resource}
+		if gap.Kind == inference.Mismatch {
+			m.StandIn = ""
+			wrong = append(wrong, m)
+		}
+		out.Unmeasured = append(out.Unmeasured, m)
+	}
+	out.Unmeasured = lists.Unique(out.Unmeasured)
+	switch {
+	case mayFailForCertain: // the run shows that, whatever series exist
+	case len(wrong) > 0:
+		out.Untestable = "the analysis selects series that the manifests do not account for: " + describeUnmeasured(wrong) +
+			"; correct the query, or, if production has these series, declare them in the parameter metrics"
+	case p.measuresNothing() && slices.ContainsFunc(out.Unmeasured, func(m UnmeasuredMetric) bool { return !m.IgnoresRequests }):
+		out.Untestable = "the series of the analysis cannot be inferred: " + describeUnmeasured(out.Unmeasured) +
+			"; declare counts and durations of requests in the parameter metrics"
+	}
+}
+
+// describeUnmeasured lists metrics, and gives each reason once.
+func describeUnmeasured(metrics []UnmeasuredMetric) string {
+	groups := lists.GroupBy(metrics, func(m UnmeasuredMetric) string { return m.Reason })
+	return text.JoinFirst(lists.Map(groups, func(group []UnmeasuredMetric) string { return group[0].String() }), maxNames, ", ")
+}
+
+// hasUnplannedQuery reports whether a query is invalid or has an unresolved argument.
+func (p *Params) hasUnplannedQuery(queries []plannedQuery) bool {
+	return slices.ContainsFunc(metricsOf(p.UserObjects().OfKind(kindTemplate)...), func(m metricField) bool {
+		return !m.isScripted() && !slices.ContainsFunc(queries, func(q plannedQuery) bool { return q.metric == m })
+	})
+}
+
+// conditionsOf returns the conditions of a query's metric, with their arguments.
+func (p *Params) conditionsOf(q plannedQuery) v1alpha1.Metric {
+	resolve := func(field string) string {
+		condition, _ := q.metric.get(field).(string)
+		return substituteArgs(condition, p.argsAt(q.analysis))
+	}
+	return v1alpha1.Metric{SuccessCondition: resolve("successCondition"), FailureCondition: resolve("failureCondition")}
+}
+
+func thresholdsOf(m v1alpha1.Metric) []float64 {
+	return lists.Map(numberPattern.FindAllString(m.SuccessCondition+" "+m.FailureCondition, -1), func(number string) float64 {
+		n, _ := strconv.ParseFloat(number, 64)
+		return n
+	})
+}
+
+// standInFor returns a constant query of the same type as query that satisfies the conditions, or "".
+func standInFor(query string, conditions v1alpha1.Metric) string {
+	var e metriceval.Evaluator
+	isScalar := strings.HasPrefix(strings.TrimLeft(query, "( \t\n"), "scalar")
+	for _, threshold := range append(thresholdsOf(conditions), 0) {
+		for _, value := range []float64{threshold, threshold / 2, threshold + 1, threshold * 1.001} {
+			switch {
+			case isScalar && e.Phase(value, conditions) == v1alpha1.AnalysisPhaseSuccessful:
+				return text.Decimal(value)
+			case !isScalar && e.Phase([]float64{value}, conditions) == v1alpha1.AnalysisPhaseSuccessful:
+				return "vector(" + text.Decimal(value) + ")"
+			}
+		}
+	}
+	return ""
+}
+
+// standIn returns the entry of a metric whose query the run replaces.
+func (p *Params) standIn(m metricField) (UnmeasuredMetric, bool) {
+	for _, u := range p.Inferred.Unmeasured {
+		if u.StandIn != "" && u.Template == m.template.GetName() && u.Name == m.get("name") {
+			return u, true
+		}
+	}
+	return UnmeasuredMetric{}, false
+}
+
+func (p *Params) replacedMetrics() []UnmeasuredMetric {
+	return lists.Filter(p.Inferred.Unmeasured, func(m UnmeasuredMetric) bool { return m.StandIn != "" })
+}
+
+// measuresNothing reports whether the query of every metric is replaced.
+func (p *Params) measuresNothing() bool {
+	return len(p.replacedMetrics()) > 0 && !slices.ContainsFunc(metricsOf(p.UserObjects().OfKind(kindTemplate)...), func(m metricField) bool {
+		_, isReplaced := p.standIn(m)
+		return !isReplaced
+	})
+}
+
+func (p *Params) applyStandIns(s *userobjects.Set) {
+	for _, m := range metricsOf(s.OfKind(kindTemplate)...) {
+		if u, ok := p.standIn(m); ok {
+			s.Replace(m.template, m.path+".provider.prometheus.query", u.StandIn, "the test does not have its series, so it always passes")
+		}
+	}
+}
+
+// checkInferred refuses a run that could only be inconclusive.
+func (p *Params) checkInferred() error {
+	if p.Inferred.Untestable == "" || p.Case == CasePrometheusDown || p.Case == CaseRollback && p.HasRollbackWindow() {
+		return nil
+	}
+	return p.untestable("%s", p.Inferred.Untestable)
+}
+
+// standInCaveat explains why replaced queries leave the result of a case open, or returns "".
+func (p *Params) standInCaveat(c Case, u *recordedUpdate) string {
+	relevant := lists.Filter(p.replacedMetrics(), func(m UnmeasuredMetric) bool {
+		isBlind := m.IgnoresRequests && (c == CaseErrors || c == CaseSlow || c == CaseSmallestErrorRate)
+		return !isBlind && slices.ContainsFunc(u.metrics, func(ran recordedMetric) bool { return ran.Name == m.Name })
+	})
+	isBad := c != CaseHealthy && c != CaseNoTraffic
+	if len(relevant) == 0 || u.ending != promoted || c == CasePrometheusDown || !isBad && !p.measuresNothing() {
+		return ""
+	}
+	return "the test did not measure " + describeUnmeasured(relevant) + ", which might have stopped the update"
+}
+
+// exportedMetrics returns the application's own metrics.
+func (p *Params) exportedMetrics() []requestmetrics.Metric {
+	return slices.Concat(p.Metrics, p.Inferred.Metrics)
+}
+
+// PlanNotes implements scenario.PlanExplainer.
+func (p *Params) PlanNotes() (out []string) {
+	if len(p.Inferred.Metrics) > 0 {
+		declaration := "[" + strings.Join(lists.Map(p.exportedMetrics(), requestmetrics.Metric.String), ", ") + "]"
+		out = append(out, "the application's metrics were inferred from the queries; to correct them, edit and pass --set 'metrics="+
+			strings.ReplaceAll(declaration, "'", `'\''`)+"'")
+	}
+	if len(p.Inferred.Assumptions) > 0 {
+		out = append(out, "the test assumes that "+strings.Join(p.Inferred.Assumptions, "; that "))
+	}
+	for _, m := range p.Inferred.Unmeasured {
+		outcome := "gets no data"
+		if m.StandIn != "" {
+			outcome = "is not measured, and always passes"
+		}
+		out = append(out, fmt.Sprintf("metric %s %s: %s", m.Name, outcome, m.Reason))
+	}
+	return out
+}
