@@ -2,6 +2,7 @@ package rolloutvalidation
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,23 +21,44 @@ type analysis struct {
 	*v1alpha1.RolloutAnalysis
 	field string
 	role  validation.AnalysisTemplateType
+	// step is the index of the canary step, if the analysis belongs to one.
+	step int
+	// experiment is the Experiment that runs the analysis, or nil.
+	experiment *v1alpha1.RolloutExperimentStep
+	isRequired bool
 }
 
 func (r *rollout) analyses() (out []analysis) {
-	add := func(a *v1alpha1.RolloutAnalysis, field string, role validation.AnalysisTemplateType) {
+	add := func(a *v1alpha1.RolloutAnalysis, field string, role validation.AnalysisTemplateType, step int) {
 		if a != nil {
-			out = append(out, analysis{a, field, role})
+			out = append(out, analysis{RolloutAnalysis: a, field: field, role: role, step: step})
 		}
 	}
 	if b := r.typed.Spec.Strategy.BlueGreen; b != nil {
-		add(b.PrePromotionAnalysis, blueGreenPath+".prePromotionAnalysis", validation.PrePromotionAnalysis)
-		add(b.PostPromotionAnalysis, blueGreenPath+".postPromotionAnalysis", validation.PostPromotionAnalysis)
+		add(b.PrePromotionAnalysis, blueGreenPath+".prePromotionAnalysis", validation.PrePromotionAnalysis, 0)
+		add(b.PostPromotionAnalysis, blueGreenPath+".postPromotionAnalysis", validation.PostPromotionAnalysis, 0)
 	}
 	for i, step := range r.canary().Steps {
-		add(step.Analysis, fmt.Sprintf("%s.steps[%d].analysis", canaryPath, i), validation.InlineAnalysis)
+		add(step.Analysis, fmt.Sprintf("%s.steps[%d].analysis", canaryPath, i), validation.InlineAnalysis, i)
 	}
 	if background := r.canary().Analysis; background != nil {
-		add(&background.RolloutAnalysis, canaryPath+".analysis", validation.BackgroundAnalysis)
+		add(&background.RolloutAnalysis, canaryPath+".analysis", validation.BackgroundAnalysis, 0)
+	}
+	return out
+}
+
+func (r *rollout) experimentAnalyses() (out []analysis) {
+	for i, step := range r.canary().Steps {
+		if step.Experiment == nil {
+			continue
+		}
+		for j, a := range step.Experiment.Analyses {
+			out = append(out, analysis{
+				RolloutAnalysis: &v1alpha1.RolloutAnalysis{Args: a.Args, DryRun: step.Experiment.DryRun,
+					Templates: []v1alpha1.AnalysisTemplateRef{{TemplateName: a.TemplateName, ClusterScope: a.ClusterScope}}},
+				field: fmt.Sprintf("%s.steps[%d].experiment.analyses[%d]", canaryPath, i, j),
+				step:  i, experiment: step.Experiment, isRequired: a.RequiredForCompletion})
+		}
 	}
 	return out
 }
@@ -55,9 +77,11 @@ const MaxExpandedSize = 16 << 20
 // ErrOversized is the error for an analysis that may exceed MaxExpandedSize.
 var ErrOversized = fmt.Errorf("with its arguments, the analysis may be larger than the limit of %d MiB", MaxExpandedSize>>20)
 
+var errUnknownTemplate = errors.New("a template is not in the manifests")
+
 // templatesOf returns the templates of an analysis, including nested ones, as objects and decoded. It
-// returns none if one is unknown, and only the objects if they are too large.
-func (r *rollout) templatesOf(a *v1alpha1.RolloutAnalysis) (objects []manifest.Object, templates []*v1alpha1.AnalysisTemplate) {
+// decodes none if one is unknown or malformed, or if they are too large.
+func (r *rollout) templatesOf(a *v1alpha1.RolloutAnalysis) (objects []manifest.Object, templates []*v1alpha1.AnalysisTemplate, err error) {
 	pending, seen := slices.Clone(a.Templates), map[manifest.Reference]bool{}
 	for i := 0; i < len(pending); i++ {
 		ref := r.templateReference(pending[i].TemplateName, pending[i].IsClusterScope(), "")
@@ -67,16 +91,19 @@ func (r *rollout) templatesOf(a *v1alpha1.RolloutAnalysis) (objects []manifest.O
 		seen[ref.Reference] = true
 		var template v1alpha1.AnalysisTemplate // the controller treats both kinds of template in the same way
 		found := r.findTemplate(ref)
-		if found == nil || len(seen) > maxReferences || manifest.ConvertUnstructured(found.Object, &template) != nil {
-			return nil, nil
+		if found == nil || len(seen) > maxReferences {
+			return objects, nil, errUnknownTemplate
+		}
+		if err := manifest.ConvertUnstructured(found.Object, &template); err != nil {
+			return append(objects, *found), nil, err
 		}
 		objects, templates, pending = append(objects, *found), append(templates, &template), append(pending, template.Spec.Templates...)
 	}
 	text, err := json.Marshal([]any{templates, a.Args})
 	if err != nil || len(text)*(1+strings.Count(string(text), "{{")) > MaxExpandedSize {
-		return objects, nil
+		return objects, nil, ErrOversized
 	}
-	return objects, templates
+	return objects, templates, nil
 }
 
 // ValidateAnalyses is the part of ValidateReferences that checks the arguments and metrics of analyses.
@@ -92,7 +119,7 @@ func ValidateAnalyses(f *manifest.Set, o manifest.Object) (out []Problem) {
 // validateAnalysis checks the arguments and metrics of an analysis, if all its templates are known.
 func (r *rollout) validateAnalysis(a analysis) []Problem {
 	all := validation.AnalysisTemplatesWithType{TemplateType: a.role, Args: a.Args}
-	_, all.AnalysisTemplates = r.templatesOf(a.RolloutAnalysis)
+	_, all.AnalysisTemplates, _ = r.templatesOf(a.RolloutAnalysis)
 	if all.AnalysisTemplates == nil && len(a.Templates) > 0 {
 		return nil
 	}
@@ -103,37 +130,50 @@ func (r *rollout) validateAnalysis(a analysis) []Problem {
 	})
 	for i, p := range problems {
 		if name, ok := strings.CutSuffix(strings.TrimPrefix(p.Message, "args."), " was not resolved"); ok {
-			problems[i].Message = fmt.Sprintf("the analysis does not set the argument %q, which its template requires", name)
+			problems[i].Message = fmt.Sprintf(unsetArgumentMessage, name)
 		} else if start, ok := strings.CutSuffix(p.Message, ". Invalid value for count: <nil>"); ok {
-			problems[i].Message = start + ", because it has an interval but no count; set count"
+			problems[i].Message = start + missingCountSuffix
 		}
 	}
 	if len(problems) > 0 {
 		return problems
 	}
-	for _, m := range r.metrics(a.RolloutAnalysis) {
+	metrics, _ := r.metrics(a.RolloutAnalysis)
+	for _, m := range metrics {
 		if err := validateSchedule(m.Metric); err != nil {
-			problems = append(problems, r.problem(a.field, "metric %s of %s %s is invalid: %s",
-				m.Name, m.Template.GetKind(), m.Template.GetName(), shorten(err.Error())))
+			problems = append(problems, r.problem(a.field, "%s", invalidMetricMessage(m, err)))
 		}
 	}
 	return problems
 }
 
+const (
+	unsetArgumentMessage = "the analysis does not set the argument %q, which its template requires"
+	missingCountSuffix   = ", because it has an interval but no count; set count"
+)
+
+func invalidMetricMessage(m Metric, err error) string {
+	return fmt.Sprintf("metric %s of %s %s is invalid: %s", m.Name, m.Template.GetKind(), m.Template.GetName(), shorten(err.Error()))
+}
+
 // validateSchedule returns the error with which the controller ends an AnalysisRun whose metric has
 // invalid durations, counts or limits. It leaves out the provider, because later releases have more.
 func validateSchedule(m v1alpha1.Metric) error {
+	if scheduleHasPlaceholder(m) {
+		return nil
+	}
+	m.Provider = v1alpha1.MetricProvider{Prometheus: &v1alpha1.PrometheusMetric{}}
+	return analysisutil.ValidateMetric(m)
+}
+
+func scheduleHasPlaceholder(m v1alpha1.Metric) bool {
 	texts := []any{string(m.Interval), string(m.InitialDelay)}
 	for _, n := range []*intstr.IntOrString{m.Count, m.FailureLimit, m.InconclusiveLimit, m.ConsecutiveErrorLimit, m.ConsecutiveSuccessLimit} {
 		if n != nil {
 			texts = append(texts, n.StrVal)
 		}
 	}
-	if manifest.HasPlaceholder(texts) {
-		return nil
-	}
-	m.Provider = v1alpha1.MetricProvider{Prometheus: &v1alpha1.PrometheusMetric{}}
-	return analysisutil.ValidateMetric(m)
+	return manifest.HasPlaceholder(texts)
 }
 
 // findTemplate is like find. Templates are often deployed apart from the Rollouts that share them, so

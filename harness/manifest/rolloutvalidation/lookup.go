@@ -2,6 +2,7 @@ package rolloutvalidation
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -52,6 +53,11 @@ func (r *rollout) missing(ref reference, all []reference) []Problem {
 	if slices.ContainsFunc(providers, r.object.IsDeployedWith) || slices.ContainsFunc(siblings, hasPlaceholderName) {
 		return nil
 	}
+	if file := r.unlistedTemplate(ref, providers); file != "" {
+		p := r.problem(ref.field, "%s %s is not deployed with it; add %s to the resources of its kustomization", ref.Kind, ref.Name, file)
+		p.Uncertain = !isComplete(r.set)
+		return []Problem{p}
+	}
 	// An object that a Rollout beside it uses belongs to another environment of the same application.
 	if slices.ContainsFunc(providers, func(o manifest.Object) bool { return !isUsed(r.set, o) }) {
 		return nil
@@ -72,11 +78,18 @@ func (r *rollout) missing(ref reference, all []reference) []Problem {
 		p.Uncertain = len(providers) > 0 || !isComplete(r.set)
 		return []Problem{p}
 	}
+	return r.absent(p, ref, all, providers, siblings)
+}
+
+// absent qualifies the problem p with a reference to which no object that is deployed with the Rollout comes close.
+func (r *rollout) absent(p Problem, ref reference, all []reference, providers, siblings []manifest.Object) []Problem {
 	// A Rollout's Services are deployed together, so one without the other is a mistake.
 	isHalf := ref.Kind == "Service" && slices.ContainsFunc(all, func(other reference) bool {
 		return other.Kind == ref.Kind && r.find(other) != nil
 	})
 	p.Uncertain = !isHalf || len(providers) > 0 || !isComplete(r.set)
+	p.IsNowhere = ref.Kind == "AnalysisTemplate" && (r.object.Application != nil || r.object.Flux != nil) && isComplete(r.set) &&
+		!slices.ContainsFunc(r.set.Inputs, ref.names)
 	switch {
 	case isHalf:
 	case len(providers) > 0, ref.Kind == "ClusterAnalysisTemplate", ref.Namespace != r.object.GetNamespace():
@@ -85,6 +98,26 @@ func (r *rollout) missing(ref reference, all []reference) []Problem {
 		return nil
 	}
 	return []Problem{p}
+}
+
+func (ref reference) names(in manifest.Input) bool { return in.Kind == ref.Kind && in.Name == ref.Name }
+
+// unlistedTemplate returns the file beside the Rollout's own that has the template and that its
+// kustomization leaves out, or "". It also returns "" if something else deploys such a template.
+func (r *rollout) unlistedTemplate(ref reference, providers []manifest.Object) string {
+	if ref.Kind != "AnalysisTemplate" || r.object.RenderingID == "" || r.object.PartialReason != "" ||
+		slices.ContainsFunc(providers, func(o manifest.Object) bool { return o.RenderingID != "" || o.Application != nil }) {
+		return ""
+	}
+	for _, template := range r.set.Inputs {
+		if ref.names(template) && template.State == manifest.InputIrrelevant && slices.ContainsFunc(r.set.Inputs, func(in manifest.Input) bool {
+			return in.Kind == "Rollout" && in.State == manifest.InputUsed && path.Dir(in.File) == path.Dir(template.File) &&
+				strings.Contains(r.object.GetName(), in.Name)
+		}) {
+			return template.File
+		}
+	}
+	return ""
 }
 
 func hasPlaceholderName(o manifest.Object) bool { return manifest.HasPlaceholder(o.GetName()) }

@@ -33,6 +33,25 @@ type Problem struct {
 	Uncertain bool `json:"-"`
 	// Replacement is the name that Field probably means, if it refers to a missing object.
 	Replacement string `json:"-"`
+	// IsNowhere is set for an Uncertain template that only a file outside the manifests can provide.
+	IsNowhere bool `json:"-"`
+	// Cause is set if a more precise location than Field is known.
+	Cause *Cause `json:"-"`
+}
+
+// A Cause is the field to correct, which may be in another object than the Rollout.
+type Cause struct {
+	Object manifest.Object
+	Field  string
+	// Fix describes Changes. Both are empty unless the intended value is evident.
+	Fix     string
+	Changes []Change
+}
+
+// A Change sets a field, or deletes it if Value is nil.
+type Change struct {
+	Field string
+	Value any
 }
 
 func (p Problem) String() string { return p.Field + ": " + p.Message }

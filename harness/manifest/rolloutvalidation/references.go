@@ -45,8 +45,8 @@ func ValidateReferences(f *manifest.Set, o manifest.Object) []Problem {
 		wrong, missing := r.follow(ref, all)
 		out = slices.Concat(out, wrong, missing)
 	}
-	for _, a := range r.analyses() {
-		out = append(out, r.validateAnalysis(a)...)
+	for _, a := range slices.Concat(r.analyses(), r.experimentAnalyses()) {
+		out = append(out, r.analysisProblems(a)...)
 	}
 	return out
 }
@@ -84,14 +84,8 @@ func (r *rollout) references() []reference {
 			out = append(out, r.templateReference(t.TemplateName, t.IsClusterScope(), fmt.Sprintf("%s.templates[%d]", a.field, i)))
 		}
 	}
-	for i, step := range r.canary().Steps {
-		if step.Experiment == nil {
-			continue
-		}
-		for j, a := range step.Experiment.Analyses {
-			at := fmt.Sprintf("%s.steps[%d].experiment.analyses[%d]", canaryPath, i, j)
-			out = append(out, r.templateReference(a.TemplateName, a.IsClusterScope(), at))
-		}
+	for _, a := range r.experimentAnalyses() {
+		out = append(out, r.templateReference(a.Templates[0].TemplateName, a.Templates[0].IsClusterScope(), a.field))
 	}
 	return out
 }

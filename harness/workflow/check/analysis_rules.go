@@ -22,6 +22,8 @@ const (
 
 var analysisPlaceholders = []string{failedAnalysisPlaceholder, backgroundPlaceholder, postPromotionPlaceholder}
 
+const inconclusiveRuleID = "analysis-inconclusive"
+
 // analysisRules lists the rules for Rollouts with analyses. The load during an abort is left to the rule
 // "abort".
 var analysisRules = []rule{
@@ -32,7 +34,7 @@ var analysisRules = []rule{
 		FinalValues: []finalValue{{ClaimID: "abort", Value: "0", FailureText: "the old failure aborts it again, and no new analysis runs"}},
 	},
 	{
-		ID: "analysis-inconclusive", Subject: "an inconclusive background analysis",
+		ID: inconclusiveRuleID, Subject: "an inconclusive background analysis",
 		TriggerEvent: "its background analysis is inconclusive during a pause", Scenario: "rollout",
 		ParamOverrides: []string{"script=[{background analysis}, background analysis inconclusive]"},
 		IgnoredGuards:  defaultGuards, HasNoEdit: true,

@@ -29,6 +29,8 @@ type Options struct {
 	FailOn findings.Severity
 	// Strict makes it an error that a source needs another repository or another tool.
 	Strict bool
+	// IsWholeRepository is set if no path of the repository was left out, so that what is not found does not exist.
+	IsWholeRepository bool
 	// FaultSearchDuration is how long to search the model for sequences of moves that cause harm, in
 	// addition to checking the fixed rules.
 	FaultSearchDuration time.Duration
@@ -65,7 +67,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 	w.Progress.Begin("checking Rollouts")
 	invalid, f := w.specFindings(f)
 	groups := groupRollouts(f)
-	simulated := w.modelFindings(groups)
+	simulated := withoutImpossibleOutcomes(f, w.modelFindings(groups))
 	qualifyBlockedUpdates(simulated, invalid)
 	w.report.Skipped = skippedRules(groups)
 	found := slices.Concat(

@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
@@ -10,17 +11,19 @@ import (
 
 // checkMetricWithinLimits returns the findings about a metric, or else one that names the limit that
 // keeps it from being checked.
-func (w *reportBuilder) checkMetricWithinLimits(ro manifest.Object, m rolloutvalidation.Metric) []ruleFinding {
+func (w *reportBuilder) checkMetricWithinLimits(f *manifest.Set, use metricUse) []ruleFinding {
+	ro, m := use.rollout, use.Metric
 	if m.Oversized != nil {
 		return w.uncheckedMetric(ro, m, "arguments", m.Field, m.Oversized)
 	}
 	if p := m.Provider.Prometheus; p != nil {
 		if err := promql.CheckLimits(p.Query); err != nil {
-			return w.uncheckedMetric(ro, m, "query", m.Field+".provider.prometheus.query", err)
+			return w.uncheckedMetric(ro, m, "query", m.Field+queryField, err)
 		}
 	}
 	c := newMetricCheck(m)
-	found := w.checkMetric(ro, c)
+	found := slices.Concat(w.checkQuery(use), w.checkConditions(ro, c), w.checkCanFail(use), w.checkThreshold(f, use, c),
+		w.checkWindow(f, use), w.checkExperimentDuration(use))
 	if c.evaluator.Exceeded == nil {
 		return found
 	}

@@ -75,22 +75,11 @@ func newMetricCheck(m rolloutvalidation.Metric) metricCheck {
 	return c
 }
 
-// conditionFindings returns the findings about the conditions of a Rollout's analyses.
-func (w *reportBuilder) conditionFindings(f *manifest.Set, ro manifest.Object) (out []ruleFinding) {
-	for _, m := range rolloutvalidation.Metrics(f, ro) {
-		if p := m.Provider; p.Job != nil || p.Kayenta != nil || p.Plugin != nil {
-			continue // the controller does not evaluate their conditions
-		}
-		for _, found := range w.checkMetricWithinLimits(ro, m) {
-			if !slices.ContainsFunc(out, func(o ruleFinding) bool { return o.Rule == found.Rule && o.CauseKey == found.CauseKey }) {
-				out = append(out, found)
-			}
-		}
+// checkConditions returns the findings about the conditions of a metric.
+func (w *reportBuilder) checkConditions(ro manifest.Object, m metricCheck) (out []ruleFinding) {
+	if judgesItself(m.Provider) {
+		return nil
 	}
-	return out
-}
-
-func (w *reportBuilder) checkMetric(ro manifest.Object, m metricCheck) (out []ruleFinding) {
 	aborts := fmt.Sprintf("after %s in a row the controller aborts the update",
 		plural.Count(int(defaults.GetConsecutiveErrorLimitOrDefault(&m.Metric.Metric))+1, "error"))
 	for _, c := range m.conditions {
@@ -112,6 +101,7 @@ func (w *reportBuilder) checkMetric(ro manifest.Object, m metricCheck) (out []ru
 		if m.Provider.Web == nil { // that provider accepts a response that is not JSON without evaluating conditions
 			f.Severity = findings.SeverityError
 		}
+		f.hidesErrors = true
 		return []ruleFinding{f}
 	}
 	if c, fails := m.failsOnEmptyResult(); fails && !m.mayWorkIn(scenario.ModelVersion(w.version), c.text, []float64{}) {

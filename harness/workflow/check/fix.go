@@ -14,6 +14,8 @@ type ruleFinding struct {
 	related []manifest.Object
 	// proposed lists alternative fixes, the least drastic first.
 	proposed []proposedFix
+	// hidesErrors is set if other rules cannot apply before a fix, so that it may reveal errors.
+	hidesErrors bool
 }
 
 // proposedFix is a change to rendered objects that should remove a finding.

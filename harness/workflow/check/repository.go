@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -146,7 +148,7 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 	selected := v.selectVersion(version)
 	o := Options{ArgoRolloutsVersion: selected.version, VersionSource: selected.source,
 		FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
-		FixSource: fixSource, Progress: q.Render.Progress}
+		IsWholeRepository: q.coversRepository(), FixSource: fixSource, Progress: q.Render.Progress}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 		o.TraefikGroups = v.source.TraefikGroups
@@ -156,6 +158,25 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 		r.AddCaveats(findings.Location{}, selected.caveats...)
 	}
 	return r
+}
+
+// coversRepository reports whether a requested path is a directory that is not below the top of a Git repository.
+func (q Request) coversRepository() bool {
+	return slices.ContainsFunc(q.Paths, func(dir string) bool {
+		if !filepath.IsAbs(dir) {
+			dir = filepath.Join(q.Render.BaseDir, dir)
+		}
+		top, err := filepath.Abs(dir)
+		if info, statErr := os.Stat(top); err != nil || statErr != nil || !info.IsDir() {
+			return false
+		}
+		for dir = top; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+			if _, err := os.Stat(filepath.Join(dir, ".git")); err == nil {
+				return dir == top
+			}
+		}
+		return true
+	})
 }
 
 func (v *revision) fileContent(file string) string {

@@ -79,7 +79,7 @@ func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (ou
 		return append(out, invalid), true
 	}
 	out = append(out, w.checkLostLabel(f, ro)...)
-	return slices.Concat(out, w.traefikGroupFindings(f, ro), w.conditionFindings(f, ro)), false
+	return slices.Concat(out, w.traefikGroupFindings(f, ro), w.analysisFindings(f, ro)), false
 }
 
 // problemFinding returns one finding for problems of one kind, and the problems that it reports. It
@@ -100,6 +100,9 @@ func (w *reportBuilder) problemFinding(
 	}
 	out.Violations = lists.Unique(out.Violations)
 	w.locate(&out.Finding, problems[0].Object, problems[0].Field)
+	if cause := problems[0].Cause; cause != nil {
+		w.locate(&out.Finding, cause.Object, cause.Field)
+	}
 	return out, problems
 }
 
@@ -220,11 +223,18 @@ func (w *reportBuilder) panicFinding(ro manifest.Object, p rolloutvalidation.Pro
 }
 
 func (w *reportBuilder) referenceFinding(ro manifest.Object, problems []rolloutvalidation.Problem) ruleFinding {
+	for i, p := range problems {
+		problems[i].Uncertain = p.Uncertain && (!p.IsNowhere || !w.IsWholeRepository)
+	}
 	out, problems := w.problemFinding(brokenReferenceRuleID, ro, problems)
 	messages := lists.Unique(lists.Map(problems, func(p rolloutvalidation.Problem) string { return p.Message }))
 	out.Summary = fmt.Sprintf("Updates of this Rollout cannot work: %s.", text.FirstAndMore(messages))
 	if problems[0].Uncertain {
 		out.Summary = fmt.Sprintf("%s, so updates work only if it comes from somewhere else.", text.FirstAndMore(messages))
+	}
+	if !slices.ContainsFunc(problems, func(p rolloutvalidation.Problem) bool { return p.Cause == nil || p.Cause.Fix == "" }) {
+		out.proposed, out.hidesErrors = []proposedFix{causeFix(problems)}, true
+		return out
 	}
 	if slices.ContainsFunc(problems, func(p rolloutvalidation.Problem) bool { return p.Replacement == "" }) {
 		return out
@@ -245,6 +255,28 @@ func (w *reportBuilder) referenceFinding(ro manifest.Object, problems []rolloutv
 	fix.description = "refer to " + strings.Join(lists.Unique(names), " and ")
 	out.proposed = []proposedFix{fix}
 	return out
+}
+
+// causeFix returns the fix that corrects the causes of all problems.
+func causeFix(problems []rolloutvalidation.Problem) proposedFix {
+	fix := proposedFix{cost: "none"}
+	var descriptions []string
+	for _, p := range problems {
+		descriptions = append(descriptions, p.Cause.Fix)
+		for _, change := range p.Cause.Changes {
+			edit := render.Edit{Object: p.Cause.Object, Field: change.Field, Value: change.Value}
+			if change.Value == nil {
+				edit.Op = yamledit.Delete
+			}
+			if !slices.ContainsFunc(fix.edits, func(e render.Edit) bool {
+				return e.Object.Unstructured == edit.Object.Unstructured && e.Field == edit.Field
+			}) {
+				fix.edits = append(fix.edits, edit)
+			}
+		}
+	}
+	fix.description = strings.Join(lists.Unique(descriptions), ", and ")
+	return fix
 }
 
 // isRenamedWith reports whether a rendered Rollout has the same prefix and suffix as the object that it

@@ -153,7 +153,7 @@ func (t *fixTrial) leavesWarning(f ruleFinding) bool {
 
 // revealsErrors reports whether new errors after a fix of f were only hidden before. A workload whose
 // autoscaler starts to work is checked at sizes that it was always meant to have.
-func revealsErrors(f ruleFinding) bool { return f.Rule == autoscalerTargetRuleID }
+func revealsErrors(f ruleFinding) bool { return f.hidesErrors || f.Rule == autoscalerTargetRuleID }
 
 // newErrors returns the IDs of the rules that have more errors for a workload after the edits than before.
 func (t *fixTrial) newErrors() []string {

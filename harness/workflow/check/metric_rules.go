@@ -1,0 +1,208 @@
+package check
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/scenarios/argorollouts/analysis"
+)
+
+// IDs of the rules about the queries and limits of analysis metrics.
+const (
+	invalidQueryRuleID    = "analysis-query"
+	neverFailsRuleID      = "analysis-never-fails"
+	dilutedRuleID         = "analysis-diluted"
+	shortExperimentRuleID = "experiment-duration"
+)
+
+const queryField = ".provider.prometheus.query"
+
+// metricUse is a metric in one analysis of a Rollout.
+type metricUse struct {
+	rolloutvalidation.Metric
+	analysis rolloutvalidation.Analysis
+	rollout  manifest.Object
+}
+
+// analysisFindings returns the findings about the metrics of a Rollout's analyses.
+func (w *reportBuilder) analysisFindings(f *manifest.Set, ro manifest.Object) (out []ruleFinding) {
+	for _, a := range rolloutvalidation.Analyses(f, ro) {
+		if !a.IsComplete {
+			w.markPartial(ro, "a template of an analysis is not in the manifests, or cannot be resolved")
+		}
+		for _, m := range a.Metrics {
+			for _, found := range w.checkMetricWithinLimits(f, metricUse{m, a, ro}) {
+				if !slices.ContainsFunc(out, func(o ruleFinding) bool { return o.Rule == found.Rule && o.CauseKey == found.CauseKey }) {
+					out = append(out, found)
+				}
+			}
+		}
+	}
+	return out
+}
+
+// metricFinding returns an error about a field of a metric's template. shownBy is the case of the
+// scenario "analysis" that reproduces it.
+func (w *reportBuilder) metricFinding(m metricUse, rule string, shownBy analysis.Case, field, summary string) ruleFinding {
+	subject := metricSubject(m.Metric)
+	event, harm := "a bad version is deployed", subject+" does not stop a bad version"
+	if shownBy != analysis.CaseErrors {
+		event, harm = "its analysis runs", "a healthy update is aborted by "+subject
+	}
+	out := ruleFinding{workload: m.rollout, related: []manifest.Object{m.Template}, Finding: findings.Finding{
+		Rule: rule, TriggerEvent: event, Severity: findings.SeverityError, CauseKey: rule + " of " + subject, Summary: summary,
+		Violations:       []findings.Violation{{BadOutcome: harm}},
+		AcceptAnnotation: m.Template.GetAnnotations()[findings.AcceptAnnotation] + ";" + m.rollout.GetAnnotations()[findings.AcceptAnnotation],
+	}}
+	if w.ReferenceTo != nil {
+		out.ReproduceArgs = []string{"run", analysis.Scenario.Name, "--version", scenario.ArgoRollouts + "=" + w.version,
+			"--rollout", w.ReferenceTo(m.rollout).String(), "--set", "case=" + string(shownBy)}
+	}
+	w.locate(&out.Finding, m.Template, m.Field+field)
+	return out
+}
+
+// setting returns the fix that sets a field of the metric.
+func (m metricUse) setting(field string, value any, description, cost string) []proposedFix {
+	return []proposedFix{{description, cost, []render.Edit{{Object: m.Template, Field: m.Field + field, Value: value}}}}
+}
+
+// victoriaMetrics matches the usual names, ports and paths of that server.
+var victoriaMetrics = regexp.MustCompile(`(?i)victoria|\bvm|:84(27|28|29|81)\b|/select/`)
+
+// checkQuery returns the finding about a query that the server rejects.
+func (w *reportBuilder) checkQuery(m metricUse) []ruleFinding {
+	p := m.Provider.Prometheus
+	if p == nil {
+		return nil
+	}
+	dialect := promql.PromQL
+	if victoriaMetrics.MatchString(p.Address) || manifest.HasPlaceholder(p.Address) {
+		dialect = promql.MetricsQL
+	}
+	err := promql.Validate(p.Query, dialect)
+	if err == nil {
+		return nil
+	}
+	code := strings.ReplaceAll(promql.WithoutLiterals(p.Query), promql.NameLabel, "")
+	// The placeholder #{NAME}# looks like a comment.
+	if errors.Is(err, promql.ErrUnknownSyntax) || strings.Contains(p.Query, "#{") ||
+		manifest.HasPlaceholder(code) && promql.CheckBrackets(p.Query) == nil {
+		w.markPartial(m.rollout, "a query of an analysis has a placeholder or syntax that Reckon cannot parse")
+		return nil
+	}
+	out := w.metricFinding(m, invalidQueryRuleID, analysis.CaseHealthy, queryField, fmt.Sprintf(
+		"The query of %s is invalid: %v. Every measurement is an error, and the controller aborts the update, "+
+			"even if the new version is healthy.", metricSubject(m.Metric), err))
+	out.hidesErrors = true
+	if repaired, ok := promql.RepairParenthesis(m.Written.Provider.Prometheus.Query); ok {
+		out.proposed = m.setting(queryField, repaired, "balance the parentheses", "none, if the query is then the one that you meant")
+	}
+	return []ruleFinding{out}
+}
+
+// hasConditions reports whether a measurement can fail. Without conditions, it succeeds or is an error.
+func hasConditions(m rolloutvalidation.Metric) bool {
+	return m.SuccessCondition != "" || m.FailureCondition != "" || judgesItself(m.Provider)
+}
+
+// judgesItself reports whether a provider decides the phase of a measurement without the conditions.
+func judgesItself(p v1alpha1.MetricProvider) bool {
+	return p.Job != nil || p.Kayenta != nil || p.Plugin != nil
+}
+
+// checkCanFail returns the finding about a metric that succeeds whatever it measures.
+func (w *reportBuilder) checkCanFail(m metricUse) []ruleFinding {
+	subject := metricSubject(m.Metric)
+	if !hasConditions(m.Metric) {
+		// A Web metric still ends in an error on an HTTP error, and a later release may have more providers.
+		if m.Provider.Web != nil || m.HasUnknownProvider() {
+			return nil
+		}
+		out := w.metricFinding(m, neverFailsRuleID, analysis.CaseErrors, "", fmt.Sprintf(
+			"Every result passes %s, because it has neither a successCondition nor a failureCondition. Add one, or list the metric under dryRun.",
+			subject))
+		if slices.ContainsFunc(m.analysis.Metrics, hasConditions) { // it may only be meant to record a value
+			out.Severity, out.ReproduceArgs = findings.SeverityWarning, nil
+		}
+		return []ruleFinding{out}
+	}
+	s, ok := m.Schedule()
+	if !ok || s.Count == 0 || s.FailureLimit < s.Count || s.ConsecutiveSuccessLimit > 0 {
+		return nil
+	}
+	out := w.metricFinding(m, neverFailsRuleID, analysis.CaseErrors, ".failureLimit", fmt.Sprintf(
+		"A bad version passes %s even if every measurement fails: it takes %s, and fails only after more than %s (failureLimit).",
+		subject, plural.Count(s.Count, "measurement"), plural.Count(s.FailureLimit, "failure")))
+	cost := "the update is aborted only if all measurements fail; a lower limit is stricter"
+	if s.Count == 1 {
+		cost = "one failed measurement aborts the update"
+	}
+	out.proposed = m.setting(".failureLimit", int64(s.Count-1), fmt.Sprintf("set failureLimit to %d", s.Count-1), cost)
+	return []ruleFinding{out}
+}
+
+// checkExperimentDuration returns the finding about an Experiment that can succeed before a metric has
+// failed often enough. The controller then ends the AnalysisRun as successful.
+func (w *reportBuilder) checkExperimentDuration(m metricUse) []ruleFinding {
+	e := m.analysis.Experiment
+	if e == nil || m.analysis.IsRequired || !hasConditions(m.Metric) {
+		return nil
+	}
+	length, err := e.Duration.Duration()
+	s, ok := m.Schedule()
+	if err != nil || !ok || s.FailureLimit < 0 || s.Count > 0 && s.FailureLimit >= s.Count {
+		return nil
+	}
+	earliest := s.InitialDelay + time.Duration(s.FailureLimit)*s.Interval
+	if earliest < length {
+		return nil
+	}
+	out := w.metricFinding(m, shortExperimentRuleID, analysis.CaseErrors, "", fmt.Sprintf(
+		"The Experiment succeeds after %.0f s, but %s needs at least %.0f s to fail, so a bad version can be promoted.",
+		length.Seconds(), metricSubject(m.Metric), earliest.Seconds()))
+	out.Severity = findings.SeverityWarning
+	field := stepField(m.analysis.Step) + ".experiment.duration"
+	w.locate(&out.Finding, m.rollout, field)
+	longer := fmt.Sprintf("%.0fs", (earliest + max(2*s.Interval, 30*time.Second)).Seconds())
+	out.proposed = []proposedFix{{"set the Experiment's duration to " + longer, "each update takes longer",
+		[]render.Edit{{Object: m.rollout, Field: field, Value: longer}}}}
+	if !slices.ContainsFunc(m.analysis.Metrics, func(m rolloutvalidation.Metric) bool { return m.EffectiveCount() == nil }) {
+		out.proposed = slices.Insert(out.proposed, 0, proposedFix{"set requiredForCompletion", "the Experiment ends when its analysis does",
+			[]render.Edit{{Object: m.rollout, Field: m.analysis.Field + ".requiredForCompletion", Value: true}}})
+	}
+	return []ruleFinding{out}
+}
+
+// withoutImpossibleOutcomes removes the findings about an inconclusive background analysis from the Rollouts
+// whose metrics cannot be inconclusive. The simulation does not read templates.
+func withoutImpossibleOutcomes(f *manifest.Set, simulated []ruleFinding) []ruleFinding {
+	return slices.DeleteFunc(simulated, func(found ruleFinding) bool {
+		return found.Rule == inconclusiveRuleID &&
+			slices.ContainsFunc(rolloutvalidation.Analyses(f, found.workload), func(a rolloutvalidation.Analysis) bool {
+				return a.IsBackground && a.IsComplete && !slices.ContainsFunc(a.Metrics, mayBeInconclusive)
+			})
+	})
+}
+
+// mayBeInconclusive reports whether a result can meet neither condition, a provider has that outcome, or
+// the count can be reached before either limit.
+func mayBeInconclusive(m rolloutvalidation.Metric) bool {
+	if s, ok := m.Schedule(); !ok || s.ConsecutiveSuccessLimit > 0 && s.FailureLimit >= 0 && s.Count > 0 {
+		return true
+	}
+	return m.SuccessCondition != "" && m.FailureCondition != "" || judgesItself(m.Provider) || m.HasUnknownProvider()
+}
