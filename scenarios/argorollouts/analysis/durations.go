@@ -168,7 +168,7 @@ func (t timeline) withArgs(text string) string {
 // rangeStart matches the usual start of a rangeQuery, such as now() - duration("5m").
 var rangeStart = regexp.MustCompile(`duration\(["']-?([0-9a-z.]+)["']\)`)
 
-// queryWindow returns the longest range window of a metric's query, and the age of the oldest sample that it
+// queryWindow returns how long a metric's query takes to show a change in full, and the age of the oldest sample that it
 // reads. Both are 0 for an invalid query, which Prometheus will reject.
 func (t timeline) queryWindow(m metricField) (window, lookback time.Duration) {
 	withArgs := func(field string) string {
@@ -180,7 +180,14 @@ func (t timeline) queryWindow(m metricField) (window, lookback time.Duration) {
 		span, _ = time.ParseDuration(match[1])
 	}
 	query, _ := t.rules.Expand(withArgs("query"))
-	return query.Window + span, query.Lookback + span
+	window = query.Window + span
+	for _, r := range query.Rules {
+		window += time.Duration(r.IntervalSeconds) * time.Second
+	}
+	if slices.ContainsFunc(query.Selectors, requestmetrics.ReadsPodHealth) {
+		window = max(window, 2*time.Minute) // in which a crashing pod restarts three times
+	}
+	return window, query.Lookback + span
 }
 
 // longestLookback returns the maximum lookback of all metrics.
