@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"reckon.dev/reckon/harness/infra/component/prometheus/prometheustest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
@@ -109,7 +110,7 @@ func TestPrometheusAnswersWithBuiltInFamiliesAndRules(t *testing.T) {
 		`broken:rate`:                           "",
 	}
 	f := &fixture{t: t}
-	config := Config{PrometheusURL: startPrometheus(t).URL(), Speed: frozen, Namespace: "shop", Workload: "web", Objects: canaryObjects,
+	config := Config{PrometheusURL: prometheustest.Start(t).URL(), Speed: frozen, Namespace: "shop", Workload: "web", Objects: canaryObjects,
 		Metrics:  []Metric{{Name: Up, Labels: labels{"job": "web"}}},
 		Services: map[string]Service{"canary": {Port: "8080", TraefikName: "shop-canary@x"}},
 		Flows:    func(context.Context) ([]recording.RequestFlow, error) { return canaryFlows(10), nil },

@@ -46,7 +46,8 @@ func (r Rule) feeds(s promql.Selector) bool {
 // An Expansion describes what a query reads through recording rules.
 type Expansion struct {
 	// Query has the selectors of the rules' expressions in place of those of recorded series. They keep the
-	// conditions of the selector that they replace. The windows and the intervals of the rules add up.
+	// conditions of the selector that they replace. Window is the longest of any expression. Lookback
+	// is an upper bound, in which the ranges and the intervals of the rules add up.
 	promql.Query
 	// Rules lists the rules that the query needs, each after those that it reads.
 	Rules Rules
@@ -63,10 +64,10 @@ func (rules Rules) Expand(text string) (Expansion, error) {
 	}
 	var out Expansion
 	budget := maxExpandedSelectors
-	var follow func(q promql.Query, conditions []promql.Matcher, window, lookback time.Duration, path []int)
-	follow = func(q promql.Query, conditions []promql.Matcher, window, lookback time.Duration, path []int) {
-		window, lookback = window+q.Window, lookback+q.Lookback
-		out.Window, out.Lookback = max(out.Window, window), max(out.Lookback, lookback)
+	var follow func(q promql.Query, conditions []promql.Matcher, lookback time.Duration, path []int)
+	follow = func(q promql.Query, conditions []promql.Matcher, lookback time.Duration, path []int) {
+		lookback += q.Lookback
+		out.Window, out.Lookback = max(out.Window, q.Window), max(out.Lookback, lookback)
 		out.Needs = append(out.Needs, q.Needs...)
 		for _, s := range q.Selectors {
 			s = slices.Concat(s, conditions)
@@ -78,7 +79,7 @@ func (rules Rules) Expand(text string) (Expansion, error) {
 				}
 				if inner, err := promql.Parse(r.Expr); err == nil {
 					isRecorded = true
-					follow(inner, r.inheritedConditions(s), window, lookback+r.interval(), append(slices.Clip(path), i))
+					follow(inner, r.inheritedConditions(s), lookback+r.interval(), append(slices.Clip(path), i))
 					out.Rules = out.Rules.With(r)
 				}
 			}
@@ -87,7 +88,7 @@ func (rules Rules) Expand(text string) (Expansion, error) {
 			}
 		}
 	}
-	follow(q, nil, 0, 0, nil)
+	follow(q, nil, 0, nil)
 	return out, nil
 }
 

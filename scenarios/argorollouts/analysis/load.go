@@ -45,6 +45,7 @@ type plannedQuery struct {
 	// analysis is the path of the analysis in the Rollout.
 	analysis string
 	text     string
+	// Query is expanded through the recording rules.
 	promql.Query
 }
 
@@ -63,8 +64,8 @@ func (p *Params) plannedQueries() (out []plannedQuery) {
 			if text == "" || strings.Contains(text, "{{") {
 				continue
 			}
-			if query, err := promql.Parse(text); err == nil {
-				out = append(out, plannedQuery{m, analysis, text, query})
+			if query, err := p.Rules.Expand(text); err == nil {
+				out = append(out, plannedQuery{m, analysis, text, query.Query})
 			}
 		}
 	}

@@ -17,8 +17,7 @@ import (
 // plannedSelectors returns the selectors that the analyses read, directly or through recording rules.
 func (p *Params) plannedSelectors() (out []promql.Selector) {
 	for _, q := range p.plannedQueries() {
-		expanded, _ := p.Rules.Expand(q.text) // a planned query is valid
-		out = append(out, expanded.Selectors...)
+		out = append(out, q.Selectors...)
 	}
 	return out
 }

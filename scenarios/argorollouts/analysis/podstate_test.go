@@ -24,7 +24,7 @@ func TestPlanFindsRulesAndPodHealth(t *testing.T) {
 		{"requests", "correct", nil, "", false, time.Minute},
 		{"restarts", "restarts", nil, "", true, 0},
 		{"labels are not health", "restarts", []string{"kube_pod_container_status_restarts_total", "kube_pod_labels"}, "", false, 0},
-		{"needed rules in order", "recording-rule", nil, "service:responses:rate1m service:availability:ratio1m", false, 100 * time.Second},
+		{"needed rules in order", "recording-rule", nil, "service:responses:rate1m service:availability:ratio1m", false, 160 * time.Second},
 		{"health behind a rule", "recording-rule", []string{query, "unused:up"}, "unused:up", true, 20 * time.Second},
 		{"invalid PrometheusRule", "recording-rule", []string{"interval: 20s", "interval: soon"}, "", false, 0},
 	} {

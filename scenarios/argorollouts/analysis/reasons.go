@@ -95,7 +95,7 @@ func (u *recordedUpdate) whyPromoted(s symptom, errorPercent float64) string {
 	case len(u.runs) == 0:
 		return "no analysis ran"
 	case len(relevant) == 0 && len(u.metricsFor(symptomCrashes)) > 0:
-		return "no Prometheus metric looks at " + s.name + ", and pods with this fault stay up and ready; case=crashes tests what the analysis does read"
+		return "the analysis does not look at " + s.name + "; it reads the health of the pods, which stay up and ready (case=crashes tests that)"
 	case len(relevant) == 0:
 		return "no Prometheus metric looks at " + s.name
 	}
