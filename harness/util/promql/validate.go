@@ -25,7 +25,10 @@ var ErrUnknownSyntax = errors.New("the query uses syntax that Reckon cannot pars
 
 var recentSyntax = regexp.MustCompile(
 	`\b(histogram_(count|sum|fraction)|limit_ratio|double_exponential_smoothing|info|ts_of_\w+|x(rate|increase|delta))\s*\(|` +
-		`\b(anchored|smoothed)\b|\[[^\]]*[-+*/(][^\]]*\]`)
+		`\b(anchored|smoothed)\b|[<>]/|(\[[^\]]*[-+*/%^(][^\]]*\])|\boffset\s+[-+]?(\(|step|range|min|max)`)
+
+// parserRule matches the name of a grammar rule, with which the parser starts an error.
+var parserRule = regexp.MustCompile(`^[a-z]+[A-Z]\w*: `)
 
 // literal matches a string or a comment.
 var literal = regexp.MustCompile("\"(?:[^\"\\\\\n]|\\\\.)*\"|'(?:[^'\\\\\n]|\\\\.)*'|`[^`]*`|#[^\n]*")
@@ -61,13 +64,18 @@ func Validate(text string, d Dialect) error {
 	if err := CheckBrackets(text); err != nil {
 		return err
 	}
+	if d == PromQL {
+		if err := checkEscapes(text); err != nil {
+			return err
+		}
+	}
 	_, err := Parse(text)
 	switch {
 	case err != nil && recentSyntax.MatchString(code):
 		return ErrUnknownSyntax
 	case err != nil:
 		reason, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "invalid query: "), "; unparsed data")
-		return fmt.Errorf("%.200s", reason)
+		return fmt.Errorf("%.200s", parserRule.ReplaceAllString(reason, ""))
 	case d == MetricsQL || !isHarmless(text):
 		return nil
 	}
@@ -80,6 +88,23 @@ func Validate(text string, d Dialect) error {
 		})
 	}
 	return err
+}
+
+var escape = regexp.MustCompile(`\\.`)
+
+// checkEscapes finds a backslash that was meant for a regular expression, as in "5\d\d".
+func checkEscapes(text string) error {
+	for _, quoted := range literal.FindAllString(text, -1) {
+		if quoted[0] != '"' && quoted[0] != '\'' {
+			continue
+		}
+		for _, found := range escape.FindAllString(quoted, -1) {
+			if !strings.ContainsAny(found[1:], `abfnrtvxuU01234567\`+quoted[:1]) {
+				return fmt.Errorf("a string has the unknown escape sequence %s; double the backslash", found)
+			}
+		}
+	}
+	return nil
 }
 
 var rangeFunctions = []string{"rate", "irate", "increase", "delta", "idelta", "deriv", "changes", "resets",
