@@ -86,7 +86,9 @@ type Guard struct {
 	SkipReason func(*series.Set) string
 	// InconclusiveReason, if set, returns why the observed value cannot be trusted, or "" if it can.
 	InconclusiveReason func(*series.Set) string
-	Window             series.Window
+	// IsReasonLasting, if set, reports whether another run would have the same InconclusiveReason.
+	IsReasonLasting func(*series.Set) bool
+	Window          series.Window
 }
 
 // Prediction holds the expected results of a scenario for one combination of versions and

@@ -127,6 +127,8 @@ type GuardResult struct {
 	Samples           int      `json:"samples"`
 	// Notes describe uncertainty in the numbers that does not affect the status.
 	Notes []string `json:"notes,omitempty"`
+	// IsLasting is true if the result is inconclusive, and repeating the run cannot change that.
+	IsLasting bool `json:"lasting,omitempty"`
 }
 
 // Name returns the claim's title, or its ID if the verdict was stored without titles.
@@ -288,7 +290,7 @@ func (g Guard) eval(set *series.Set) (GuardResult, error) {
 	if g.InconclusiveReason != nil {
 		if why := g.InconclusiveReason(set); why != "" {
 			return GuardResult{ID: g.ID, Title: g.Title, Sentence: g.Sentence, Basis: g.Basis, Series: g.Series, Unit: g.Unit,
-				Limit: g.Limit, Status: Inconclusive, Why: why}, nil
+				Limit: g.Limit, Status: Inconclusive, Why: why, IsLasting: g.IsReasonLasting != nil && g.IsReasonLasting(set)}, nil
 		}
 	}
 	r, err := g.evalLimit(set)

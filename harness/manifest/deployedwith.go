@@ -6,6 +6,8 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // ObjectsDeployedWith returns the objects that affect how a workload of any kind rolls out or receives
@@ -23,6 +25,9 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 	resolve := func(refs []Reference) {
 		for _, ref := range refs {
 			of := f.byName[ref.String()]
+			if len(of) == 0 {
+				of = f.templatesInOpenNamespace(ref)
+			}
 			if i := nearestObject(len(of), func(i int) Object { return of[i] }, w); i >= 0 && ref.Kind != "PriorityClass" {
 				add(of[i])
 			}
@@ -71,6 +76,22 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 		return slices.Index(creationOrder, a.GetKind()) - slices.Index(creationOrder, b.GetKind())
 	})
 	return out
+}
+
+// templatesInOpenNamespace returns the AnalysisTemplates that a reference means although only one side
+// specifies a namespace, because the other gets its own when it is applied. They must all be in one namespace.
+func (f *Set) templatesInOpenNamespace(ref Reference) []Object {
+	if ref.Kind != "AnalysisTemplate" {
+		return nil
+	}
+	isOpen := func(namespace string) bool { return namespace == "" || namespace == metav1.NamespaceDefault }
+	all := lists.Filter(f.Named(ref.Kind, ref.Name), func(o Object) bool {
+		return isOpen(ref.Namespace) || isOpen(o.GetNamespace()) && o.RenderingID == ""
+	})
+	if slices.ContainsFunc(all, func(o Object) bool { return o.GetNamespace() != all[0].GetNamespace() }) {
+		return nil
+	}
+	return all
 }
 
 // routesTo returns the routes that send traffic to a Service, and the DestinationRules for it.

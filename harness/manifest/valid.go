@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
@@ -18,7 +19,7 @@ import (
 // templates, Kustomize patches and fields of the wrong type. Package rolloutvalidation finds the
 // specs that the controller rejects.
 func InvalidReason(ro Object) string {
-	if anyString(ro.Object, isHelmAction) {
+	if isHelmTemplate(ro) {
 		return "it is a Helm template; render it first"
 	}
 	var typed v1alpha1.Rollout
@@ -63,6 +64,31 @@ func ConvertUnstructured(object map[string]any, into any) error {
 		return &TypeError{Field: wrong.Field, Got: wrong.Value, Want: want}
 	}
 	return err
+}
+
+// isHelmTemplate reports whether an object is an unrendered template. Outside a directory of templates,
+// an action in a label, an annotation or an argument is only text that was left in a plain manifest.
+func isHelmTemplate(o Object) bool {
+	if slices.Contains(strings.Split(o.File, "/"), "templates") {
+		return anyString(o.Object, isHelmAction)
+	}
+	return hasHelmActionInStructure(o.Object)
+}
+
+func hasHelmActionInStructure(value any) bool {
+	switch value := value.(type) {
+	case string:
+		return isHelmAction(value)
+	case []any:
+		return slices.ContainsFunc(value, hasHelmActionInStructure)
+	case map[string]any:
+		for key, child := range value {
+			if !slices.Contains([]string{"labels", "annotations", "args"}, key) && hasHelmActionInStructure(child) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func isHelmAction(s string) bool { return strings.Contains(s, "{{") && helmPlaceholder.MatchString(s) }

@@ -37,6 +37,8 @@ type chartCache struct {
 	repoMap RepoMap // relative to Options.BaseDir
 	repo    *repofs.FS
 	helm    *helmPool
+	// rootsWithoutGit holds the result of findRootsWithoutGit, relative to Options.BaseDir.
+	rootsWithoutGit []string
 	// timeout is the CPU time limit of one release; 0 selects the default.
 	timeout time.Duration
 	all     map[chartKey]*loadedChart

@@ -186,6 +186,7 @@ func (s *Result) renderAll(ctx context.Context, paths []string, o Options) (*pla
 		o.Namespace = "default"
 		found.InferMissingNamespaces()
 	}
+	s.charts.findRootsWithoutGit(paths, found.Objects)
 	p := newPlanner(o, s.charts, found)
 	p.mesh = s.mesh
 	p.kustomize = newKustomizePlan(s.charts, s.builds, paths)

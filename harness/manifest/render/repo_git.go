@@ -22,12 +22,12 @@ type repository struct {
 	mapped bool
 }
 
-// repositoryOf returns the repository that contains a file. Without Git, Options.BaseDir is its
-// root.
+// repositoryOf returns the repository that contains a file. Without Git, its root is a directory
+// that the user named, or else Options.BaseDir.
 func (c *chartCache) repositoryOf(file string) repository {
 	top, ok := c.repo.GitRoot(path.Dir(file))
 	if !ok {
-		return repository{root: "."}
+		return repository{root: c.rootWithoutGit(file)}
 	}
 	own, common := gitDirs(top)
 	return repository{root: c.repo.Rel(top), names: remotes(common), branches: []string{

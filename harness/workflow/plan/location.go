@@ -41,15 +41,23 @@ func atNode(node strictyaml.Node, format string, args ...any) error {
 	return node.Errorf(format, args...)
 }
 
+// A locatedError has the text of an error with a location, and keeps the type of its cause.
+type locatedError struct {
+	error
+	cause error
+}
+
+func (e locatedError) Unwrap() []error { return []error{e.error, e.cause} }
+
 // locateError adds the location of the invalid parameter to err.
 func locateError(err error, s scenario.Scenario, node strictyaml.Node, from paramOrigins) error {
 	if field, ok := errors.AsType[*scenario.FieldError](err); ok {
 		param, _, _ := strings.Cut(strings.ReplaceAll(field.Field, "[", "."), ".")
 		if mapping, ok := from[param]; ok {
-			return mapping.FieldAt(field.Field).Errorf("%s", field.Msg)
+			return locatedError{mapping.FieldAt(field.Field).Errorf("%s", field.Msg), err}
 		}
 		if !node.IsZero() {
-			return node.FieldAt("params."+field.Field).Errorf("%s", field.Msg)
+			return locatedError{node.FieldAt("params."+field.Field).Errorf("%s", field.Msg), err}
 		}
 	}
 	return fmt.Errorf("scenario %s: %w", s.Name, err)

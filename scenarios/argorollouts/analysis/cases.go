@@ -18,6 +18,10 @@ const (
 	CaseSlow    Case = "slow"
 	// In CaseCrashes the new pods are in a crash loop, and answer the requests correctly.
 	CaseCrashes Case = "crashes"
+	// CaseBasic is CaseHealthy and CaseErrors, and CaseFailedMeasurements if CaseAll has it.
+	CaseBasic Case = "basic"
+	// In CaseFailedMeasurements the metrics of Prometheus are healthy, and all others fail.
+	CaseFailedMeasurements Case = "failed-measurements"
 	// In CaseNoTraffic and CasePrometheusDown the new version has errors, but no metric shows them.
 	CaseNoTraffic      Case = "no-traffic"
 	CasePrometheusDown Case = "prometheus-down"
@@ -33,18 +37,40 @@ func (p *Params) Cases() []Case {
 	if p.Case == CaseSmallestErrorRate { // an analysis that stops every version catches nothing
 		return []Case{CaseHealthy, p.Case}
 	}
-	if p.Case != CaseAll {
+	if p.Case != CaseAll && p.Case != CaseBasic {
 		return []Case{p.Case}
 	}
-	all := []Case{CaseHealthy, CaseErrors, CaseSlow, CaseCrashes, CaseNoTraffic, CasePrometheusDown, CaseRollback, CaseSmallestErrorRate}
+	all := []Case{CaseHealthy, CaseErrors}
+	if len(p.failableMetrics()) > 0 && !p.isOnlyScripted() {
+		all = append(all, CaseFailedMeasurements)
+	}
+	if p.Case == CaseAll {
+		all = append(all, CaseSlow, CaseCrashes, CaseNoTraffic, CasePrometheusDown, CaseRollback, CaseSmallestErrorRate)
+	}
 	return slices.DeleteFunc(all, func(c Case) bool {
-		return c == CaseRollback && !p.HasRollbackWindow() || c == CaseCrashes && !p.ReadsPodHealth
+		return c == CaseRollback && !p.HasRollbackWindow() || c == CaseCrashes && !p.ReadsPodHealth || p.missingProvider(c) != ""
 	})
+}
+
+// missingProvider names the kind of metric that a case needs and the analyses do not have, or returns "".
+func (p *Params) missingProvider(c Case) string {
+	isRemote := func(m metricField) bool { return m.scriptedProvider() != providerJob }
+	switch {
+	case c == CaseFailedMeasurements && len(p.failableMetrics()) == 0:
+		return "a metric of another provider than Prometheus"
+	case !p.isOnlyScripted():
+		return ""
+	case c == CaseSlow, c == CaseNoTraffic, c == CaseSmallestErrorRate:
+		return "a Prometheus metric"
+	case c == CasePrometheusDown && !slices.ContainsFunc(p.failableMetrics(), isRemote):
+		return "a metric that is not a Job"
+	}
+	return ""
 }
 
 // hasVisibleFault reports whether the new version has a fault that the metrics show and the analyses must catch.
 func (c Case) hasVisibleFault() bool {
-	return c == CaseErrors || c == CaseSlow || c == CaseCrashes || c == CaseSmallestErrorRate
+	return c == CaseErrors || c == CaseSlow || c == CaseCrashes || c == CaseSmallestErrorRate || c == CaseFailedMeasurements
 }
 
 // HasRollbackWindow reports whether the Rollout sets spec.rollbackWindow.

@@ -34,6 +34,9 @@ var caseGuards = []caseGuard{
 	{"errors-missed", "Errors not caught",
 		"checks whether a version with errors is promoted, or is stopped only by measurements that had an error or no data",
 		CaseErrors, isMissed},
+	{"failures-missed", "Failed measurements not caught",
+		"checks whether a version is promoted although every measurement of the providers other than Prometheus fails",
+		CaseFailedMeasurements, isMissed},
 	{guardSlowMissed, "Slow version not caught",
 		"checks whether a slow version is not caught; checked by default only if a metric looks at latency", CaseSlow, isMissed},
 	{"crashes-missed", "Crashes not caught",
@@ -92,6 +95,7 @@ func (p *Params) guard(g caseGuard, limits map[string]float64) judge.Guard {
 			return judge.Impact{Verb: judge.Verb{Past: "showed", Base: "show"}, Object: "that " + peak.Text, Cumulative: true}
 		},
 		InconclusiveReason: func(set *series.Set) string { return p.resultOf(set, g.of).caveat },
+		IsReasonLasting:    func(set *series.Set) bool { return p.resultOf(set, g.of).isDecided() },
 		SkipReason: func(set *series.Set) string {
 			if g.id == guardMissedErrorRate {
 				return p.searchSkipReason(set)

@@ -90,7 +90,7 @@ func (p *Params) inferMetrics(in planInput) {
 	out := &p.Inferred
 	p.Scrape, out.Metrics, out.Assumptions = result.Scrape, result.Metrics, append(out.Assumptions, result.Assumptions...)
 	var wrong []UnmeasuredMetric
-	mayFailForCertain := p.hasUnplannedQuery(in.queries)
+	mayFailForCertain := p.HasInvalidAnalysis || p.hasUnplannedQuery(in.queries)
 	for i, q := range in.queries {
 		standIn, gap := standInFor(q.text, p.conditionsOf(q)), result.Gaps[i]
 		mayFailForCertain = mayFailForCertain || standIn == ""
@@ -204,7 +204,7 @@ func (p *Params) checkInferred() error {
 // standInCaveat explains why replaced queries leave the result of a case open, or returns "".
 func (p *Params) standInCaveat(c Case, u *recordedUpdate) string {
 	relevant := lists.Filter(p.replacedMetrics(), func(m UnmeasuredMetric) bool {
-		isBlind := m.IgnoresRequests && (c == CaseErrors || c == CaseSlow || c == CaseSmallestErrorRate)
+		isBlind := c == CaseFailedMeasurements || m.IgnoresRequests && (c == CaseErrors || c == CaseSlow || c == CaseSmallestErrorRate)
 		return !isBlind && slices.ContainsFunc(u.metrics, func(ran recordedMetric) bool { return ran.Name == m.Name })
 	})
 	isBad := c != CaseHealthy && c != CaseNoTraffic

@@ -25,6 +25,7 @@ type planInput struct {
 
 // load stores everything that the run needs from the user's manifests in the derived parameters.
 func (p *Params) load(func(string) string) error {
+	p.adoptTemplateNamespace()
 	p.inferNamespace()
 	in := planInput{queries: p.plannedQueries()}
 	in.manifests, in.rollout = p.LoadedManifests()
@@ -35,6 +36,8 @@ func (p *Params) load(func(string) string) error {
 	if in.manifests == nil { // the sample
 		return nil
 	}
+	p.findInvalidAnalyses(in)
+	p.prepareScriptedMetrics()
 	p.inferMetrics(in)
 	return nil
 }

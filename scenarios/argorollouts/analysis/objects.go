@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/judge"
@@ -70,6 +71,20 @@ func (p *Params) metricsNamespace() string {
 	return cmp.Or(p.Namespace, p.Inferred.Namespace, "default")
 }
 
+// adoptTemplateNamespace labels the metrics with the namespace of the templates if the Rollout specifies none,
+// because the controller finds them only there.
+func (p *Params) adoptTemplateNamespace() {
+	set, ro := p.LoadedManifests()
+	if set == nil || p.Namespace != "" || p.metricsNamespace() != metav1.NamespaceDefault {
+		return
+	}
+	for _, o := range p.UserObjects().OfKind(kindTemplate) {
+		if named := set.Named(kindTemplate, o.GetName()); len(named) > 0 && set.ResolveReference(ro, kindTemplate, o.GetName()) == nil {
+			p.Namespace = named[0].GetNamespace()
+		}
+	}
+}
+
 // A metricField locates one metric of an AnalysisTemplate.
 type metricField struct {
 	template *unstructured.Unstructured
@@ -88,17 +103,6 @@ func metricsOf(templates ...*unstructured.Unstructured) (out []metricField) {
 func (m metricField) get(field string) any { return userobjects.Get(m.template, m.path+"."+field) }
 
 func (m metricField) isScripted() bool { return m.get("provider.prometheus") == nil }
-
-// ScriptedMetrics returns the metrics that always pass because their provider is not Prometheus, as
-// "template/metric".
-func (p *Params) ScriptedMetrics() (out []string) {
-	for _, m := range metricsOf(p.UserObjects().OfKind(kindTemplate)...) {
-		if m.isScripted() {
-			out = append(out, fmt.Sprintf("%s/%v", m.template.GetName(), m.get("name")))
-		}
-	}
-	return out
-}
 
 // forEachArg calls visit with the path of each analysis argument in the Rollout and the templates.
 func forEachArg(s *userobjects.Set, visit func(o *unstructured.Unstructured, path string)) {
@@ -125,22 +129,26 @@ const maxLookback = 48 * time.Hour
 
 // checkTemplates rejects manifests whose analyses cannot be run.
 func (p *Params) checkTemplates() error {
-	s := p.UserObjects()
-	for _, sub := range s.Substitutions {
-		if strings.HasPrefix(sub.Object, kindTemplate+" ") && sub.Reason == userobjects.ReasonMissing {
-			return p.manifestError("%s was not found; include it in the same manifests as the Rollout",
-				strings.Replace(sub.Object, kindTemplate+" cluster-", "Cluster"+kindTemplate+" ", 1))
-		}
+	if missing := p.missingTemplates(); len(missing) > 0 {
+		return p.untestable("%s was not found; include it in the same manifests as the Rollout",
+			strings.Replace(kindTemplate+" "+missing[0], kindTemplate+" cluster-", "Cluster"+kindTemplate+" ", 1))
 	}
-	if !slices.ContainsFunc(metricsOf(s.OfKind(kindTemplate)...), func(m metricField) bool { return !m.isScripted() }) {
-		return p.manifestError("the Rollout has no analysis with a Prometheus metric; " +
-			"to test other analyses, use the scenario rollout with the move \"analysis fails\"")
+	all, untested := metricsOf(p.UserObjects().OfKind(kindTemplate)...), p.alwaysPassingMetrics()
+	if len(all) == 0 && !p.HasInvalidAnalysis {
+		return p.untestable("the Rollout has no analysis; to test its steps, use the scenario rollout")
+	}
+	if len(all) == len(untested) && !p.HasInvalidAnalysis {
+		return p.untestable("Reckon cannot script results that pass and fail the conditions of %s; "+
+			"to test the Rollout's reaction, use the scenario rollout with the move \"analysis fails\"", listMetrics(untested))
+	}
+	if missing := p.missingProvider(p.Case); missing != "" {
+		return scenario.NewFieldError("case", "%s needs %s, and the analyses have none; use case=errors", p.Case, missing)
 	}
 	if err := cmp.Or(p.timeline().checkMetricTimers(), p.timeline().checkLimits()); err != nil {
-		return p.manifestError("%v", err)
+		return p.untestable("%v", err)
 	}
 	if lookback := p.timeline().longestLookback(); lookback > maxLookback {
-		return p.manifestError("a query reads %s of history, but the test can simulate only %s; test a copy with a shorter window or offset",
+		return p.untestable("a query reads %s of history, but the test can simulate only %s; test a copy with a shorter window or offset",
 			timescale.Format(lookback), timescale.Format(maxLookback))
 	}
 	return nil

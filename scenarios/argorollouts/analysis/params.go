@@ -12,7 +12,7 @@ import (
 // Params holds the parameters of the analysis scenario.
 type Params struct {
 	rolloutspec.Manifest
-	Case                     Case                    `json:"case" enum:"all,healthy,errors,slow,crashes,no-traffic,prometheus-down,rollback,smallest-error-rate" doc:"what the analyses have to judge"`
+	Case                     Case                    `json:"case" enum:"all,basic,healthy,errors,failed-measurements,slow,crashes,no-traffic,prometheus-down,rollback,smallest-error-rate" doc:"what the analyses have to judge"`
 	ErrorPercent             float64                 `json:"errorPercent" min:"0" max:"100" doc:"percentage of a bad version's requests that fail with status 500"`
 	Latency                  scenario.Duration       `json:"latency" min:"1ms" max:"1m" doc:"median response time of a healthy version"`
 	SlowLatency              scenario.Duration       `json:"slowLatency" min:"1ms" max:"1m" doc:"median response time of a slow version"`
@@ -36,6 +36,8 @@ type Params struct {
 	ReadsPodHealth bool `json:"readsPodHealth,omitempty" derived:"yes"`
 	// Inferred holds the metrics that Metrics does not declare.
 	Inferred Inferred `json:"inferred,omitzero" derived:"yes"`
+	// HasInvalidAnalysis is true if validation predicts that the controller rejects an analysis.
+	HasInvalidAnalysis bool `json:"hasInvalidAnalysis,omitempty" derived:"yes"`
 	// ChosenSpeedup is set when the run is planned, unless the user set Speedup or --real-time.
 	ChosenSpeedup int `json:"chosenSpeedup,omitempty" derived:"yes"`
 }

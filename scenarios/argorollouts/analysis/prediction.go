@@ -8,7 +8,6 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/suggest"
 )
 
 // IDs of the claims. Each reads the series of the same name, which is 0 until the claim is violated.
@@ -31,9 +30,13 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	if p.UserRollout != nil {
 		out.Workload = p.UserRollout.Name
 	}
-	if scripted := p.ScriptedMetrics(); len(scripted) > 0 {
+	if scripted := p.failableMetrics(); len(scripted) > 0 {
+		out.Notes = append(out.Notes, "the measurements of "+listMetrics(scripted)+" are scripted: the controller applies "+
+			"their conditions and limits, but whether the provider notices a bad version is not tested")
+	}
+	if untested := p.alwaysPassingMetrics(); len(untested) > 0 {
 		out.SkippedGuards = []judge.SkippedGuard{{ID: "other-providers", Title: "Metrics of other providers",
-			Reason: "only Prometheus is real, and these metrics were scripted to pass: " + suggest.List(scripted, maxNames)}}
+			Reason: "only Prometheus is real, and these metrics were scripted to pass: " + listMetrics(untested)}}
 	}
 	if k := p.SimulatedSecondsPerSecond(); k > 1 {
 		out.Notes = append(out.Notes,
@@ -53,7 +56,8 @@ func (p *Params) claims() (out []judge.Claim) {
 			"A metric is Failed, Inconclusive or Error exactly when its measurements exceed the corresponding limit.",
 			"analysis/analysis.go:658 (v1.8.2)")
 		add(claimFailureAborts, "Promotions after a failed analysis",
-			"An update is not promoted after one of its AnalysisRuns has ended as Failed or Error.",
+			"An update is not promoted after one of its AnalysisRuns has ended as Failed or Error, "+
+				"except that an Experiment that ends can ignore an analysis without requiredForCompletion.",
 			"rollout/analysis.go:321 and 374 (v1.8.2)")
 	}
 	if skipsAnalysis {

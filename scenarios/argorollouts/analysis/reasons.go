@@ -23,7 +23,7 @@ import (
 // A symptom is what is wrong with a bad version.
 type symptom struct {
 	name string
-	// selector matches the text of the selectors that can show the symptom. It is nil for symptomCrashes.
+	// selector matches the text of the selectors that can show the symptom. It is nil if no text shows that.
 	selector *regexp.Regexp
 }
 
@@ -32,6 +32,8 @@ var (
 	symptomAny     = symptom{"requests", regexp.MustCompile(``)}
 	symptomLatency = symptom{"latency", regexp.MustCompile(`^\w*(_bucket|_sum)\b|[{,]quantile=`)}
 	symptomCrashes = symptom{name: "crashes"}
+	// symptomScripted shows in every metric that is not of Prometheus.
+	symptomScripted = symptom{name: "scripted measurements"}
 )
 
 func (s symptom) showsIn(selector promql.Selector) bool {
@@ -43,6 +45,9 @@ func (s symptom) showsIn(selector promql.Selector) bool {
 
 // metricsFor returns the update's metrics whose query can show a symptom, or cannot be parsed.
 func (u *recordedUpdate) metricsFor(s symptom) []recordedMetric {
+	if s == symptomScripted {
+		return slices.Clone(u.scripted)
+	}
 	return lists.Filter(u.metrics, func(m recordedMetric) bool {
 		query, err := u.rules.Expand(m.spec.Provider.Prometheus.Query)
 		return err != nil || slices.ContainsFunc(query.Selectors, s.showsIn)
@@ -57,6 +62,8 @@ func (u *recordedUpdate) describeStop() string {
 	}
 	m, stopped := u.stoppedBy()
 	switch last := m.lastMeasurement(); {
+	case u.runError() != "":
+		return text + ": " + u.runError()
 	case !stopped && u.message == "":
 		return text
 	case !stopped:
@@ -64,6 +71,8 @@ func (u *recordedUpdate) describeStop() string {
 	case m.Phase == v1alpha1.AnalysisPhaseError:
 		return fmt.Sprintf("%s: metric %s had %s in a row, %s",
 			text, m.Name, plural.Count(int(m.ConsecutiveError), "error"), u.errorCause(m))
+	case m.isScripted():
+		return fmt.Sprintf("%s: metric %s is %s after %s", text, m.Name, m.Phase, plural.Count(int(m.Count), "measurement"))
 	case !hasData(last):
 		return fmt.Sprintf("%s: metric %s is %s without data (%s)", text, m.Name, m.Phase, last.Value)
 	default:
@@ -74,6 +83,9 @@ func (u *recordedUpdate) describeStop() string {
 // errorCause explains the last error of a metric.
 func (u *recordedUpdate) errorCause(m recordedMetric) string {
 	message, _, _ := strings.Cut(m.lastMeasurement().Message, "\n")
+	if m.isScripted() {
+		return "the last with the message: " + message
+	}
 	if queries := u.queriesOf(m); len(queries) > 0 {
 		switch last := queries[len(queries)-1]; {
 		case last.HTTPStatusCode == 0:
@@ -94,6 +106,8 @@ func (u *recordedUpdate) whyPromoted(s symptom, errorPercent float64) string {
 	switch {
 	case len(u.runs) == 0:
 		return "no analysis ran"
+	case len(relevant) == 0 && s == symptomScripted:
+		return "the update ends before their analysis starts"
 	case len(relevant) == 0 && len(u.metricsFor(symptomCrashes)) > 0:
 		return "the analysis does not look at " + s.name + "; it reads the health of the pods, which stay up and ready (case=crashes tests that)"
 	case len(relevant) == 0:
@@ -118,6 +132,8 @@ func (u *recordedUpdate) whyPromoted(s symptom, errorPercent float64) string {
 	case m.Count == 0:
 		return fmt.Sprintf("the update ends after %s of metric %s, before consecutiveErrorLimit is exceeded",
 			plural.Count(int(m.Error), "error"), m.Name)
+	case m.isScripted():
+		return m.whyScriptedPassed()
 	case m.cannotFail():
 		return fmt.Sprintf("the condition of metric %s cannot fail for any value from 0 upwards", m.Name)
 	case !slices.ContainsFunc(m.Measurements, hasData):
@@ -127,6 +143,22 @@ func (u *recordedUpdate) whyPromoted(s symptom, errorPercent float64) string {
 		return fmt.Sprintf("%s (metric %s measured %s)", causes, m.Name, formatMeasured(last.Value))
 	}
 	return fmt.Sprintf("metric %s measured %s, which its condition accepts", m.Name, formatMeasured(last.Value))
+}
+
+// whyScriptedPassed explains why a scripted metric has no failed measurement although each should fail.
+func (m recordedMetric) whyScriptedPassed() string {
+	switch {
+	case m.Inconclusive > 0:
+		return fmt.Sprintf("%d of %s of metric %s were inconclusive, and inconclusiveLimit allows %d",
+			m.Inconclusive, plural.Count(int(m.Count), "measurement"), m.Name, limitOf(m.spec.InconclusiveLimit))
+	case m.Failed > 0:
+		return fmt.Sprintf("metric %s has no failureLimit that stops it", m.Name)
+	case m.spec.Provider.Job != nil:
+		return fmt.Sprintf("the update ends before the Job of metric %s does", m.Name)
+	case !m.hasConditions():
+		return fmt.Sprintf("metric %s has no condition, so every value passes", m.Name)
+	}
+	return fmt.Sprintf("the condition of metric %s cannot fail for any value from 0 upwards", m.Name)
 }
 
 // dilutionOf returns what a metric's last query counted besides the new version's requests, or "".

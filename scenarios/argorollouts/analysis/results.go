@@ -13,7 +13,6 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/suggest"
 )
 
 // A caseResult is the recorded outcome of one case.
@@ -24,6 +23,15 @@ type caseResult struct {
 	sentence string
 	// caveat explains why the sentence may not hold in production, or is "".
 	caveat string
+}
+
+// isDecided reports whether the controller has ended each update of the case for a known reason, so
+// that another run would have the same caveat.
+func (r caseResult) isDecided() bool {
+	return len(r.updates) > 0 && !slices.ContainsFunc(r.updates, func(u *recordedUpdate) bool {
+		_, stopped := u.stoppedBy()
+		return u.ending != promoted && !stopped
+	})
 }
 
 // resultOf returns the result of a case.
@@ -40,6 +48,9 @@ func (p *Params) resultOf(set *series.Set, c Case) caseResult {
 
 // describe returns what happened to the update of a case, and why.
 func (p *Params) describe(c Case, u *recordedUpdate) string {
+	if u.ending == rejected {
+		return "no version can be deployed, because " + u.message
+	}
 	noun := "canary"
 	if p.rollout().Spec.Strategy.BlueGreen != nil {
 		noun = "version"
@@ -52,7 +63,14 @@ func (p *Params) describe(c Case, u *recordedUpdate) string {
 		CaseNoTraffic:      "without traffic, a " + noun,
 		CasePrometheusDown: "while Prometheus is down, a " + noun,
 		CaseRollback:       fmt.Sprintf("a rollback to a version with %g %% errors", p.ErrorPercent),
-	}[c] + " is " + string(u.ending)
+	}[c]
+	outcome := p.scriptedOutcomeOf(c)
+	if outcome == providersDown {
+		text = "while the metrics' providers are down, a " + noun
+	} else if outcome == measurementsFail && c != CaseRollback {
+		text = "a " + noun + " that fails every scripted measurement"
+	}
+	text += " is " + string(u.ending)
 	switch {
 	case u.ending != promoted && c.hasVisibleFault() && !u.isCaught() && u.ending != undecided:
 		return text + ", but not for that reason," + u.describeStop()
@@ -60,6 +78,8 @@ func (p *Params) describe(c Case, u *recordedUpdate) string {
 		return text + u.describeStop()
 	case c == CaseHealthy:
 		return text + " after " + formatSimulated(u.length)
+	case outcome == providersDown, c == CaseFailedMeasurements:
+		return text + ": " + u.whyPromoted(symptomScripted, 0)
 	case c == CaseCrashes: // in production, the unready pods may still stall the update
 		return strings.TrimSuffix(text, string(promoted)) + "not stopped by the analysis: " + u.whyPromoted(symptomCrashes, 0)
 	case c == CaseSlow:
@@ -69,7 +89,7 @@ func (p *Params) describe(c Case, u *recordedUpdate) string {
 	case c == CaseNoTraffic, c == CasePrometheusDown:
 		return text + " untested: " + u.whyPromoted(symptomAny, 0)
 	}
-	return text + ": " + u.whyPromoted(symptomErrors, p.ErrorPercent)
+	return text + ": " + p.whyPromotedWithErrors(u)
 }
 
 // inconclusiveReason returns why an update does not show what would happen in production, or "".
@@ -78,7 +98,9 @@ func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) 
 		return c != CasePrometheusDown && slices.ContainsFunc(u.queries, func(q series.Query) bool { return q.Text == s.Query })
 	})
 	_, stopped := u.stoppedBy()
-	switch scripted := p.ScriptedMetrics(); {
+	switch {
+	case u.ending == rejected, u.runError() != "", u.ending == aborted && !stopped && p.HasInvalidAnalysis:
+		return "" // no series and no timing can change this
 	case len(unknown) > 0:
 		return describeUnknownSeries(unknown)
 	case c != CasePrometheusDown && p.ambiguityOf(u) != "":
@@ -87,10 +109,29 @@ func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) 
 		return "the update was " + string(u.ending) + ", and no metric decided that"
 	case u.ending != promoted && c != CaseSmallestErrorRate && p.isStoppedLate(u.highestStep):
 		return "the update was " + string(u.ending) + " only " + afterLastWait + ", which shortened time prolongs; use --real-time"
-	case u.ending == promoted && len(scripted) > 0 && len(u.runs) > 0 && c.hasVisibleFault():
-		return "metrics of other providers were not run and might have stopped it: " + suggest.List(scripted, maxNames)
+	case u.ending == promoted && len(u.runs) > 0 && c.hasVisibleFault():
+		return cmp.Or(p.untestedProviders(c, u), p.standInCaveat(c, u))
 	}
 	return p.standInCaveat(c, u)
+}
+
+// untestedProviders returns why a metric of another provider might stop a version that the run has promoted, or "".
+func (p *Params) untestedProviders(c Case, u *recordedUpdate) string {
+	passed := p.alwaysPassingMetrics()
+	if p.scriptedOutcomeOf(c) == measurementsPass {
+		passed = append(passed, p.failableMetrics()...)
+	}
+	if len(passed) > 0 {
+		return "metrics of other providers were not run and might have stopped it: " + listMetrics(passed)
+	}
+	for _, m := range u.scripted {
+		count := limitOf(m.spec.EffectiveCount())
+		if m.spec.Provider.Job != nil && m.isTerminated && !m.DryRun && p.SimulatedSecondsPerSecond() > 1 &&
+			(count == 0 || count > limitOf(m.spec.FailureLimit)) {
+			return fmt.Sprintf("the update ended before enough Jobs of metric %s had failed, and shortened time prolongs each; use --real-time", m.Name)
+		}
+	}
+	return ""
 }
 
 // describeUnknownSeries names each metric once for each reason. Both halves of a ratio usually have
@@ -179,7 +220,7 @@ func FailsWithoutDataOnPurpose(e *metriceval.Evaluator, m v1alpha1.Metric) bool 
 // the first case that exceeds a limit, or else the first that is inconclusive, or else the errors.
 func (p *Params) summarize(set *series.Set, results []judge.GuardResult) judge.Summary {
 	lead := p.Case
-	if lead == CaseAll {
+	if lead == CaseAll || lead == CaseBasic {
 		lead = CaseErrors
 	}
 	isInconclusive := false

@@ -99,7 +99,7 @@ func (p *Params) setUpNotes() (out []string) {
 // expectedDuration assumes that a bad version is stopped halfway through its update.
 func (p *Params) expectedDuration() time.Duration {
 	const overhead, searchUpdates = 6 * time.Second, 3
-	update := p.timeline().updateLength() / time.Duration(p.SimulatedSecondsPerSecond())
+	update := p.realUpdateLength()
 	total := overhead
 	for _, c := range p.Cases() {
 		switch c {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strconv"
@@ -24,10 +23,11 @@ import (
 // A script makes one update after another on the same Rollout.
 type script struct {
 	*Params
-	driver   *driver.Driver
-	objects  *userobjects.Set
-	workload recording.Workload
-	exporter *requestmetrics.Exporter
+	driver    *driver.Driver
+	objects   *userobjects.Set
+	workload  recording.Workload
+	exporter  *requestmetrics.Exporter
+	providers providerServer
 	// losesRequests is true while a destination with traffic has no ready pod. Only flows uses it.
 	losesRequests bool
 	// stable is the stable version, and versions the number of versions that have been deployed.
@@ -54,11 +54,21 @@ func (p *Params) run(ctx context.Context, st *driver.Driver) (err error) {
 	}
 	defer func() { err = errors.Join(err, s.exporter.Close()) }()
 	// Metrics of other providers query this server, which stays up while Prometheus is down.
-	alwaysPasses := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("{}")) }))
-	defer alwaysPasses.Close()
+	server := httptest.NewServer(&s.providers)
+	defer server.Close()
 
-	if err := s.mustStep(ctx, StepSetUp, func(ctx context.Context) error { return s.setUp(ctx, alwaysPasses.URL) }); err != nil {
+	var refusal rejection
+	err = s.mustStep(ctx, StepSetUp, func(ctx context.Context) error {
+		if err := s.setUp(ctx, server.URL); !errors.As(err, &refusal) {
+			return err
+		}
+		return nil
+	})
+	if err != nil {
 		return err
+	}
+	if refusal != "" {
+		return s.recordRejection(ctx, refusal)
 	}
 	for _, c := range p.Cases() {
 		if err := s.runCase(ctx, c); err != nil {
@@ -82,21 +92,14 @@ func (s *script) mustStep(ctx context.Context, name string, do func(context.Cont
 	})
 }
 
-func (s *script) setUp(ctx context.Context, alwaysPassesURL string) error {
-	const reason = "" // the prediction has listed these substitutions
-	for _, m := range metricsOf(s.objects.OfKind(kindTemplate)...) {
-		if m.isScripted() {
-			s.objects.Replace(m.template, m.path+".provider.web", map[string]any{"url": alwaysPassesURL}, reason)
-		} else {
-			s.objects.Replace(m.template, m.path+".provider.prometheus.address", s.exporter.URL(), reason)
-		}
-	}
+func (s *script) setUp(ctx context.Context, scriptedURL string) error {
+	s.connectProviders(scriptedURL)
 	if !s.hasRealPods() {
 		s.driver.Readiness.AlwaysReady(func(*corev1.Pod) bool { return true })
 	}
 	s.stable = s.nextVersion()
 	if err := s.objects.Create(ctx, s.driver); err != nil {
-		return err
+		return asRejection(err)
 	}
 	if err := s.awaitHealthy(ctx); err != nil {
 		return err
@@ -160,7 +163,7 @@ func (s *script) runCase(ctx context.Context, c Case) error {
 		return s.search(ctx)
 	}
 	errorPercent := s.ErrorPercent
-	if c == CaseHealthy || c == CaseSlow || c == CaseCrashes {
+	if c == CaseHealthy || c == CaseSlow || c == CaseCrashes || c == CaseFailedMeasurements {
 		errorPercent = 0
 	}
 	return s.runUpdate(ctx, c.Step(), c, errorPercent)
@@ -215,6 +218,8 @@ func (s *script) runUpdate(ctx context.Context, step string, c Case, errorPercen
 	s.exporter.SetLoad(load)
 	s.exporter.SetDown(c == CasePrometheusDown)
 	defer s.exporter.SetDown(false)
+	s.providers.outcome.Store(int32(s.scriptedOutcomeOf(c)))
+	defer s.providers.outcome.Store(int32(measurementsPass))
 	return s.driver.RunStep(ctx, step, func(ctx context.Context) error {
 		promoted, highestStep, err := s.update(ctx, version)
 		if promoted {

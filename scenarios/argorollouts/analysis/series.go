@@ -58,7 +58,7 @@ func (p *Params) computeSeries(set *series.Set) []*series.Series {
 	}
 	for _, u := range p.updates(set) {
 		add(claimMetricPhases, u.decision, series.Text(u.wrongPhase()))
-		add(claimFailureAborts, u.decision, series.Text(u.ignoredFailure()))
+		add(claimFailureAborts, u.decision, series.Text(p.ignoredFailure(u)))
 		for _, q := range u.queries {
 			i := slices.IndexFunc(u.metrics, func(m recordedMetric) bool { return m.spec.Provider.Prometheus.Query == q.Text })
 			if i < 0 || len(q.Values) == 0 {
@@ -90,7 +90,7 @@ func (p *Params) computeSeries(set *series.Set) []*series.Series {
 
 // wrongPhase describes the first metric whose phase does not follow from its counts, or returns "".
 func (u *recordedUpdate) wrongPhase() string {
-	for _, m := range u.metrics {
+	for _, m := range slices.Concat(u.metrics, u.scripted) {
 		var want v1alpha1.AnalysisPhase
 		switch limit := limitOf(m.spec.FailureLimit); {
 		case m.ConsecutiveError > defaults.GetConsecutiveErrorLimitOrDefault(&m.spec):
@@ -111,9 +111,9 @@ func (u *recordedUpdate) wrongPhase() string {
 }
 
 // ignoredFailure describes an AnalysisRun that should have prevented the promotion, or returns "".
-func (u *recordedUpdate) ignoredFailure() string {
+func (p *Params) ignoredFailure(u *recordedUpdate) string {
 	for _, run := range u.runs {
-		if phase := run.Status.Phase; u.ending == promoted && !run.Spec.Terminate &&
+		if phase := run.Status.Phase; u.ending == promoted && !run.Spec.Terminate && p.optionalAnalysisOf(run) == "" &&
 			(phase == v1alpha1.AnalysisPhaseFailed || phase == v1alpha1.AnalysisPhaseError) {
 			return fmt.Sprintf("a promotion after AnalysisRun %s was %s", run.Name, phase)
 		}

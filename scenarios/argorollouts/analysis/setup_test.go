@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -29,7 +30,7 @@ func planFile(t *testing.T, name string, oldNew ...string) (*Params, error) {
 	if err := rolloutspec.Load(p, func(string) (string, bool) { return "", false }); err != nil {
 		return nil, err
 	}
-	if err := p.check(nil); err != nil {
+	if err := cmp.Or(p.load(nil), p.check(nil)); err != nil {
 		return nil, err
 	}
 	return p.shortenTimes(scenario.ShorteningInput{}), nil
@@ -84,15 +85,11 @@ func TestManifestsThatCannotBeRunAreRefused(t *testing.T) {
 	}{
 		{"AnalysisTemplate other was not found", []string{"templateName: health", "templateName: other"}},
 		{"a query reads 720h of history", []string{"[1m]", "[30d]"}},
-		{"no analysis with a Prometheus metric", []string{"prometheus:", "wavefront:"}},
-		{`is "30"; expected a duration`, []string{"interval: 30s", "interval: 30"}},
+		{"cannot script results", []string{"prometheus:", "wavefront:", "successCondition: ", "successCondition: unknown(result) && "}},
+		{`is "${INTERVAL}"; expected a duration`, []string{"interval: 30s", "interval: ${INTERVAL}"}},
 		{`is "-30s"; expected a duration`, []string{"interval: 30s", "interval: -30s"}},
-		{`invalid interval string: time: unknown unit "d"`, []string{"interval: 30s", "interval: 1d"}},
-		{"it has an interval but no count", []string{"count:", "#"}},
-		{"interval must be specified when count > 1", []string{"interval:", "#"}},
 		{"successCondition of metric", []string{"successCondition: ", `successCondition: len(repeat(repeat("a", 900000), 900000)) > 0 && `}},
 		{"limit of 64 MiB of stack", []string{"sum(rate(", strings.Repeat("(", 500_000) + "sum(rate("}},
-		{"failed to resolve {{args.typo}}", []string{"[1m]", "[{{args.typo}}]"}},
 	} {
 		if _, err := planFile(t, "correct", c.edits...); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v, expected %q", err, c.want)
@@ -128,7 +125,7 @@ func TestOnlyTheArgumentsOfQueriesAreStored(t *testing.T) {
 			t.Errorf("%s is %v, expected %s", arg, got, want)
 		}
 	}
-	if got := p.ScriptedMetrics(); len(got) != 1 || !strings.HasSuffix(got[0], "/smoke-test") {
+	if got := p.failableMetrics(); len(got) != 1 || !strings.HasSuffix(got[0].String(), "/smoke-test") {
 		t.Errorf("scripted metrics: %v", got)
 	}
 }

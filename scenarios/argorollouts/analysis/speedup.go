@@ -9,6 +9,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/timescale"
@@ -29,8 +30,13 @@ type timer struct {
 
 func (t timer) String() string { return t.field + " of " + userobjects.Title(t.object) }
 
-// timers returns the timers that the manifests set.
+// timers returns the timers that the manifests set. It omits a metric's invalid duration, which
+// shortening would replace with a valid one.
 func (t timeline) timers() (out []timer) {
+	isInvalid := func(text string) bool {
+		_, err := time.ParseDuration(text)
+		return err != nil
+	}
 	add := func(o *unstructured.Unstructured, fields ...string) {
 		for _, field := range fields {
 			if userobjects.Get(o, field) != nil {
@@ -43,18 +49,25 @@ func (t timeline) timers() (out []timer) {
 		add(t.Workload(), step+".pause.duration", step+".experiment.duration")
 	}
 	for _, m := range metricsOf(t.OfKind(kindTemplate)...) {
-		add(m.template, m.path+".interval", m.path+".initialDelay")
+		for _, field := range []string{m.path + ".interval", m.path + ".initialDelay"} {
+			if !slices.ContainsFunc(t.values(m.template, field), isInvalid) {
+				add(m.template, field)
+			}
+		}
 	}
 	return out
 }
 
-// checkMetricTimers returns an error for an interval or initialDelay that is not a duration with a
-// unit. Shortening would replace it with a valid one, and so hide that the template does not work.
+// checkMetricTimers returns an error if the schedule of a metric is negative, or is known only once a
+// pipeline has replaced a placeholder.
 func (t timeline) checkMetricTimers() error {
-	for _, timer := range t.timers() {
-		for _, text := range t.values(timer.object, timer.field) {
-			if d, err := time.ParseDuration(text); timer.object != t.Workload() && (err != nil || d < 0) {
-				return fmt.Errorf("%s is %q; expected a duration such as 30s, 5m or 1h", timer, text)
+	for _, m := range metricsOf(t.OfKind(kindTemplate)...) {
+		for _, field := range []string{"interval", "initialDelay", "count", "failureLimit", "inconclusiveLimit", "consecutiveErrorLimit"} {
+			at := timer{m.template, m.path + "." + field}
+			for _, text := range t.values(at.object, at.field) {
+				if d, _ := time.ParseDuration(text); d < 0 || manifest.HasPlaceholder(text) {
+					return fmt.Errorf("%s is %q; expected a duration such as 30s, or a number for a count or limit", at, text)
+				}
 			}
 		}
 	}
@@ -142,7 +155,7 @@ func (p *Params) ShorteningNote() string {
 		return ""
 	}
 	t := p.timeline()
-	shortened := t.updateLength() / time.Duration(p.ChosenSpeedup)
+	shortened := p.realUpdateLength()
 	if shortened <= maxUpdateTime {
 		return ""
 	}
@@ -154,7 +167,7 @@ func (p *Params) ShorteningNote() string {
 	})
 	note := fmt.Sprintf("each update takes up to %s, because the speedup must divide every pause, interval and delay (%s)",
 		timescale.Format(shortened.Round(time.Second)), strings.Join(lists.Unique(durations), ", "))
-	if p.Case == CaseAll {
+	if p.Case == CaseAll || p.Case == CaseBasic {
 		note += "; --set case=errors runs only one update"
 	}
 	return note

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,7 +89,7 @@ func (s *script) poll(ctx context.Context, version, what string, done func(*v1al
 			progress, progressAt = now, s.driver.Clock.Now()
 		}
 		if strings.HasPrefix(ro.Status.Message, string(v1alpha1.InvalidSpec)) {
-			return fmt.Errorf("the controller rejects the Rollout: %s", ro.Status.Message)
+			return s.invalidSpecError(ro.Status.Message)
 		}
 		if s.driver.Clock.Since(progressAt) > limit {
 			return fmt.Errorf("waiting for %s (the Rollout is %s: %s): %w within %s", what, ro.Status.Phase, ro.Status.Message,
@@ -145,16 +146,13 @@ func (s *script) update(ctx context.Context, version string) (promoted bool, hig
 		return false, 0, err
 	}
 	retries := errorRetrier{script: s, errorSeenAt: map[failedMeasurement]time.Time{}, patched: map[types.UID]string{}}
-	approvals := approver{script: s, step: -1}
+	approvals, pauses := approver{script: s, step: -1}, pauseSkipper{script: s, step: -1}
 	err = s.poll(ctx, version, "the end of the update", func(ro *v1alpha1.Rollout) (bool, error) {
 		promoted, highestStep = ro.Status.StableRS == ro.Status.CurrentPodHash, max(highestStep, ptr.Deref(ro.Status.CurrentStepIndex, 0))
 		if endingOf(&ro.Status) != undecided {
 			return true, nil
 		}
-		if err := retries.retryDue(ctx); err != nil {
-			return false, err
-		}
-		return false, approvals.approveIfDue(ctx, ro)
+		return false, errors.Join(retries.retryDue(ctx), s.endJobs(ctx), pauses.skipIfDue(ctx, ro), approvals.approveIfDue(ctx, ro))
 	})
 	return promoted, highestStep, err
 }

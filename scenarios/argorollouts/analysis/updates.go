@@ -23,6 +23,8 @@ const (
 	promoted  ending = "promoted"
 	aborted   ending = "aborted"
 	paused    ending = "paused"
+	// rejected means that the cluster has refused an analysis, so that the update could not start.
+	rejected ending = "rejected"
 )
 
 // A recordedUpdate is what the recording shows of the update in one script step.
@@ -38,8 +40,9 @@ type recordedUpdate struct {
 	// start and length are in simulated time.
 	start, length time.Duration
 	runs          []*v1alpha1.AnalysisRun
-	metrics       []recordedMetric
-	queries       []series.Query
+	// metrics holds those of Prometheus, and scripted the others.
+	metrics, scripted []recordedMetric
+	queries           []series.Query
 	// rules holds the recording rules that the queries can read.
 	rules requestmetrics.Rules
 }
@@ -49,6 +52,14 @@ type recordedMetric struct {
 	// spec has the arguments substituted.
 	spec v1alpha1.Metric
 	v1alpha1.MetricResult
+	// isTerminated is true if the controller has ended the AnalysisRun because the update moved on.
+	isTerminated bool
+}
+
+func (m recordedMetric) isScripted() bool { return m.spec.Provider.Prometheus == nil }
+
+func (m recordedMetric) hasConditions() bool {
+	return m.spec.SuccessCondition+m.spec.FailureCondition != ""
 }
 
 // replicaSetVersion holds the pod template hash and the version of a ReplicaSet.
@@ -77,6 +88,10 @@ func (p *Params) readUpdate(set *series.Set, stepName string) *recordedUpdate {
 		return nil
 	}
 	u := &recordedUpdate{ending: undecided, rules: p.Rules, decision: series.Point{Time: step.End}}
+	if set.Step(stepRejected) != nil {
+		u.ending, u.message = rejected, step.Error
+		return u
+	}
 	var oldHash, newHash string
 	versions, earlierRuns := map[string]string{}, map[string]bool{}
 	for _, change := range set.ChangesOf(objectChanges) {
@@ -113,7 +128,9 @@ func (p *Params) readUpdate(set *series.Set, stepName string) *recordedUpdate {
 	u.length = end - u.start
 	u.queries = lists.Filter(set.Queries, func(q series.Query) bool { return step.Begin <= q.At && q.At <= step.End })
 	for _, run := range u.runs {
-		u.metrics = append(u.metrics, recordedMetrics(run)...)
+		all := recordedMetrics(run)
+		u.scripted = append(u.scripted, lists.Filter(all, recordedMetric.isScripted)...)
+		u.metrics = append(u.metrics, slices.DeleteFunc(all, recordedMetric.isScripted)...)
 	}
 	return u
 }
@@ -130,7 +147,7 @@ func endingOf(status *v1alpha1.RolloutStatus) ending {
 	return undecided
 }
 
-// recordedMetrics returns the Prometheus metrics of an AnalysisRun. The others are scripted.
+// recordedMetrics returns the metrics of an AnalysisRun.
 func recordedMetrics(run *v1alpha1.AnalysisRun) (out []recordedMetric) {
 	args := lists.Map(run.Spec.Args, func(arg v1alpha1.Argument) v1alpha1.Argument {
 		if arg.Value == nil { // a Secret
@@ -142,13 +159,11 @@ func recordedMetrics(run *v1alpha1.AnalysisRun) (out []recordedMetric) {
 		if resolved, err := analysisutil.ResolveMetricArgs(spec, args); err == nil {
 			spec = *resolved
 		}
-		m := recordedMetric{spec: spec, MetricResult: v1alpha1.MetricResult{Name: spec.Name}}
+		m := recordedMetric{spec: spec, MetricResult: v1alpha1.MetricResult{Name: spec.Name}, isTerminated: run.Spec.Terminate}
 		if result := analysisutil.GetResult(run, spec.Name); result != nil {
 			m.MetricResult = *result
 		}
-		if spec.Provider.Prometheus != nil {
-			out = append(out, m)
-		}
+		out = append(out, m)
 	}
 	return out
 }
@@ -156,13 +171,26 @@ func recordedMetrics(run *v1alpha1.AnalysisRun) (out []recordedMetric) {
 // stoppedBy returns the metric that stopped the update. One that failed on a value takes
 // precedence over one that had errors or no data.
 func (u *recordedUpdate) stoppedBy() (recordedMetric, bool) {
-	stopping := lists.Filter(u.metrics, func(m recordedMetric) bool {
+	stopping := lists.Filter(slices.Concat(u.metrics, u.scripted), func(m recordedMetric) bool {
 		return !m.DryRun && m.Phase.Completed() && m.Phase != v1alpha1.AnalysisPhaseSuccessful
 	})
 	if len(stopping) == 0 || u.ending == promoted {
 		return recordedMetric{}, false
 	}
 	return stopping[max(0, slices.IndexFunc(stopping, recordedMetric.failedOnData))], true
+}
+
+// runError returns the message of an AnalysisRun that the controller could not even measure, or "".
+func (u *recordedUpdate) runError() string {
+	if _, stopped := u.stoppedBy(); stopped || u.ending != aborted {
+		return ""
+	}
+	for _, run := range u.runs {
+		if run.Status.Phase == v1alpha1.AnalysisPhaseError {
+			return run.Status.Message
+		}
+	}
+	return ""
 }
 
 // isCaught reports whether the analysis stopped the update because of what it measured.
@@ -172,7 +200,14 @@ func (u *recordedUpdate) isCaught() bool {
 }
 
 // failedOnData reports whether the metric was Failed or Inconclusive on a measurement that had a value.
+// The data of a Job is its outcome, and that of a web metric without conditions is the HTTP status.
 func (m recordedMetric) failedOnData() bool {
+	if m.spec.Provider.Job != nil {
+		return m.Phase == v1alpha1.AnalysisPhaseFailed
+	}
+	if m.isScripted() && !m.hasConditions() {
+		return m.Phase == v1alpha1.AnalysisPhaseError
+	}
 	return m.Phase != v1alpha1.AnalysisPhaseError && slices.ContainsFunc(m.Measurements, func(one v1alpha1.Measurement) bool {
 		return one.Phase != v1alpha1.AnalysisPhaseSuccessful && hasData(one)
 	})
@@ -192,5 +227,5 @@ func (m recordedMetric) lastMeasurement() (last v1alpha1.Measurement) {
 
 // queriesOf returns the queries that a metric made during the update.
 func (u *recordedUpdate) queriesOf(m recordedMetric) []series.Query {
-	return lists.Filter(u.queries, func(q series.Query) bool { return q.Text == m.spec.Provider.Prometheus.Query })
+	return lists.Filter(u.queries, func(q series.Query) bool { return !m.isScripted() && q.Text == m.spec.Provider.Prometheus.Query })
 }

@@ -229,9 +229,6 @@ func LoadFromCluster(params any, f *manifest.Set) error {
 
 func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(param string) (dir string, ok bool)) error {
 	problems := rolloutvalidation.Validate(f, ro)
-	if _, ok := params.(AnalysisMeasurer); ok { // other scenarios replace the metrics
-		problems.Rejections = append(problems.Rejections, rolloutvalidation.ValidateAnalyses(f, ro)...)
-	}
 	rejections := rolloutvalidation.Certain(problems.Rejections)
 	if i := slices.IndexFunc(rejections, func(p rolloutvalidation.Problem) bool { return p.FixedIn == "" }); i >= 0 {
 		return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout: %s", ro.QualifiedName(), ro.Location(),

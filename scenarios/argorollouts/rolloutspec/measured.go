@@ -2,7 +2,9 @@ package rolloutspec
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -24,18 +26,25 @@ func collectFor(params any, f *manifest.Set, ro manifest.Object) *userobjects.Se
 // ArgReference matches a reference to an analysis argument, and captures its name.
 var ArgReference = regexp.MustCompile(`\{\{\s*args\.([^\s{}]+)\s*\}\}`)
 
-// CollectMeasuredObjects is like CollectObjects, but keeps the queries and conditions of Prometheus
-// metrics, and the literal arguments that they use. Every other metric gets a web provider and a
-// condition that always holds. The caller must set the addresses of both providers.
+// ScriptedAddress starts the URL of a web provider that stands in for another provider, whose name
+// follows. The caller of CollectMeasuredObjects replaces it.
+const ScriptedAddress = "RUN-SCRIPTED/"
+
+// ScriptedJobLabel marks the pods of the Jobs that stand in for the user's. No scheduler assigns them
+// to a node, so the script decides how they end.
+const ScriptedJobLabel = "reckon.dev/scripted-job"
+
+// CollectMeasuredObjects is like CollectObjects, but keeps the queries of Prometheus metrics, the
+// conditions of all metrics, and the literal arguments that these use. A Job gets a pod that never
+// starts, and every other provider becomes a web provider. The caller must set the addresses.
 func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object, plugins ...Plugin) *userobjects.Set {
 	var used []string
 	for _, o := range f.ObjectsDeployedWith(ro) {
 		for _, metric := range manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "metrics") {
-			if p := manifest.MapAt(metric, "provider", "prometheus"); p != nil {
-				text := fmt.Sprint(metric["successCondition"], metric["failureCondition"], p["query"], p["rangeQuery"])
-				for _, match := range ArgReference.FindAllStringSubmatch(text, -1) {
-					used = append(used, match[1])
-				}
+			p := manifest.MapAt(metric, "provider", "prometheus")
+			text := fmt.Sprint(metric["successCondition"], metric["failureCondition"], p["query"], p["rangeQuery"])
+			for _, match := range ArgReference.FindAllStringSubmatch(text, -1) {
+				used = append(used, match[1])
 			}
 		}
 	}
@@ -45,18 +54,65 @@ func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object, plugins ...Plug
 // redirectProviders removes every address and credential from the metrics of an AnalysisTemplate.
 func redirectProviders(s *userobjects.Set, template *unstructured.Unstructured) {
 	for _, metric := range userobjects.Items(template, "spec.metrics") {
-		written, _ := userobjects.Get(template, metric+".provider").(fields)
-		if written["prometheus"] == nil || len(written) > 1 {
-			const reason = "only Prometheus metrics are measured; this one always passes"
-			s.Redact(template, metric+".provider", scriptedProvider, reason)
-			s.Replace(template, metric+".successCondition", "true", reason)
-			s.Replace(template, metric+".failureCondition", nil, reason)
-			continue
-		}
-		at := metric + ".provider.prometheus."
-		s.Redact(template, at+"address", "RUN-PROMETHEUS", "the queries go to the run's own Prometheus")
-		for _, field := range []string{"authentication", "headers"} {
-			s.Redact(template, at+field, nil, "the run's Prometheus needs no credentials")
+		at := metric + ".provider"
+		written, _ := userobjects.Get(template, at).(fields)
+		headers := undeclaredArgs(s, written)
+		switch {
+		case len(written) != 1:
+			PassAlways(s, template, metric, "the metric does not have exactly one provider; it always passes")
+		case written["prometheus"] != nil:
+			s.Redact(template, at+".prometheus.address", "RUN-PROMETHEUS", "the queries go to the run's own Prometheus")
+			const reason = "the run's Prometheus needs no credentials"
+			s.Redact(template, at+".prometheus.authentication", nil, reason)
+			s.Redact(template, at+".prometheus.headers", headers, reason)
+		case written["job"] != nil:
+			s.Redact(template, at, scriptedJob(written, headers), "the Job's pod is simulated, and ends at once without a retry")
+		default:
+			web := fields{"url": ScriptedAddress + slices.Collect(maps.Keys(written))[0]}
+			if headers != nil {
+				web["headers"] = headers
+			}
+			s.Redact(template, at, fields{"web": web}, "the script answers each measurement in place of the provider")
 		}
 	}
+}
+
+// PassAlways replaces the provider and the conditions of a metric. The caller must set the web
+// provider's address.
+func PassAlways(s *userobjects.Set, template *unstructured.Unstructured, metric, reason string) {
+	s.Redact(template, metric+".provider", scriptedProvider, reason)
+	s.Replace(template, metric+".successCondition", "true", reason)
+	s.Replace(template, metric+".failureCondition", nil, reason)
+}
+
+// undeclaredArgs returns a list of HTTP headers with a provider's references to arguments that no
+// template declares, or nil. The controller fails on these, so they must outlast the redaction.
+func undeclaredArgs(s *userobjects.Set, provider fields) any {
+	declared := map[any]bool{}
+	for _, template := range s.OfKind("AnalysisTemplate") {
+		for _, arg := range userobjects.Items(template, "spec.args") {
+			declared[userobjects.Get(template, arg+".name")] = true
+		}
+	}
+	for _, match := range ArgReference.FindAllStringSubmatch(fmt.Sprint(provider), -1) {
+		if !declared[match[1]] {
+			return []fields{{"key": "Undeclared-Argument", "value": match[0]}}
+		}
+	}
+	return nil
+}
+
+// scriptedJob returns a Job provider that keeps only the restartPolicy, without which the API server
+// rejects a Job, and the result of undeclaredArgs.
+func scriptedJob(provider fields, headers any) fields {
+	container := fields{"name": "job", "image": "reckon.dev/never-pulled"}
+	if headers != nil {
+		container["args"] = []string{fmt.Sprint(headers)}
+	}
+	pod := fields{"schedulerName": "reckon-script", "containers": []fields{container}}
+	if policy := manifest.MapAt(provider, "job", "spec", "template", "spec")["restartPolicy"]; policy != nil {
+		pod["restartPolicy"] = policy
+	}
+	return fields{"job": fields{"spec": fields{"backoffLimit": 0,
+		"template": fields{"metadata": fields{"labels": fields{ScriptedJobLabel: "true"}}, "spec": pod}}}}
 }

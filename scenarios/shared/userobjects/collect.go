@@ -2,13 +2,16 @@ package userobjects
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
 // Placeholders for values that are known only when a run starts.
@@ -77,6 +80,7 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 		}
 		s.Replace(o, "apiVersion", served, reason)
 	}
+	s.replaceUnrenderedLabels(o)
 	switch o.GetKind() {
 	case KindScaledObject:
 		s.leaveOutScaledObject(o)
@@ -103,6 +107,19 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 			if parts := strings.Split(host, "."); len(parts) > 1 && parts[1] == namespace && (len(parts) == 2 || parts[2] == "svc") {
 				parts[1] = namespacePlaceholder
 				s.Replace(o, field, strings.Join(parts, "."), judge.ReasonNamespaceReference)
+			}
+		}
+	}
+}
+
+// replaceUnrenderedLabels replaces the label values that a pipeline would replace, and the API server rejects.
+func (s *Set) replaceUnrenderedLabels(o *unstructured.Unstructured) {
+	for _, at := range [][]string{{"metadata", "labels"}, {"spec", "template", "metadata", "labels"},
+		{"spec", "selector", "matchLabels"}, {"spec", "selector"}} {
+		labels := manifest.MapAt(o.Object, at...)
+		for _, key := range slices.Sorted(maps.Keys(labels)) {
+			if value, _ := labels[key].(string); manifest.HasPlaceholder(value) && len(validation.IsValidLabelValue(value)) > 0 {
+				s.Replace(o, yamlpos.JoinPath(append(at, key)), Placeholder(value), "the value is a placeholder, and not a valid label value")
 			}
 		}
 	}
