@@ -28,11 +28,10 @@ func TestPlanFindsRulesAndPodHealth(t *testing.T) {
 		{"health behind a rule", "recording-rule", []string{query, "unused:up"}, "unused:up", true, 20 * time.Second},
 		{"invalid PrometheusRule", "recording-rule", []string{"interval: 20s", "interval: soon"}, "", false, 0},
 	} {
-		p, err := planFile(t, c.file, c.edits...)
+		p, err := loadFile(t, c.file, c.edits...)
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}
-		_ = p.load(nil) // the fields are set even if a metric cannot be measured
 		rules := strings.Join(lists.Map(p.Rules, func(r requestmetrics.Rule) string { return r.Record }), " ")
 		if lookback := p.timeline().longestLookback(); rules != c.rules || slices.Contains(p.Cases(), CaseCrashes) != c.hasCrashes ||
 			lookback != c.lookback {

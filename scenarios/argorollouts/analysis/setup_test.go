@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"cmp"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -18,6 +17,19 @@ import (
 // planFile plans a run of a file in testdata, after replacing pairs of strings in it.
 func planFile(t *testing.T, name string, oldNew ...string) (*Params, error) {
 	t.Helper()
+	p, err := loadFile(t, name, oldNew...)
+	if err == nil {
+		err = p.check(nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p.shortenTimes(scenario.ShorteningInput{}), nil
+}
+
+// loadFile is the part of planFile that reads the manifests.
+func loadFile(t *testing.T, name string, oldNew ...string) (*Params, error) {
+	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", name+".yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -30,10 +42,7 @@ func planFile(t *testing.T, name string, oldNew ...string) (*Params, error) {
 	if err := rolloutspec.Load(p, func(string) (string, bool) { return "", false }); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(p.load(nil), p.check(nil)); err != nil {
-		return nil, err
-	}
-	return p.shortenTimes(scenario.ShorteningInput{}), nil
+	return p, p.load(nil)
 }
 
 func TestSpeedupLeavesWholeSeconds(t *testing.T) {
