@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/manifest/metriceval"
+	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/harness/util/text"
@@ -25,6 +26,8 @@ type Inferred struct {
 	Metrics     []requestmetrics.Metric `json:"metrics,omitempty"`
 	Assumptions []string                `json:"assumptions,omitempty"`
 	Unmeasured  []UnmeasuredMetric      `json:"unmeasured,omitempty"`
+	// Mistakes lists the metrics with a matcher that is wrong in production too. Their queries run unchanged.
+	Mistakes []UnmeasuredMetric `json:"mistakes,omitempty"`
 	// Untestable explains why no case that reads series can get a verdict, or is "".
 	Untestable string `json:"untestable,omitempty"`
 }
@@ -99,13 +102,18 @@ func (p *Params) inferMetrics(in planInput) {
 		}
 		m := UnmeasuredMetric{Template: q.metric.template.GetName(), Name: fmt.Sprint(q.metric.get("name")), Reason: gap.Reason,
 			StandIn: standIn, IgnoresRequests: gap.Kind == inference.Resource}
-		if gap.Kind == inference.Mismatch {
+		switch gap.Kind {
+		case inference.Empty:
 			m.StandIn = ""
-			wrong = append(wrong, m)
+			out.Mistakes = append(out.Mistakes, m)
+		case inference.Mismatch:
+			m.StandIn = ""
+			wrong, out.Unmeasured = append(wrong, m), append(out.Unmeasured, m)
+		default:
+			out.Unmeasured = append(out.Unmeasured, m)
 		}
-		out.Unmeasured = append(out.Unmeasured, m)
 	}
-	out.Unmeasured = lists.Unique(out.Unmeasured)
+	out.Unmeasured, out.Mistakes = lists.Unique(out.Unmeasured), lists.Unique(out.Mistakes)
 	switch {
 	case mayFailForCertain: // the run shows that, whatever series exist
 	case len(wrong) > 0:
@@ -214,6 +222,34 @@ func (p *Params) standInCaveat(c Case, u *recordedUpdate) string {
 	return "the test did not measure " + describeUnmeasured(relevant) + ", which might have stopped the update"
 }
 
+// mistakeIn returns the reason why a query of an update is wrong in production too, or "".
+func (p *Params) mistakeIn(u *recordedUpdate, query string) string {
+	for _, ran := range u.metrics {
+		i := slices.IndexFunc(p.Inferred.Mistakes, func(m UnmeasuredMetric) bool { return m.Name == ran.Name })
+		if i >= 0 && slices.ContainsFunc(u.queriesOf(ran), func(q series.Query) bool { return q.Text == query }) {
+			return p.Inferred.Mistakes[i].Reason
+		}
+	}
+	return ""
+}
+
+// inferenceRemark returns the end of the sentence about an update: the wrong selector that explains a bad
+// outcome, or the metrics that a good one does not cover.
+func (p *Params) inferenceRemark(c Case, u *recordedUpdate) string {
+	if c == CaseHealthy && u.ending == promoted && len(p.replacedMetrics()) > 0 {
+		names := lists.Unique(lists.Map(p.replacedMetrics(), func(m UnmeasuredMetric) string { return m.Name }))
+		return " (not measured: " + text.JoinFirst(names, maxNames, ", ") + ")"
+	}
+	if c == CaseHealthy && u.ending != promoted || c.hasVisibleFault() && !u.isCaught() {
+		for _, q := range u.queries {
+			if reason := p.mistakeIn(u, q.Text); reason != "" {
+				return "; " + reason
+			}
+		}
+	}
+	return ""
+}
+
 // exportedMetrics returns the application's own metrics.
 func (p *Params) exportedMetrics() []requestmetrics.Metric {
 	return slices.Concat(p.Metrics, p.Inferred.Metrics)
@@ -228,6 +264,9 @@ func (p *Params) PlanNotes() (out []string) {
 	}
 	if len(p.Inferred.Assumptions) > 0 {
 		out = append(out, "the test assumes that "+strings.Join(p.Inferred.Assumptions, "; that "))
+	}
+	for _, m := range p.Inferred.Mistakes {
+		out = append(out, fmt.Sprintf("metric %s has a wrong selector: %s", m.Name, m.Reason))
 	}
 	for _, m := range p.Inferred.Unmeasured {
 		outcome := "gets no data"

@@ -4,6 +4,7 @@
 package inference
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -39,6 +40,8 @@ type Result struct {
 type Gap struct {
 	Kind   GapKind
 	Reason string
+	// matcher is the one that no series satisfies, if Kind is Empty.
+	matcher string
 }
 
 // GapKind classifies a Gap. A higher kind says more against the query.
@@ -49,12 +52,20 @@ const (
 	Resource GapKind = iota
 	// Unknown means that the series may depend on the requests, but it is not evident how.
 	Unknown
-	// Mismatch means that the query probably selects nothing in production either.
+	// Mismatch means that a selector does not fit the manifests. It may be wrong, be about another
+	// workload, or rely on a configuration that they do not show.
 	Mismatch
+	// Empty means that the manifests or a library show that a matcher is wrong. The query's metrics are
+	// exported as they are in production, without regard to that matcher.
+	Empty
 )
 
+func emptyGap(m promql.Matcher, format string, args ...any) *Gap {
+	return &Gap{Empty, fmt.Sprintf(format, args...), m.String()}
+}
+
 func newGap(kind GapKind, format string, args ...any) *Gap {
-	return &Gap{kind, fmt.Sprintf(format, args...)}
+	return &Gap{Kind: kind, Reason: fmt.Sprintf(format, args...)}
 }
 
 // A use is one selector of a query.
@@ -100,8 +111,16 @@ func Infer(w Workload, queries []Query, declared []requestmetrics.Metric) Result
 		})
 		// The earlier queries take precedence, so that one query that contradicts them is the only gap.
 		drafts, gap := inferAll(pods, slices.Concat(accepted, uses), declared)
-		if gap == nil {
-			accepted, metrics = append(accepted, uses...), drafts
+		var firstEmpty *Gap
+		for gap != nil && gap.Kind == Empty && removeMatcher(uses, gap.matcher) {
+			firstEmpty = cmp.Or(firstEmpty, gap)
+			drafts, gap = inferAll(pods, slices.Concat(accepted, uses), declared)
+		}
+		switch {
+		case gap == nil:
+			accepted, metrics, gap = append(accepted, uses...), drafts, firstEmpty
+		case gap.Kind == Empty || firstEmpty != nil: // the rest of the query has no data either
+			gap = newGap(Mismatch, "%s", cmp.Or(firstEmpty, gap).Reason)
 		}
 		out.Gaps = append(out.Gaps, gap)
 	}
@@ -110,6 +129,15 @@ func Infer(w Workload, queries []Query, declared []requestmetrics.Metric) Result
 	}
 	out.Assumptions = lists.Unique(out.Assumptions)
 	return out
+}
+
+// removeMatcher removes a matcher from the uses, and reports whether any had it.
+func removeMatcher(uses []use, matcher string) (isFound bool) {
+	for i, u := range uses {
+		uses[i].matchers = lists.Filter(u.matchers, func(m promql.Matcher) bool { return m.String() != matcher })
+		isFound = isFound || len(uses[i].matchers) < len(u.matchers)
+	}
+	return isFound
 }
 
 func declarationOf(series string, declared []requestmetrics.Metric) *requestmetrics.Metric {
@@ -173,8 +201,12 @@ func (d *draft) infer(pods *podSelector, all []use) *Gap {
 			gap = d.inferOwnLabel(label, matchers)
 		}
 		if gap != nil {
-			return &Gap{gap.Kind, d.Name + ": " + gap.Reason}
+			gap.Reason = "in " + d.Name + ", " + gap.Reason
+			return gap
 		}
+	}
+	if slices.ContainsFunc(d.uses, func(u use) bool { return u.query.Window == 0 && !u.has("quantile") }) {
+		d.assume("the stable pods started only minutes ago; a query without a range window counts all requests since then")
 	}
 	if d.Counts == requestmetrics.Errors && d.StatusLabel == "" && len(d.ErrorLabels) == 0 {
 		d.assume("%s exists with the value 0 before the first error; if it has labels of its own, add one to errorLabels", d.Name)

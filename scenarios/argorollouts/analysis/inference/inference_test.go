@@ -79,6 +79,7 @@ func TestDeclarationsFollowFromQueries(t *testing.T) {
 		`rate(latency_seconds_bucket{le="0.3"}[1m])`:                                          `{name: latency_seconds, type: histogram, buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.3, 0.5, 1, 2.5, 5, 10]}`,
 		`histogram_quantile(0.9, rate(request_duration_bucket[1m]))`:                          `{name: request_duration, type: histogram, unit: milliseconds}`,
 		`latency_seconds{quantile="0.99"}`:                                                    `{name: latency_seconds, type: summary, quantiles: [0.99]}`,
+		`rate(nodejs_http_requests_total[1m])`:                                                `{name: nodejs_http_requests_total}`,
 		`rate(istio_requests_total[1m])`:                                                      ``,
 	} {
 		r := infer(t, w, query)
@@ -100,12 +101,13 @@ func TestWrongAndUnknownQueriesGetNoData(t *testing.T) {
 		{"", `calls_total{namespace="prod"}`, Mismatch, `its values are shop`},
 		{"", `calls_total{track="canary"}`, Mismatch, `matches no label`},
 		{"", `calls_total{version="latesthash"}`, Mismatch, `matches no label`},
-		{"", `calls_total{pod=~"cart-canary-.*"}`, Mismatch, `no pod has`},
-		{"", `calls_total{code="5.."}`, Mismatch, `needs =~`},
-		{"", `flask_http_request_total{status="5xx"}`, Mismatch, `codes such as 500`},
+		{"", `calls_total{pod=~"cart-canary-.*"}`, Empty, `no pod has`},
+		{"", `calls_total{code="5.."}`, Empty, `needs =~`},
+		{"", `flask_http_request_total{status="5xx"}`, Empty, `codes such as 500`},
 		{"", `http_request_total{code="500"} / http_requests_total`, Mismatch, `misspelled`},
-		{monitor, `calls_total{job="cart"}`, Mismatch, `its values are cart-canary, cart-stable`},
-		{monitor, `calls_total{role="canary"}`, Mismatch, `podTargetLabels`},
+		{monitor, `calls_total{job="basket"}`, Mismatch, `its values are`},
+		{monitor, `calls_total{job="cart"}`, Empty, `its values are cart-canary, cart-stable`},
+		{monitor, `calls_total{role="canary"}`, Empty, `podTargetLabels`},
 		{"", `calls_total{cache="miss"} / calls_total`, Unknown, `not evident`},
 		{"", `calls_total{status="declined"}`, Unknown, `neither successful nor failed`},
 		{"", `http_error_rate`, Unknown, `neither a count`},
@@ -113,8 +115,11 @@ func TestWrongAndUnknownQueriesGetNoData(t *testing.T) {
 		{"", `rate(container_cpu_usage_seconds_total[1m])`, Resource, `describes resources`},
 	} {
 		r := infer(t, workloadIn(t, rollout+c.extra), c.query)
-		if gap := r.Gaps[0]; gap == nil || gap.Kind != c.kind || !strings.Contains(gap.Reason, c.reason) || len(r.Metrics) > 0 {
-			t.Errorf("%s: got %v and %v, want kind %d with %q", c.query, gap, r.Metrics, c.kind, c.reason)
+		if gap := r.Gaps[0]; gap == nil || gap.Kind != c.kind || !strings.Contains(gap.Reason, c.reason) {
+			t.Errorf("%s: got %v, want kind %d with %q", c.query, gap, c.kind, c.reason)
+		}
+		if c.kind == Empty && (len(r.Metrics) != 1 || r.Metrics[0].Labels != nil) || c.kind != Empty && len(r.Metrics) > 0 {
+			t.Errorf("%s: got the metrics %v", c.query, r.Metrics)
 		}
 	}
 }

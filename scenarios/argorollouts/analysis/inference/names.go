@@ -18,10 +18,13 @@ func words(alternatives string) *regexp.Regexp {
 }
 
 var (
-	resourceName = regexp.MustCompile(`^(container|node|machine|kube|kubelet|process|go|jvm|nodejs|python|dotnet|system)_`)
+	resourceName = regexp.MustCompile(`^(container|machine|kube|kubelet)_`)
+	// runtimeName also matches the metrics of an application that is named after its language.
+	runtimeName = regexp.MustCompile(`^(node|process|go|jvm|nodejs|python|dotnet|system)_`)
+	servedWord  = words(`requests?|https?|responses?|errors?|latency`)
 	// exportedProxy matches the names of proxies whose request metrics are built in.
 	exportedProxy = regexp.MustCompile(`^(istio|nginx_ingress_controller|traefik)_`)
-	otherProgram  = regexp.MustCompile(`^(envoy|haproxy|apisix|kong|nginx|aws|probe|apiserver|rollout|argocd|hubble|traces)_`)
+	otherProgram  = regexp.MustCompile(`^(envoy|haproxy|apisix|kong|nginx|aws|probe|apiserver|argocd|hubble|traces)_`)
 
 	latencyWord = words(`duration|latency|seconds|milliseconds|millis|ms|time`)
 	requestWord = words(`requests?|reqs?|https?|calls?|responses?|g?rpcs?|handled|api|server`)
@@ -68,7 +71,7 @@ func foreignGap(name string) *Gap {
 		return newGap(Unknown, "a selector does not name its metric")
 	case strings.Contains(name, ":"):
 		return newGap(Unknown, "%s is a recording rule that no PrometheusRule in the manifests defines", name)
-	case resourceName.MatchString(name):
+	case resourceName.MatchString(name) || runtimeName.MatchString(name) && !servedWord.MatchString(name):
 		return newGap(Resource, "%s describes resources, which the test does not simulate", name)
 	case exportedProxy.MatchString(name):
 		return newGap(Mismatch, "%s is not one of that proxy's metrics of requests and their duration", name)

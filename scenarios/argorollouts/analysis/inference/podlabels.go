@@ -73,7 +73,10 @@ func newPodSelector(w Workload, uses []use, declared []requestmetrics.Metric) *p
 func (s *podSelector) assumeServicesAreScraped(matchers []promql.Matcher) {
 	matchers = lists.Filter(matchers, func(m promql.Matcher) bool {
 		isSatisfied := slices.ContainsFunc(s.valuesOf(m.Label), m.Matches)
-		return slices.Contains(serviceLabels, m.Label) && isPositive(m) && !isSatisfied && !slices.ContainsFunc(genericJobs, m.Matches)
+		// The job for annotated pods knows no Services, so it is the application that sets such a label.
+		isOwn := s.isAnnotated && m.Label == "service" && slices.ContainsFunc(s.names, m.Matches)
+		return slices.Contains(serviceLabels, m.Label) && isPositive(m) && !isSatisfied && !isOwn &&
+			!slices.ContainsFunc(genericJobs, m.Matches)
 	})
 	isNamed := func(one service) bool {
 		return slices.ContainsFunc(matchers, func(m promql.Matcher) bool { return m.Matches(one.name) })
@@ -140,14 +143,15 @@ func (s *podSelector) infer(d *draft, label string, matchers []promql.Matcher) *
 		return nil
 	}
 	values = lists.Filter(values, isSet)
-	if len(values) > 0 && (s.hasMonitor || label != "job") {
-		return newGap(Mismatch, "no pod has %s; its values are %s", matchers[i], suggest.List(values, maxListed))
+	isReplaceable := !s.hasMonitor && label == "job" || s.honorsLabels && ownNameLabel.MatchString(label)
+	if len(values) > 0 && !isReplaceable {
+		return s.mismatch(matchers[i], "no pod has %s; its values are %s", matchers[i], suggest.List(values, maxListed))
 	}
 	for _, c := range s.candidates(label, matchers) {
 		if !slices.ContainsFunc(matchers, func(m promql.Matcher) bool { return !slices.ContainsFunc(c.values, m.Matches) }) {
 			set(&d.Labels, label, c.declared)
 			if s.hasMonitor {
-				d.assume("the application sets the label %s itself, because its monitor does not", label)
+				d.assume("the application sets %s=%q itself; the monitor does not, so the query matches nothing otherwise", label, c.declared)
 			} else {
 				d.assume("the pods of all versions have %s=%q", label, c.declared)
 			}
@@ -156,7 +160,7 @@ func (s *podSelector) infer(d *draft, label string, matchers []promql.Matcher) *
 	}
 	switch m := matchers[i]; {
 	case s.isPodLabel(label):
-		return newGap(Mismatch, "no series has %s, because the scrape does not copy that label from the pods; "+
+		return s.mismatch(m, "no series has %s, because the scrape does not copy that label from the pods; "+
 			"a ServiceMonitor or PodMonitor needs it in podTargetLabels", m)
 	case nameLabel.MatchString(label):
 		known := slices.Concat(lists.Map(s.services, func(one service) string { return one.name }), s.names)
@@ -164,6 +168,18 @@ func (s *podSelector) infer(d *draft, label string, matchers []promql.Matcher) *
 	default:
 		return newGap(Mismatch, "%s matches no label of the Rollout's pods", m)
 	}
+}
+
+// mismatch returns the gap for a matcher that the labels of the targets contradict. It is certain only if
+// the matcher is meant for this workload, and no second scrape job is in sight.
+func (s *podSelector) mismatch(m promql.Matcher, format string, args ...any) *Gap {
+	isAboutWorkload := namesHash(m) || m.Label != "instance" && !namespaceLabel.MatchString(m.Label) &&
+		(s.hasMonitor && slices.ContainsFunc(s.names, m.Matches) || s.isPodLabel(m.Label) && roleValue.MatchString(m.Value))
+	isPodName := m.Label == "pod" && strings.HasPrefix(m.Value, s.names[0]+"-") && roleValue.MatchString(m.Value[len(s.names[0]):])
+	if (isAboutWorkload || isPodName) && !(s.hasMonitor && s.isAnnotated) {
+		return emptyGap(m, format, args...)
+	}
+	return newGap(Mismatch, format, args...)
 }
 
 // inferVersion handles a version that is part of the release, and that the previous release therefore did

@@ -13,10 +13,11 @@ import (
 )
 
 var (
-	outcomeLabel = regexp.MustCompile(`(?i)status|code$|outcome|result|success|error|exception|fail`)
-	statusValue  = regexp.MustCompile(`^[1-5](\d\d|xx|XX)$`)
-	goodValue    = regexp.MustCompile(`(?i)^(success\w*|succeeded|ok|good|approved|accepted|completed?|pass(ed)?|none|2xx|2)$`)
-	badValue     = regexp.MustCompile(`(?i)^((server|internal)?_?(err|fail|exception)\w*|internal|unknown|ko|5xx|5)$`)
+	outcomeLabel  = regexp.MustCompile(`(?i)status|code$|outcome|result|success|error|exception|fail`)
+	statusValue   = regexp.MustCompile(`^[1-5](\d\d|xx|XX)$`)
+	statusPattern = regexp.MustCompile(`^\^?\(?[1-5\[].*[.*|\]]`)
+	goodValue     = regexp.MustCompile(`(?i)^(success\w*|succeeded|ok|good|approved|accepted|completed?|pass(ed)?|none|2xx|2)$`)
+	badValue      = regexp.MustCompile(`(?i)^((server|internal)?_?(err|fail|exception)\w*|internal|unknown|ko|5xx|5)$`)
 	// requestDimension matches the labels that divide the requests without regard to their outcome.
 	requestDimension = words(`path|route|handler|uri|url|endpoint|view|controller|action|operation|method|verb|host|protocol|scheme|` +
 		`grpc_service|grpc_type|env|environment|stage|cluster|region|zone|team|tenant`)
@@ -56,19 +57,28 @@ func namesStatus(m promql.Matcher, format requestmetrics.StatusFormat, first, la
 // inferOutcome finds the values that a label has for a successful and for a failed request.
 func (d *draft) inferOutcome(label string, matchers []promql.Matcher) *Gap {
 	library, isFromLibrary := libraryStatusLabels[d.Name]
+	for _, m := range matchers {
+		if !strings.HasSuffix(m.Operator, "~") && statusPattern.MatchString(m.Value) {
+			return emptyGap(m, "%s compares with a regular expression, which needs =~ or !~", m)
+		}
+		if label == library && m.Value != "" && !namesStatus(m, requestmetrics.StatusCode, 100, 599) {
+			return libraryGap(m, library)
+		}
+	}
 	for _, format := range []requestmetrics.StatusFormat{requestmetrics.StatusCode, requestmetrics.StatusClass} {
 		if slices.ContainsFunc(matchers, func(m promql.Matcher) bool { return m.Value == "" || !namesStatus(m, format, 100, 599) }) {
 			continue
 		}
-		if isFromLibrary && (label != library || format != requestmetrics.StatusCode) {
-			return newGap(Mismatch, "no series has %s, because its library writes codes such as 500 to the label %s", matchers[0], library)
+		if isFromLibrary && label != library {
+			return libraryGap(matchers[0], library)
 		}
 		return d.setStatusLabel(label, format, matchers)
 	}
-	if label == library {
-		return newGap(Mismatch, "no series has %s, because its library writes codes such as 500 to that label", matchers[0])
-	}
 	return d.inferWords(label, matchers)
+}
+
+func libraryGap(m promql.Matcher, statusLabel string) *Gap {
+	return emptyGap(m, "%s cannot work, because the library writes codes such as 500 to the label %s", m, statusLabel)
 }
 
 func (d *draft) setStatusLabel(label string, format requestmetrics.StatusFormat, matchers []promql.Matcher) *Gap {
@@ -113,11 +123,7 @@ func (d *draft) inferWords(label string, matchers []promql.Matcher) *Gap {
 		}
 	}
 	for _, m := range matchers {
-		switch {
-		case names(m, good) || names(m, bad) || m.Value == "":
-		case !strings.HasSuffix(m.Operator, "~") && strings.ContainsAny(m.Value, ".*|["):
-			return newGap(Mismatch, "%s compares with a regular expression, which needs =~ or !~", m)
-		default:
+		if !names(m, good) && !names(m, bad) && m.Value != "" {
 			return newGap(Unknown, "%s selects neither successful nor failed requests in a known format", m)
 		}
 	}

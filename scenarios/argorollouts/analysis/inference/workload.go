@@ -37,6 +37,10 @@ type Workload struct {
 	versions []string
 	// knowsHash reports whether the Downward API gives the pod template hash to the application.
 	knowsHash bool
+	// isAnnotated reports whether the pods ask to be scraped by the usual kubernetes-pods job.
+	isAnnotated bool
+	// honorsLabels reports whether some monitor lets an application's labels replace the target's.
+	honorsLabels bool
 }
 
 type service struct {
@@ -97,6 +101,13 @@ func ReadWorkload(f *manifest.Set, ro manifest.Object, namespace string, config 
 		}
 	}
 	w.readContainers(template)
+	w.isAnnotated = manifest.StringAt(template, "metadata", "annotations", "prometheus.io/scrape") == "true"
+	for _, o := range slices.Concat(f.MonitoringObjects(ro, "ServiceMonitor"), f.MonitoringObjects(ro, "PodMonitor")) {
+		spec := manifest.MapAt(o.Object, "spec")
+		for _, endpoint := range slices.Concat(manifest.MapsIn(spec, "endpoints"), manifest.MapsIn(spec, "podMetricsEndpoints")) {
+			w.honorsLabels = w.honorsLabels || endpoint["honorLabels"] == true
+		}
+	}
 	w.names = lists.Unique(append(w.names, lists.Map(w.names, withoutSuffix)...))
 	return w
 }
