@@ -156,17 +156,15 @@ func thresholdsOf(m v1alpha1.Metric) []float64 {
 
 // standInFor returns a constant query of the same type as query that satisfies the conditions, or "".
 func standInFor(query string, conditions v1alpha1.Metric) string {
-	var e metriceval.Evaluator
-	isScalar := strings.HasPrefix(strings.TrimLeft(query, "( \t\n"), "scalar")
-	for _, threshold := range append(thresholdsOf(conditions), 0) {
-		for _, value := range []float64{threshold, threshold / 2, threshold + 1, threshold * 1.001} {
-			switch {
-			case isScalar && e.Phase(value, conditions) == v1alpha1.AnalysisPhaseSuccessful:
-				return text.Decimal(value)
-			case !isScalar && e.Phase([]float64{value}, conditions) == v1alpha1.AnalysisPhaseSuccessful:
-				return "vector(" + text.Decimal(value) + ")"
-			}
-		}
+	shape := metriceval.ListShape
+	if strings.HasPrefix(strings.TrimLeft(query, "( \t\n"), "scalar") {
+		shape = metriceval.NumberShape
+	}
+	switch result := metriceval.FindExamples(conditions, shape).ByPhase[v1alpha1.AnalysisPhaseSuccessful].(type) {
+	case float64:
+		return fmt.Sprint(result)
+	case []any:
+		return fmt.Sprintf("vector(%v)", result[0])
 	}
 	return ""
 }

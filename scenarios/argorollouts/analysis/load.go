@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis/inference"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -63,16 +64,24 @@ func (p *Params) plannedQueries() (out []plannedQuery) {
 		args := p.argsAt(analysis)
 		for _, m := range metricsOf(t.templatesAt(analysis)...) {
 			text, _ := m.get("provider.prometheus.query").(string)
-			text = substituteArgs(text, args)
-			if text == "" || strings.Contains(text, "{{") {
+			if text == "" || !isResolved(text, args) {
 				continue
 			}
+			text = substituteArgs(text, args)
 			if query, err := p.Rules.Expand(text); err == nil {
 				out = append(out, plannedQuery{m, analysis, text, query.Query})
 			}
 		}
 	}
 	return out
+}
+
+// isResolved reports whether every template action in a text refers to one of args. Their values may have braces.
+func isResolved(text string, args map[string]string) bool {
+	return strings.Count(text, "{{") == lists.Count(rolloutspec.ArgReference.FindAllStringSubmatch(text, -1), func(ref []string) bool {
+		_, ok := args[ref[1]]
+		return ok
+	})
 }
 
 // substituteArgs replaces the references to args in a text, and keeps the others.

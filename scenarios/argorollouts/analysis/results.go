@@ -43,7 +43,7 @@ func (p *Params) resultOf(set *series.Set, c Case) caseResult {
 	if u == nil {
 		return caseResult{caveat: fmt.Sprintf("the run did not complete the case %s", c)}
 	}
-	return caseResult{[]*recordedUpdate{u}, p.describe(c, u), p.inconclusiveReason(set, c, u)}
+	return caseResult{[]*recordedUpdate{u}, p.describe(c, u) + p.inferenceRemark(c, u), p.inconclusiveReason(set, c, u)}
 }
 
 // describe returns what happened to the update of a case, and why.
@@ -95,7 +95,8 @@ func (p *Params) describe(c Case, u *recordedUpdate) string {
 // inconclusiveReason returns why an update does not show what would happen in production, or "".
 func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) string {
 	unknown := lists.Filter(set.UnknownSelectors, func(s recording.UnknownSelector) bool {
-		return c != CasePrometheusDown && slices.ContainsFunc(u.queries, func(q series.Query) bool { return q.Text == s.Query })
+		return c != CasePrometheusDown && p.mistakeIn(u, s.Query) == "" &&
+			slices.ContainsFunc(u.queries, func(q series.Query) bool { return q.Text == s.Query })
 	})
 	_, stopped := u.stoppedBy()
 	switch {

@@ -87,6 +87,10 @@ func (p *Params) setUpNotes() (out []string) {
 		}
 		out = append(out, note)
 	}
+	if p.UserRollout != nil && p.UserRollout.TrafficEntersStableService {
+		out = append(out, "all requests are assumed to enter through the stableService; without trafficRouting, it selects only "+
+			"the stable pods, so the new version receives none")
+	}
 	if userobjects.Get(ro, blueGreenPath+".autoPromotionEnabled") == false {
 		out = append(out, "the Rollout is promoted as soon as its prePromotionAnalysis, if any, has passed")
 	}
