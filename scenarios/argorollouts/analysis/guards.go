@@ -100,7 +100,7 @@ func (p *Params) guard(g caseGuard, limits map[string]float64) judge.Guard {
 			if g.id == guardMissedErrorRate {
 				return p.searchSkipReason(set)
 			}
-			if u := p.readUpdate(set, CaseSlow.Step()); g.id == guardSlowMissed && !hasLimit && u != nil &&
+			if u := p.readUpdate(set, CaseSlow.Step()); g.id == guardSlowMissed && !hasLimit && u != nil && u.ending != rejected &&
 				!p.looksAtLatency(set) && isMissed(u) && p.standInCaveat(CaseSlow, u) == "" {
 				return "no Prometheus metric looks at latency; add --guard " + guardSlowMissed + "=0 to require one"
 			}

@@ -201,5 +201,25 @@ func TestUntrustworthyRunsAreInconclusive(t *testing.T) {
 		if h := report.HeadlineOf(v); h.Word != report.WordInconclusive || !strings.Contains(strings.Join(v.Reasons, "\n"), want) {
 			t.Errorf("got %s %q, want %q", h.Word, v.Reasons, want)
 		}
+		if mayHelp := strings.Contains(want, "aborted"); v.Guards[0].IsLasting == mayHelp {
+			t.Errorf("%q: another run may help: got %t, want %t", want, !v.Guards[0].IsLasting, mayHelp)
+		}
+	}
+}
+
+func TestARejectedAnalysisIsUnsafe(t *testing.T) {
+	t.Parallel()
+	const message = "the controller rejects the Rollout: InvalidSpec"
+	h := report.HeadlineOf(verdictOf(t, averages, func(rc *enginetest.Recording) {
+		for _, r := range rc.Records {
+			if r.Step != nil && strings.HasPrefix(r.Step.Name, "prepare ") {
+				r.Step.Name = "rejected"
+			} else if r.Step != nil && r.Step.Name == analysis.CaseErrors.Step() {
+				r.Step.Error = message
+			}
+		}
+	}))
+	if h.Word != report.WordUnsafe || !strings.HasSuffix(h.Sentence, message) {
+		t.Errorf("got %s %s", h.Word, h.Sentence)
 	}
 }

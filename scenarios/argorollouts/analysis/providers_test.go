@@ -132,15 +132,33 @@ func TestPlainManifestsWithLeftoversAreTested(t *testing.T) {
 	}
 }
 
-func TestOnlyPausesWithoutMeasurementsAreSkipped(t *testing.T) {
-	pause := v1alpha1.CanaryStep{Pause: &v1alpha1.RolloutPause{Duration: v1alpha1.DurationFromString("1m")}}
-	canary := &v1alpha1.CanaryStrategy{Steps: []v1alpha1.CanaryStep{pause, {Pause: &v1alpha1.RolloutPause{}}, {}, pause},
-		Analysis: &v1alpha1.RolloutAnalysisBackground{StartingStep: new(int32(3))}}
-	for step, want := range []time.Duration{time.Minute, 0, 0, 0, 0} {
-		if got := skippablePause(canary, int32(step)); got != want {
-			t.Errorf("step %d: got %s, expected %s", step, got, want)
+func TestAPauseIsSkippedOnceNothingCanChange(t *testing.T) {
+	for _, c := range []struct {
+		name, file   string
+		edits        []string
+		settledAfter time.Duration // in simulated time; negative if the pause is not skipped
+	}{
+		{"nothing is measured", "correct", []string{"duration: 1m", "duration: 30m"}, 0},
+		{"indefinite", "correct", []string{"{duration: 1m}", "{}"}, -1},
+		{"background", "correct", inBackground("count: 3", "#"), 2 * time.Minute},
+		{"background with a count", "correct", inBackground(), -1},
+		{"background with totals", "correct", inBackground("count: 3", "#", "rate(", "(", "[1m]", ""), -1},
+	} {
+		p, err := planFile(t, c.file, c.edits...)
+		if err != nil {
+			t.Fatalf("%s: %v", c.name, err)
+		}
+		length, settledAfter := p.skippablePause(1)
+		simulated := (settledAfter - idlePeriod) * time.Duration(p.ChosenSpeedup)
+		if (length == 0) != (c.settledAfter < 0) || length > 0 && simulated != c.settledAfter {
+			t.Errorf("%s: got a pause of %s that is settled after %s", c.name, length, simulated)
 		}
 	}
+}
+
+// inBackground returns the edits that give correct.yaml a long pause and a background analysis.
+func inBackground(more ...string) []string {
+	return append(more, "duration: 1m", "duration: 30m", "      - analysis:\n", "      analysis:\n")
 }
 
 func TestAnExperimentMayIgnoreAnAnalysisThatIsNotRequired(t *testing.T) {

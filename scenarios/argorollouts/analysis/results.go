@@ -49,7 +49,7 @@ func (p *Params) resultOf(set *series.Set, c Case) caseResult {
 // describe returns what happened to the update of a case, and why.
 func (p *Params) describe(c Case, u *recordedUpdate) string {
 	if u.ending == rejected {
-		return "no version can be deployed, because " + u.message
+		return "the manifests cannot be deployed, because " + u.message
 	}
 	noun := "canary"
 	if p.rollout().Spec.Strategy.BlueGreen != nil {
@@ -249,7 +249,8 @@ func (p *Params) summarize(set *series.Set, results []judge.GuardResult) judge.S
 	if isInconclusive {
 		out.Sentence = "this test cannot tell whether its analysis works"
 	}
-	if len(table.Rows) > 1 || len(table.Rows) == 1 && isInconclusive {
+	isRejected := set.Step(stepRejected) != nil // every row would repeat the sentence
+	if len(table.Rows) > 1 && !isRejected || len(table.Rows) == 1 && isInconclusive {
 		out.Table = &table
 	}
 	return out
