@@ -239,7 +239,11 @@ func (p *Params) inferenceRemark(c Case, u *recordedUpdate) string {
 		return " (not measured: " + text.JoinFirst(names, maxNames, ", ") + ")"
 	}
 	if c == CaseHealthy && u.ending != promoted || c.hasVisibleFault() && !u.isCaught() {
-		for _, q := range u.queries {
+		queries := u.queries
+		if m, isStopped := u.stoppedBy(); isStopped {
+			queries = u.queriesOf(m)
+		}
+		for _, q := range queries {
 			if reason := p.mistakeIn(u, q.Text); reason != "" {
 				return "; " + reason
 			}
