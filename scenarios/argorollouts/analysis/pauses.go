@@ -42,12 +42,15 @@ func (p *Params) skippablePause(step int32) (length, settledAfter time.Duration)
 }
 
 // backgroundSettleTime returns how long after a change of the weight each background metric has measured only
-// that weight. It returns false if a metric depends on the number of measurements, or on totals that keep growing.
+// that weight. It returns false if a metric ends after enough successes, or reads totals that keep growing.
 func (t timeline) backgroundSettleTime() (longest time.Duration, ok bool) {
 	for _, m := range metricsOf(t.templatesAt(canaryPath + ".analysis")...) {
+		if m.get("count") != nil { // the script waits until it has ended
+			continue
+		}
 		window, lookback := t.queryWindow(m)
 		interval := t.duration(m.template, m.path+".interval")
-		if interval == 0 || m.get("count") != nil || m.get("consecutiveSuccessLimit") != nil || window == 0 && !m.isScripted() {
+		if interval == 0 || m.get("consecutiveSuccessLimit") != nil || window == 0 && !m.isScripted() {
 			return 0, false
 		}
 		longest = max(longest, max(t.duration(m.template, m.path+".initialDelay"), lookback)+2*interval)
@@ -58,12 +61,13 @@ func (t timeline) backgroundSettleTime() (longest time.Duration, ok bool) {
 // realUpdateLength returns how long the timers of a promoted update take in real time.
 func (p *Params) realUpdateLength() time.Duration {
 	t := p.timeline()
-	total := t.updateLength() / time.Duration(p.SimulatedSecondsPerSecond())
+	k := time.Duration(p.SimulatedSecondsPerSecond())
+	total := t.updateLength() / k
 	for step := range userobjects.Items(t.Workload(), canaryPath+".steps") {
 		length, settledAfter := p.skippablePause(int32(step))
 		total -= length - settledAfter
 	}
-	return total
+	return max(total, min(t.updateLength(), t.analysisLength(canaryPath+".analysis"))/k)
 }
 
 // A pauseSkipper ends a timed pause once nothing can change in it, after it has advanced Prometheus'
@@ -78,7 +82,8 @@ type pauseSkipper struct {
 	length, settledAfter time.Duration
 }
 
-// isBackgroundPassing reports whether the last measurement of each background metric has passed.
+// isBackgroundPassing reports whether each background metric has passed its last measurement, or
+// all of them if it has a count.
 func (s *pauseSkipper) isBackgroundPassing(ro *v1alpha1.Rollout) bool {
 	status := ro.Status.Canary.CurrentBackgroundAnalysisRunStatus
 	if status == nil {
@@ -87,6 +92,9 @@ func (s *pauseSkipper) isBackgroundPassing(ro *v1alpha1.Rollout) bool {
 	run := &v1alpha1.AnalysisRun{}
 	body, _ := s.driver.Recorder.LatestObject(recording.ResourceAnalysisRuns, s.driver.Namespace, status.Name)
 	return json.Unmarshal(body, run) == nil && !slices.ContainsFunc(recordedMetrics(run), func(m recordedMetric) bool {
+		if m.spec.Count != nil {
+			return m.Phase != v1alpha1.AnalysisPhaseSuccessful
+		}
 		last := m.lastMeasurement()
 		interval, _ := m.spec.Interval.Duration() // the controller has accepted it
 		// The measurement must have seen only this step's weight, even if the controller is behind.

@@ -141,7 +141,7 @@ func TestAPauseIsSkippedOnceNothingCanChange(t *testing.T) {
 		{"nothing is measured", "correct", []string{"duration: 1m", "duration: 30m"}, 0},
 		{"indefinite", "correct", []string{"{duration: 1m}", "{}"}, -1},
 		{"background", "correct", inBackground("count: 3", "#"), 2 * time.Minute},
-		{"background with a count", "correct", inBackground(), -1},
+		{"background with a count", "correct", inBackground(), 0},
 		{"background with totals", "correct", inBackground("count: 3", "#", "rate(", "(", "[1m]", ""), -1},
 	} {
 		p, err := planFile(t, c.file, c.edits...)
