@@ -28,6 +28,13 @@ type candidate struct {
 	pods    labels.Selector
 }
 
+// A missingPortError is not always a mistake, because one monitor can serve workloads with different ports.
+type missingPortError struct{ owner, port string }
+
+func (e missingPortError) Error() string {
+	return fmt.Sprintf("%s has no port named %q", e.owner, e.port)
+}
+
 func (c candidate) isSidecar() bool {
 	return c.endpoint.Path == "/stats/prometheus" || c.endpoint.Port == sidecarPort
 }
@@ -47,7 +54,7 @@ func (c candidate) job(w *workload, global scrape.Interval) (scrape.Job, error) 
 		}
 	}
 	var err error
-	if e.Interval != "" {
+	if !isUnset(e.Interval) {
 		out.Interval.Source = o.String()
 		if out.Interval.Duration, err = parseInterval(e.Interval); err != nil {
 			return out, err
@@ -70,7 +77,7 @@ func (c candidate) discover(w *workload) (scrape.Labels, error) {
 		if name := c.endpoint.Port; name != "" {
 			i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Name == name })
 			if i < 0 {
-				return nil, fmt.Errorf("the Service %s has no port named %q", s.Name, name)
+				return nil, missingPortError{"the Service " + s.Name, name}
 			}
 			port = cmp.Or(s.Spec.Ports[i].TargetPort, intstr.FromInt32(s.Spec.Ports[i].Port))
 		}
@@ -82,7 +89,7 @@ func (c candidate) discover(w *workload) (scrape.Labels, error) {
 		scrape.AddMeta(out, "pod_annotation", scrape.Labels{"prometheus.io/scrape": "true"})
 	}
 	if container == "" && port.Type == intstr.String {
-		return nil, fmt.Errorf("no container has a port named %q", port.StrVal)
+		return nil, missingPortError{"the pod", port.StrVal}
 	}
 	out[meta+"pod_container_name"], out[meta+"pod_container_port_name"] = container, found.Name
 	out[meta+"pod_container_port_number"] = strconv.Itoa(int(found.ContainerPort))

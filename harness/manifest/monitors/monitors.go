@@ -3,6 +3,7 @@ package monitors
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -54,13 +55,20 @@ type endpoint struct {
 func Read(f *manifest.Set, w manifest.Object) scrape.Config {
 	r := reader{workload: readWorkload(f, w)}
 	for _, o := range f.MonitoringObjects(w, "Prometheus") {
-		if d, err := parseInterval(manifest.StringAt(o.Object, "spec", "scrapeInterval")); err == nil {
-			r.Default = scrape.Interval{Duration: d, Source: o.String()}
+		written := manifest.MapAt(o.Object, "spec")["scrapeInterval"]
+		if written == nil || isUnset(fmt.Sprint(written)) {
+			continue
 		}
+		d, err := parseInterval(fmt.Sprint(written))
+		if err != nil {
+			r.report(o, "is not used", err)
+			continue
+		}
+		r.Default = scrape.Interval{Duration: d, Source: o.String()}
 	}
 	for _, o := range slices.Concat(f.MonitoringObjects(w, "ServiceMonitor"), f.MonitoringObjects(w, "PodMonitor")) {
 		if err := r.read(o); err != nil {
-			r.Notes = append(r.Notes, fmt.Sprintf("%s in %s is not used: %v", o, o.Location(), err))
+			r.report(o, "is not used", err)
 		}
 	}
 	return r.Config
@@ -71,41 +79,73 @@ type reader struct {
 	workload *workload
 }
 
+// report records why an object, or a part of it, does not apply.
+func (r *reader) report(o manifest.Object, outcome string, err error) {
+	note := fmt.Sprintf("%s in %s %s: %v", o, o.Location(), outcome, err)
+	r.Notes = append(r.Notes, note)
+	if !errors.As(err, new(missingPortError)) {
+		r.Problems = append(r.Problems, note)
+	}
+}
+
 func (r *reader) read(o manifest.Object) error {
 	m, spec := monitor{object: o}, manifest.MapAt(o.Object, "spec")
 	// The fields are converted as far as possible, so an error matters only if the monitor is the workload's.
 	invalid := manifest.ConvertUnstructured(spec, &m.monitorSpec)
-	selector, err := metav1.LabelSelectorAsSelector(&m.Selector)
-	if err != nil || spec["selector"] == nil || !m.watches(r.workload.namespace) {
+	if !m.watches(r.workload.namespace) {
 		return nil
 	}
+	if spec["selector"] == nil { // it may be a patch, so only a typo counts
+		return misspelledField(spec, specFields)
+	}
+	selector, err := metav1.LabelSelectorAsSelector(&m.Selector)
+	if err != nil {
+		return fmt.Errorf("selector: %w", err)
+	}
 	var candidates []candidate
+	isSelected, list := false, "endpoints"
 	if o.GetKind() == "PodMonitor" {
-		if r.workload.hasPod(selector) {
+		isSelected, list = r.workload.hasPod(selector), "podMetricsEndpoints"
+		if isSelected {
 			candidates = lists.Map(m.PodMetricsEndpoints, func(e endpoint) candidate { return candidate{m, e, nil, selector} })
 		}
 	} else {
 		for _, s := range r.workload.services {
+			if !selector.Matches(labels.Set(s.Labels)) {
+				continue
+			}
+			isSelected = true
 			for _, e := range m.Endpoints {
-				if selector.Matches(labels.Set(s.Labels)) {
-					candidates = append(candidates, candidate{m, e, &s, labels.SelectorFromSet(s.Spec.Selector)})
-				}
+				candidates = append(candidates, candidate{m, e, &s, labels.SelectorFromSet(s.Spec.Selector)})
 			}
 		}
 	}
-	if len(candidates) > 0 && invalid != nil {
+	switch {
+	case !isSelected:
+		return nil
+	case invalid != nil:
 		return invalid
+	case len(candidates) == 0:
+		return fmt.Errorf("spec.%s is missing or empty", list)
 	}
-	return r.addJobs(candidates)
+	if err := firstMisspelledField(spec, list); err != nil {
+		r.report(o, "is used in part", err)
+	}
+	return r.addJobs(o, candidates)
 }
 
-// addJobs adds the jobs of one monitor. It returns an error if there are candidates, but none can be used.
-func (r *reader) addJobs(candidates []candidate) (first error) {
+// addJobs adds the jobs of one monitor. It returns an error if no candidate can be used.
+func (r *reader) addJobs(o manifest.Object, candidates []candidate) error {
+	var missingPort, invalid error
 	isUsed := false
 	for _, c := range candidates {
 		job, err := c.job(r.workload, r.Default)
+		if errors.As(err, new(missingPortError)) {
+			missingPort = cmp.Or(missingPort, err)
+			continue
+		}
 		if err != nil {
-			first = cmp.Or(first, err)
+			invalid = cmp.Or(invalid, err)
 			continue
 		}
 		isUsed = true
@@ -119,10 +159,13 @@ func (r *reader) addJobs(candidates []candidate) (first error) {
 			*jobs = append(*jobs, job)
 		}
 	}
-	if isUsed {
-		return nil
+	if !isUsed {
+		return cmp.Or(invalid, missingPort)
 	}
-	return first
+	if invalid != nil {
+		r.report(o, "is used in part", invalid)
+	}
+	return nil
 }
 
 // watches reports whether the monitor looks at a namespace. An unknown namespace may be any.
@@ -134,6 +177,12 @@ func (m monitor) watches(namespace string) bool {
 		return slices.Contains(s.MatchNames, namespace)
 	}
 	return cmp.Or(m.object.GetNamespace(), namespace) == namespace
+}
+
+// isUnset reports whether an interval is empty or zero. Prometheus uses its default for both.
+func isUnset(interval string) bool {
+	d, err := model.ParseDuration(interval)
+	return interval == "" || err == nil && d == 0
 }
 
 func parseInterval(text string) (time.Duration, error) {

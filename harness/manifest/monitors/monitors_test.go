@@ -89,6 +89,23 @@ func TestRead(t *testing.T) {
 		{name: "wrong interval", monitors: service("endpoints: [{port: http, interval: often}]"), want: podJob, note: `interval is "often"`},
 		{name: "wrong type", monitors: service("endpoints: [{port: 80}]"), want: podJob, note: "port"},
 		{name: "wrong regex", monitors: relabeled("relabelings", `{regex: "("}`), want: podJob, note: "missing closing )"},
+		{name: "zero interval", monitors: service("endpoints: [{port: http, interval: 0s}]"), want: "30s: " + ofService},
+		{name: "fields that are not read", want: "30s: " + ofService,
+			monitors: service("targetLimit: 5, labelLimit: 9, endpoints: [{port: http, scheme: http, honorLabels: true}]")},
+		{name: "misspelled interval", monitors: service("endpoints: [{port: http, intervall: 2m}]"), want: "30s: " + ofService,
+			note: `did you mean "interval"?`},
+		{name: "Prometheus' spelling", monitors: relabeled("relabelings", "{target_label: team, replacement: a}"),
+			want: "30s: " + ofService, note: `did you mean "targetLabel"?`},
+		{name: "misspelled selector", monitors: object("ServiceMonitor", "shop", "selecter: {}"), want: podJob, note: `"selecter"`},
+		{name: "wrong selector", want: podJob, note: `"Foo" is not a valid`,
+			monitors: object("ServiceMonitor", "shop", "selector: {matchExpressions: [{key: app, operator: Foo}]}")},
+		{name: "endpoints of the other kind", monitors: object("PodMonitor", "shop", web+"endpoints: [{port: metrics}]"),
+			want: podJob, note: "spec.podMetricsEndpoints is missing"},
+		{name: "one wrong endpoint", monitors: service("endpoints: [{port: http, interval: 2min}, {port: http}]"),
+			want: "30s: " + ofService, note: `is used in part: interval is "2min"`},
+		{name: "one port of another workload", monitors: service("endpoints: [{port: admin}, {port: http}]"), want: "30s: " + ofService},
+		{name: "wrong interval of the Prometheus", monitors: object("Prometheus", "monitoring", "scrapeInterval: 120"),
+			want: podJob, note: `interval is "120"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			set, err := manifest.Parse("app.yaml", []byte(workloadManifests+strings.ReplaceAll(c.monitors, "\t", " "))).GroupIntoSet("")

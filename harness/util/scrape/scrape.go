@@ -36,6 +36,9 @@ type Config struct {
 	HasFloatBounds bool `json:"floatBounds,omitempty"`
 	// Notes describes the monitors that are meant for the workload but cannot be used.
 	Notes []string `json:"notes,omitempty"`
+	// Problems holds those Notes that are about a damaged or unsupported setting, and not about a port
+	// that the workload does not have.
+	Problems []string `json:"-"`
 }
 
 // Interval is the time between two scrapes.

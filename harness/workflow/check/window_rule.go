@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/monitors"
 	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/harness/util/scrape"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis"
 )
 
@@ -32,6 +33,9 @@ func (w *reportBuilder) checkWindow(f *manifest.Set, m metricUse) []ruleFinding 
 	}
 	config := monitors.Read(f, m.rollout)
 	for _, need := range query.Needs {
+		if len(config.Problems) > 0 && scrape.IsFromPod(need.Metric) {
+			w.markPartial(m.rollout, "the scrape interval is uncertain, because "+config.Problems[0])
+		}
 		interval := config.IntervalOf(need.Metric)
 		if interval.Duration <= need.LongestInterval || need.Window == promql.Staleness && need.LongestInterval == need.Window {
 			continue

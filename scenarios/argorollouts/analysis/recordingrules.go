@@ -3,6 +3,7 @@ package analysis
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -12,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
@@ -33,19 +35,19 @@ type prometheusRule struct {
 	} `json:"spec"`
 }
 
-// recordingRulesOf returns the recording rules of a PrometheusRule. It returns none if the object is
-// invalid, because the operator then skips all of it.
-func recordingRulesOf(o manifest.Object) (out requestmetrics.Rules) {
+// recordingRulesOf returns the recording rules of a PrometheusRule. It returns only an error if the
+// object is invalid, because the operator then skips all of it.
+func recordingRulesOf(o manifest.Object) (out requestmetrics.Rules, _ error) {
 	var decoded prometheusRule
-	if manifest.ConvertUnstructured(o.Object, &decoded) != nil {
-		return nil
+	if err := manifest.ConvertUnstructured(o.Object, &decoded); err != nil {
+		return nil, err
 	}
 	for _, group := range decoded.Spec.Groups {
 		interval, err := model.ParseDuration(cmp.Or(group.Interval, "0"))
 		if err != nil {
-			return nil
+			return nil, fmt.Errorf("the interval of a group is %q, expected a duration such as 30s", group.Interval)
 		}
-		seconds := int(cmp.Or(time.Duration(interval), assumedRuleInterval).Seconds())
+		seconds := max(1, int(cmp.Or(time.Duration(interval), assumedRuleInterval).Seconds()))
 		for _, r := range group.Rules {
 			if r.Record != "" {
 				out = append(out, requestmetrics.Rule{Record: r.Record, Expr: r.Expr.String(),
@@ -53,7 +55,7 @@ func recordingRulesOf(o manifest.Object) (out requestmetrics.Rules) {
 			}
 		}
 	}
-	return out
+	return out, nil
 }
 
 // loadRecordingRules stores the rules that the queries need. In the queries, it replaces the selectors of
@@ -65,13 +67,57 @@ func (p *Params) loadRecordingRules(in planInput) {
 	}
 	var all requestmetrics.Rules
 	for _, o := range in.manifests.MonitoringObjects(in.rollout, "PrometheusRule") {
-		all = append(all, recordingRulesOf(o)...)
+		rules, _ := recordingRulesOf(o) // rejectInvalidRules reports it if a query needs the object
+		all = append(all, rules...)
 	}
 	for i, q := range in.queries {
 		if expanded, err := all.Expand(q.text); err == nil {
 			in.queries[i].Query, p.Rules = expanded.Query, p.Rules.With(expanded.Rules...)
 		}
 	}
+}
+
+// rejectInvalidRules refuses the run if a query reads a series whose recording rule is invalid. Its metric
+// would otherwise always pass in the test, although it may never get data in production.
+func (p *Params) rejectInvalidRules(in planInput) {
+	if p.HasInvalidAnalysis || p.hasUnplannedQuery(in.queries) { // the run shows that, whatever series exist
+		return
+	}
+	objects := in.manifests.MonitoringObjects(in.rollout, "PrometheusRule")
+	for _, q := range in.queries {
+		for _, name := range lists.Unique(lists.Map(q.Selectors, metricOfSelector)) {
+			if name == "" || slices.ContainsFunc(p.Metrics, func(m requestmetrics.Metric) bool { return m.Name == name }) {
+				continue
+			}
+			for _, o := range objects {
+				if err := checkRecordingRule(o, name); err != nil {
+					p.Inferred.Untestable = fmt.Sprintf("metric %s reads %s, but %s in %s cannot be used: %v; correct the PrometheusRule",
+						q.metric.get("name"), name, o, o.Location(), err)
+					return
+				}
+			}
+		}
+	}
+}
+
+// checkRecordingRule returns an error if a PrometheusRule is meant to record a series, but cannot.
+func checkRecordingRule(o manifest.Object, record string) error {
+	isNamed := slices.ContainsFunc(manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "groups"), func(group map[string]any) bool {
+		return slices.ContainsFunc(manifest.MapsIn(group, "rules"), func(rule map[string]any) bool { return rule["record"] == record })
+	})
+	if !isNamed {
+		return nil
+	}
+	rules, err := recordingRulesOf(o)
+	if err != nil {
+		return err
+	}
+	for _, r := range lists.Filter(rules, func(r requestmetrics.Rule) bool { return r.Record == record }) {
+		if _, err := promql.Parse(r.Expr); err != nil {
+			return fmt.Errorf("expr: %w", err)
+		}
+	}
+	return nil
 }
 
 func (p *Params) recordingRuleNotes() []string {
