@@ -122,6 +122,9 @@ func checkTypes(expr metricsql.Expr) error {
 		if _, isSelector := e.Expr.(*metricsql.MetricExpr); e.Window != nil && !isSelector && !e.ForSubquery() {
 			return errors.New("a range can only follow a selector")
 		}
+		if e.Window != nil && e.Window.Duration(1) == 0 {
+			return errors.New("a range must be longer than 0s")
+		}
 	case *metricsql.FuncExpr:
 		if slices.Contains(rangeFunctions, e.Name) && (len(e.Args) != 1 || !isRange(e.Args[0])) {
 			return fmt.Errorf("%s needs one argument with a range, such as [2m]", e.Name)

@@ -21,6 +21,7 @@ func TestValidate(t *testing.T) {
 		`rat(x[1m])`:                                      `"rat"`,
 		`rate(x)`:                                         "rate needs one argument with a range",
 		`rate(sum(x)[1m])`:                                "a range can only follow a selector",
+		`rate(x[0s])`:                                     "a range must be longer than 0s",
 		`sum(x[1m])`:                                      "sum cannot aggregate a range",
 	} {
 		if got := fmt.Sprint(promql.Validate(query, promql.PromQL)); !strings.Contains(got, want) {
