@@ -185,9 +185,19 @@ func checkFields(params any, all bool) error {
 type FieldError struct {
 	Field string
 	Msg   string
+	// Details holds further lines, such as a list of causes and a remedy.
+	Details []string
 }
 
-func (e *FieldError) Error() string { return e.Field + ": " + e.Msg }
+func (e *FieldError) Error() string { return e.Field + ": " + e.Msg + e.DetailText() }
+
+// DetailText returns each of the Details on an indented line, after a line break.
+func (e *FieldError) DetailText() (out string) {
+	for _, line := range e.Details {
+		out += "\n  " + strings.Join(strings.Fields(line), " ")
+	}
+	return out
+}
 
 // NewFieldError returns a FieldError for field with a formatted message.
 func NewFieldError(field, format string, args ...any) error {

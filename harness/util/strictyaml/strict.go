@@ -36,7 +36,7 @@ func (e *Error) Error() string {
 	if e.Line > 0 {
 		place += fmt.Sprintf(":%d", e.Line)
 	}
-	if e.Field != "" {
+	if e.Field != "" && !strings.HasPrefix(e.Source, "--"+e.Field+" ") { // a flag of the same name has named it
 		place += ": " + e.Field
 	}
 	return strings.Join(strings.FieldsFunc(place+": "+e.Msg, isBreak), " ")

@@ -53,11 +53,14 @@ func (e locatedError) Unwrap() []error { return []error{e.error, e.cause} }
 func locateError(err error, s scenario.Scenario, node strictyaml.Node, from paramOrigins) error {
 	if field, ok := errors.AsType[*scenario.FieldError](err); ok {
 		param, _, _ := strings.Cut(strings.ReplaceAll(field.Field, "[", "."), ".")
+		at := func(n strictyaml.Node) error {
+			return locatedError{fmt.Errorf("%w%s", n.Errorf("%s", field.Msg), field.DetailText()), err}
+		}
 		if mapping, ok := from[param]; ok {
-			return locatedError{mapping.FieldAt(field.Field).Errorf("%s", field.Msg), err}
+			return at(mapping.FieldAt(field.Field))
 		}
 		if !node.IsZero() {
-			return locatedError{node.FieldAt("params."+field.Field).Errorf("%s", field.Msg), err}
+			return at(node.FieldAt("params." + field.Field))
 		}
 	}
 	return fmt.Errorf("scenario %s: %w", s.Name, err)

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest/metriceval"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
@@ -26,6 +28,10 @@ type Inferred struct {
 	Metrics     []requestmetrics.Metric `json:"metrics,omitempty"`
 	Assumptions []string                `json:"assumptions,omitempty"`
 	Unmeasured  []UnmeasuredMetric      `json:"unmeasured,omitempty"`
+	// Premises holds the assumptions without which a query would have no data. A safe result starts with them.
+	Premises []string `json:"premises,omitempty"`
+	// MayFailForCertain is true if the analysis has a fault that a run shows whatever series exist.
+	MayFailForCertain bool `json:"mayFailForCertain,omitempty"`
 	// Mistakes lists the metrics with a matcher that is wrong in production too. Their queries run unchanged.
 	Mistakes []UnmeasuredMetric `json:"mistakes,omitempty"`
 	// Untestable explains why no case that reads series can get a verdict, or is "".
@@ -42,6 +48,8 @@ type UnmeasuredMetric struct {
 	StandIn string `json:"standIn,omitempty"`
 	// IgnoresRequests is true if errors and latency do not change what the metric reads.
 	IgnoresRequests bool `json:"ignoresRequests,omitempty"`
+	// HasBrokenCondition is true if a condition cannot be evaluated for any result, so the missing series do not matter.
+	HasBrokenCondition bool `json:"hasBrokenCondition,omitempty"`
 }
 
 func (m UnmeasuredMetric) String() string { return "metric " + m.Name + " (" + m.Reason + ")" }
@@ -93,18 +101,23 @@ func (p *Params) inferMetrics(in planInput) {
 	out := &p.Inferred
 	p.Scrape, out.Metrics, out.Assumptions = result.Scrape, result.Metrics, append(out.Assumptions, result.Assumptions...)
 	var wrong []UnmeasuredMetric
-	mayFailForCertain := p.HasInvalidAnalysis || p.hasUnplannedQuery(in.queries)
+	out.Premises = result.Premises
+	out.MayFailForCertain = p.HasInvalidAnalysis || p.hasUnplannedQuery(in.queries)
 	for i, q := range in.queries {
 		standIn, gap := standInFor(q.text, p.conditionsOf(q)), result.Gaps[i]
-		mayFailForCertain = mayFailForCertain || standIn == ""
+		isBroken := standIn == "" && hasBrokenCondition(q.text, p.conditionsOf(q))
+		out.MayFailForCertain = out.MayFailForCertain || isBroken || standIn == "" && gap == nil
 		if gap == nil {
 			continue
 		}
 		m := UnmeasuredMetric{Template: q.metric.template.GetName(), Name: fmt.Sprint(q.metric.get("name")), Reason: gap.Reason,
-			StandIn: standIn, IgnoresRequests: gap.Kind == inference.Resource}
+			StandIn: standIn, IgnoresRequests: gap.Kind == inference.Resource, HasBrokenCondition: isBroken}
 		switch gap.Kind {
 		case inference.Empty:
 			m.StandIn = ""
+			if gap.Premise != "" {
+				m.Reason += " (assuming that " + gap.Premise + "; otherwise declare the label in the parameter metrics)"
+			}
 			out.Mistakes = append(out.Mistakes, m)
 		case inference.Mismatch:
 			m.StandIn = ""
@@ -114,15 +127,43 @@ func (p *Params) inferMetrics(in planInput) {
 		}
 	}
 	out.Unmeasured, out.Mistakes = lists.Unique(out.Unmeasured), lists.Unique(out.Mistakes)
-	switch {
-	case mayFailForCertain: // the run shows that, whatever series exist
-	case len(wrong) > 0:
-		out.Untestable = "the analysis selects series that the manifests do not account for: " + describeUnmeasured(wrong) +
-			"; correct the query, or, if production has these series, declare them in the parameter metrics"
-	case p.measuresNothing() && slices.ContainsFunc(out.Unmeasured, func(m UnmeasuredMetric) bool { return !m.IgnoresRequests }):
-		out.Untestable = "the series of the analysis cannot be inferred: " + describeUnmeasured(out.Unmeasured) +
-			"; declare counts and durations of requests in the parameter metrics"
+	if len(wrong) > 0 && !out.MayFailForCertain {
+		out.Untestable = "the analysis selects series that the manifests do not account for:" + listUnmeasured(wrong) +
+			"\nCorrect the query, or, if production has these series, declare them in the parameter metrics."
 	}
+}
+
+// hasBrokenCondition reports whether a condition ends in an error for every result that a query can have.
+func hasBrokenCondition(query string, conditions v1alpha1.Metric) bool {
+	const manySeries = 100
+	results := []any{[]float64{}}
+	for _, value := range append(thresholdsOf(conditions), 0, 1e12, math.NaN()) {
+		results = append(results, []float64{value}, slices.Repeat([]float64{value}, manySeries))
+		if strings.Contains(query, "scalar") {
+			results = append(results, value)
+		}
+	}
+	var e metriceval.Evaluator
+	return slices.ContainsFunc([]string{conditions.SuccessCondition, conditions.FailureCondition}, func(condition string) bool {
+		return condition != "" && !strings.Contains(condition, "{{") && !slices.ContainsFunc(results, func(result any) bool {
+			_, err := e.Condition(result, condition)
+			return err == nil || e.RunsInNewExpr(result, condition)
+		})
+	})
+}
+
+// isStoppedByBrokenCondition reports whether an update would have been stopped with any series, although the
+// test has none for the metric that stopped it.
+func (p *Params) isStoppedByBrokenCondition(u *recordedUpdate) bool {
+	ran, isStopped := u.stoppedBy()
+	return isStopped && ran.Phase == v1alpha1.AnalysisPhaseError &&
+		slices.ContainsFunc(p.Inferred.Unmeasured, func(m UnmeasuredMetric) bool { return m.HasBrokenCondition && m.Name == ran.Name })
+}
+
+// listUnmeasured returns an indented line for each metric, each after a line break.
+func listUnmeasured(metrics []UnmeasuredMetric) string {
+	lines := lists.Unique(lists.Map(metrics, func(m UnmeasuredMetric) string { return "metric " + m.Name + ": " + m.Reason }))
+	return "\n  " + text.JoinFirst(lines, maxNames, "\n  ")
 }
 
 // describeUnmeasured lists metrics, and gives each reason once.
@@ -172,7 +213,7 @@ func standInFor(query string, conditions v1alpha1.Metric) string {
 // standIn returns the entry of a metric whose query the run replaces.
 func (p *Params) standIn(m metricField) (UnmeasuredMetric, bool) {
 	for _, u := range p.Inferred.Unmeasured {
-		if u.StandIn != "" && u.Template == m.template.GetName() && u.Name == m.get("name") {
+		if u.StandIn != "" && u.is(m) {
 			return u, true
 		}
 	}
@@ -183,12 +224,27 @@ func (p *Params) replacedMetrics() []UnmeasuredMetric {
 	return lists.Filter(p.Inferred.Unmeasured, func(m UnmeasuredMetric) bool { return m.StandIn != "" })
 }
 
-// measuresNothing reports whether the query of every metric is replaced.
-func (p *Params) measuresNothing() bool {
-	return len(p.replacedMetrics()) > 0 && !slices.ContainsFunc(metricsOf(p.UserObjects().OfKind(kindTemplate)...), func(m metricField) bool {
-		_, isReplaced := p.standIn(m)
-		return !isReplaced
-	})
+// measuresNoQuery reports whether the analyses have Prometheus metrics, and the test has the series of none.
+func (p *Params) measuresNoQuery() bool {
+	return len(p.Inferred.Unmeasured) > 0 && len(p.metricsWhere(func(m metricField) bool {
+		return !m.isScripted() && !slices.ContainsFunc(p.Inferred.Unmeasured, func(u UnmeasuredMetric) bool { return u.is(m) })
+	})) == 0
+}
+
+func (m UnmeasuredMetric) is(field metricField) bool {
+	return m.Template == field.template.GetName() && m.Name == field.get("name")
+}
+
+// isBlindTo reports whether a metric is known not to notice the fault of a case.
+func (m UnmeasuredMetric) isBlindTo(c Case) bool {
+	return c == CaseFailedMeasurements || m.IgnoresRequests && (c == CaseErrors || c == CaseSlow || c == CaseSmallestErrorRate)
+}
+
+// needsNoSeries reports whether a case has a verdict although no query is measured.
+func (p *Params) needsNoSeries(c Case) bool {
+	hasOtherProviders := len(p.metricsWhere(metricField.isScripted)) > 0
+	return (c == CaseFailedMeasurements || !hasOtherProviders) &&
+		!slices.ContainsFunc(p.Inferred.Unmeasured, func(m UnmeasuredMetric) bool { return m.StandIn == "" || !m.isBlindTo(c) })
 }
 
 func (p *Params) applyStandIns(s *userobjects.Set) {
@@ -201,20 +257,49 @@ func (p *Params) applyStandIns(s *userobjects.Set) {
 
 // checkInferred refuses a run that could only be inconclusive.
 func (p *Params) checkInferred() error {
-	if p.Inferred.Untestable == "" || p.Case == CasePrometheusDown || p.Case == CaseRollback && p.HasRollbackWindow() {
+	switch {
+	case p.Case == CasePrometheusDown, p.Case == CaseRollback && p.HasRollbackWindow(), p.Inferred.MayFailForCertain:
+		return nil
+	case p.Inferred.Untestable != "":
+		return p.untestable("%s", p.Inferred.Untestable)
+	case !p.measuresNoQuery() || slices.ContainsFunc(p.Cases(), p.needsNoSeries):
 		return nil
 	}
-	return p.untestable("%s", p.Inferred.Untestable)
+	remedy := "If a query reads counts or durations of requests, declare them in the parameter metrics."
+	for _, c := range []Case{CaseErrors, CaseFailedMeasurements} {
+		if p.missingProvider(c) == "" && p.needsNoSeries(c) {
+			remedy += fmt.Sprintf("\nUse --set case=%s, which needs none of these series.", c)
+		}
+	}
+	return p.untestable("no query can be measured, because the series cannot be inferred:%s\n%s", listUnmeasured(p.Inferred.Unmeasured), remedy)
+}
+
+// summarizeWithPremises adds to the first sentence of a safe result what it takes for granted.
+func (p *Params) summarizeWithPremises(set *series.Set, results []judge.GuardResult) judge.Summary {
+	out := p.summarize(set, results)
+	isSafe := !slices.ContainsFunc(results, func(r judge.GuardResult) bool {
+		return r.Status == judge.StatusBroken || r.Status == judge.Inconclusive
+	})
+	if isSafe && out.Sentence != "" {
+		out.Sentence += p.premiseClause()
+	}
+	return out
+}
+
+func (p *Params) premiseClause() string {
+	if len(p.Inferred.Premises) == 0 || p.Case == CasePrometheusDown {
+		return ""
+	}
+	return "; this holds only if " + text.JoinFirst(p.Inferred.Premises, maxNames, ", and ")
 }
 
 // standInCaveat explains why replaced queries leave the result of a case open, or returns "".
 func (p *Params) standInCaveat(c Case, u *recordedUpdate) string {
 	relevant := lists.Filter(p.replacedMetrics(), func(m UnmeasuredMetric) bool {
-		isBlind := c == CaseFailedMeasurements || m.IgnoresRequests && (c == CaseErrors || c == CaseSlow || c == CaseSmallestErrorRate)
-		return !isBlind && slices.ContainsFunc(u.metrics, func(ran recordedMetric) bool { return ran.Name == m.Name })
+		return !m.isBlindTo(c) && slices.ContainsFunc(u.metrics, func(ran recordedMetric) bool { return ran.Name == m.Name })
 	})
 	isBad := c != CaseHealthy && c != CaseNoTraffic
-	if len(relevant) == 0 || u.ending != promoted || c == CasePrometheusDown || !isBad && !p.measuresNothing() {
+	if len(relevant) == 0 || u.ending != promoted || c == CasePrometheusDown || !isBad && !p.measuresNoQuery() {
 		return ""
 	}
 	return "the test did not measure " + describeUnmeasured(relevant) + ", which might have stopped the update"
@@ -267,6 +352,9 @@ func (p *Params) PlanNotes() (out []string) {
 	if len(p.Inferred.Assumptions) > 0 {
 		out = append(out, "the test assumes that "+strings.Join(p.Inferred.Assumptions, "; that "))
 	}
+	if p.measuresNoQuery() && !p.Inferred.MayFailForCertain {
+		out = append(out, "no query is measured, so the test cannot show that a healthy version is promoted")
+	}
 	for _, m := range p.Inferred.Mistakes {
 		out = append(out, fmt.Sprintf("metric %s has a wrong selector: %s", m.Name, m.Reason))
 	}
@@ -274,6 +362,8 @@ func (p *Params) PlanNotes() (out []string) {
 		outcome := "gets no data"
 		if m.StandIn != "" {
 			outcome = "is not measured, and always passes"
+		} else if m.HasBrokenCondition {
+			outcome = "has a condition that cannot be evaluated for any result, so it needs no data"
 		}
 		out = append(out, fmt.Sprintf("metric %s %s: %s", m.Name, outcome, m.Reason))
 	}

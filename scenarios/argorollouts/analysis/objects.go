@@ -154,9 +154,11 @@ func (p *Params) checkTemplates() error {
 	return nil
 }
 
+// manifestError returns an error about the Rollout. The message may have several lines.
 func (p *Params) manifestError(format string, args ...any) error {
-	return scenario.NewFieldError(rolloutspec.ManifestParam, "%s in %s: %s", p.UserRollout.Name, p.UserRollout.Location,
-		fmt.Sprintf(format, args...))
+	lines := strings.Split(fmt.Sprintf(format, args...), "\n")
+	return &scenario.FieldError{Field: rolloutspec.ManifestParam, Details: lines[1:],
+		Msg: fmt.Sprintf("%s in %s: %s", p.UserRollout.Name, p.UserRollout.Location, lines[0])}
 }
 
 // maxRoutedReplicas limits the pods of a Rollout whose traffic split does not depend on their number.

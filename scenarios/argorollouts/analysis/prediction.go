@@ -24,7 +24,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		Workload: "sample Rollout", Event: "a test of its analysis", Model: "analysis limits",
 		Substitutions:      p.objectsFor(in.Capabilities).Substitutions,
 		SeriesDefinitions:  []series.Definition{{Name: "objects", Replay: objectChanges}},
-		ComputeExtraSeries: p.computeSeries, Summarize: p.summarize, Claims: p.claims(), Chart: p.chart(),
+		ComputeExtraSeries: p.computeSeries, Summarize: p.summarizeWithPremises, Claims: p.claims(), Chart: p.chart(),
 		Guards: lists.Map(p.caseGuards(), func(g caseGuard) judge.Guard { return p.guard(g, in.Guards) }),
 	}
 	if p.UserRollout != nil {

@@ -100,7 +100,7 @@ func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) 
 	})
 	_, stopped := u.stoppedBy()
 	switch {
-	case u.ending == rejected, u.runError() != "", u.ending == aborted && !stopped && p.HasInvalidAnalysis:
+	case u.ending == rejected, u.runError() != "", p.isStoppedByBrokenCondition(u), u.ending == aborted && !stopped && p.HasInvalidAnalysis:
 		return "" // no series and no timing can change this
 	case len(unknown) > 0:
 		return describeUnknownSeries(unknown)

@@ -32,6 +32,8 @@ type Result struct {
 	Scrape scrape.Config
 	// Assumptions describes what the result relies on and the manifests do not show.
 	Assumptions []string
+	// Premises holds, as short clauses, the assumptions without which a query would have no data.
+	Premises []string
 	// Gaps has an element for each query. It is nil if the query's series are exported.
 	Gaps []*Gap
 }
@@ -40,6 +42,8 @@ type Result struct {
 type Gap struct {
 	Kind   GapKind
 	Reason string
+	// Premise is a clause with what an Empty gap assumes about production, if anything.
+	Premise string
 	// matcher is the one that no series satisfies, if Kind is Empty.
 	matcher string
 }
@@ -61,7 +65,7 @@ const (
 )
 
 func emptyGap(m promql.Matcher, format string, args ...any) *Gap {
-	return &Gap{Empty, fmt.Sprintf(format, args...), m.String()}
+	return &Gap{Kind: Empty, Reason: fmt.Sprintf(format, args...), matcher: m.String()}
 }
 
 func newGap(kind GapKind, format string, args ...any) *Gap {
@@ -126,8 +130,9 @@ func Infer(w Workload, queries []Query, declared []requestmetrics.Metric) Result
 	}
 	for _, d := range metrics {
 		out.Metrics, out.Assumptions = append(out.Metrics, d.Metric), append(out.Assumptions, d.assumptions...)
+		out.Premises = append(out.Premises, d.premises...)
 	}
-	out.Assumptions = lists.Unique(out.Assumptions)
+	out.Assumptions, out.Premises = lists.Unique(out.Assumptions), lists.Unique(out.Premises)
 	return out
 }
 
@@ -170,10 +175,17 @@ type draft struct {
 	requestmetrics.Metric
 	uses        []use
 	assumptions []string
+	premises    []string
 }
 
 func (d *draft) assume(format string, args ...any) {
 	d.assumptions = append(d.assumptions, fmt.Sprintf(format, args...))
+}
+
+// relyOn records an assumption without which a query has no data.
+func (d *draft) relyOn(premise, detail string) {
+	d.premises = append(d.premises, premise)
+	d.assume("%s; %s", premise, detail)
 }
 
 func set(labels *map[string]string, name, value string) {
@@ -209,7 +221,7 @@ func (d *draft) infer(pods *podSelector, all []use) *Gap {
 		d.assume("the stable pods started only minutes ago; a query without a range window counts all requests since then")
 	}
 	if d.Counts == requestmetrics.Errors && d.StatusLabel == "" && len(d.ErrorLabels) == 0 {
-		d.assume("%s exists with the value 0 before the first error; if it has labels of its own, add one to errorLabels", d.Name)
+		d.relyOn(d.Name+" exists with the value 0 before the first error", "if it has labels of its own, add one to errorLabels")
 	}
 	return nil
 }

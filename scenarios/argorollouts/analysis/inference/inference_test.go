@@ -45,6 +45,37 @@ metadata: {name: cart, namespace: shop}
 spec: {selector: {matchLabels: {app: cart}}, endpoints: [{port: http}]}
 `
 
+// metricsService is the only Service with the port that its monitor scrapes.
+const metricsService = `
+---
+apiVersion: v1
+kind: Service
+metadata: {name: cart-metrics, namespace: shop, labels: {app: cart}}
+spec: {selector: {app: cart}, ports: [{name: metrics, port: 9090}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: cart-annotated, namespace: shop, annotations: {prometheus.io/scrape: "true"}}
+spec: {selector: {app: cart, role: canary}, ports: [{name: http, port: 80}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: basket, namespace: shop}
+spec: {selector: {app: basket}, ports: [{name: http, port: 80}]}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata: {name: cart, namespace: shop}
+spec: {selector: {matchLabels: {app: cart}}, endpoints: [{port: metrics}]}
+`
+
+func TestALabelThatTheMonitorDoesNotCopyIsAPremise(t *testing.T) {
+	r := infer(t, workloadIn(t, rollout+monitor), `rate(calls_total{app="cart"}[1m])`)
+	if got, want := strings.Join(r.Premises, "|"), `the application sets app="cart" itself`; got != want {
+		t.Errorf("got the premises %q, want %q", got, want)
+	}
+}
+
 func workloadIn(t *testing.T, text string) Workload {
 	t.Helper()
 	f, err := manifest.Parse("cart.yaml", []byte(text)).GroupIntoSet("shop")
@@ -105,6 +136,13 @@ func TestWrongAndUnknownQueriesGetNoData(t *testing.T) {
 		{"", `calls_total{code="5.."}`, Empty, `needs =~`},
 		{"", `flask_http_request_total{status="5xx"}`, Empty, `codes such as 500`},
 		{"", `http_request_total{code="500"} / http_requests_total`, Mismatch, `misspelled`},
+		{"", `calls_total{service="cart-canary.shop.svc.cluster.local"}`, Empty, `(cart-canary), not its DNS name`},
+		{monitor, `calls_total{service="cart-canary.shop"}`, Empty, `not its DNS name`},
+		{"", `calls_total{service="basket.shop.svc"}`, Mismatch, `matches no Service`},
+		{"", `calls_total{job="cart-canary.shop.svc"}`, Mismatch, `job=`},
+		{metricsService, `calls_total{service="cart-canary"}`, Empty, `no monitor selects that Service`},
+		{metricsService, `calls_total{service="cart-annotated"}`, Mismatch, `its values are cart-metrics`},
+		{metricsService, `calls_total{service="basket"}`, Mismatch, `its values are cart-metrics`},
 		{monitor, `calls_total{job="basket"}`, Mismatch, `its values are`},
 		{monitor, `calls_total{job="cart"}`, Empty, `its values are cart-canary, cart-stable`},
 		{monitor, `calls_total{role="canary"}`, Empty, `podTargetLabels`},

@@ -144,6 +144,9 @@ func (s *podSelector) infer(d *draft, label string, matchers []promql.Matcher) *
 	}
 	values = lists.Filter(values, isSet)
 	isReplaceable := !s.hasMonitor && label == "job" || s.honorsLabels && ownNameLabel.MatchString(label)
+	if gap := s.serviceGap(matchers[i], len(values) > 0 && !isReplaceable); gap != nil {
+		return gap
+	}
 	if len(values) > 0 && !isReplaceable {
 		return s.mismatch(matchers[i], "no pod has %s; its values are %s", matchers[i], suggest.List(values, maxListed))
 	}
@@ -151,7 +154,8 @@ func (s *podSelector) infer(d *draft, label string, matchers []promql.Matcher) *
 		if !slices.ContainsFunc(matchers, func(m promql.Matcher) bool { return !slices.ContainsFunc(c.values, m.Matches) }) {
 			set(&d.Labels, label, c.declared)
 			if s.hasMonitor {
-				d.assume("the application sets %s=%q itself; the monitor does not, so the query matches nothing otherwise", label, c.declared)
+				d.relyOn(fmt.Sprintf("the application sets %s=%q itself", label, c.declared),
+					"the monitor does not, so the query matches nothing otherwise")
 			} else {
 				d.assume("the pods of all versions have %s=%q", label, c.declared)
 			}
@@ -168,6 +172,32 @@ func (s *podSelector) infer(d *draft, label string, matchers []promql.Matcher) *
 	default:
 		return newGap(Mismatch, "%s matches no label of the Rollout's pods", m)
 	}
+}
+
+// serviceGap returns the gap for a matcher that no target satisfies, if it refers to a Service of the Rollout
+// in a way that cannot work. isSetByScrape reports whether the label has only the values of the targets.
+func (s *podSelector) serviceGap(m promql.Matcher, isSetByScrape bool) *Gap {
+	// The name of a job in a hand-written scrape configuration can be anything.
+	if !slices.Contains(serviceLabels, m.Label) || !isPositive(m) || m.Label == "job" && !s.hasMonitor {
+		return nil
+	}
+	for _, one := range lists.Filter(s.services, func(one service) bool { return one.hasPods }) {
+		host := one.name + "." + s.namespace
+		switch {
+		case m.Matches(one.name):
+			isScraped := slices.ContainsFunc(s.Scrape.App, func(job scrape.Job) bool { return job.Service == one.name })
+			if s.hasMonitor && isSetByScrape && !isScraped && !s.isAnnotated && !one.isAnnotated {
+				gap := emptyGap(m, "%s matches nothing, because no monitor selects that Service and one of its ports", m)
+				gap.Premise = "only the monitors in the manifests scrape the pods"
+				return gap
+			}
+		case slices.ContainsFunc([]string{host, host + ".svc", host + ".svc.cluster.local"}, m.Matches):
+			gap := emptyGap(m, "%s matches nothing, because a scrape gives the name of a Service (%s), not its DNS name", m, one.name)
+			gap.Premise = "neither the application nor a relabeling sets that value"
+			return gap
+		}
+	}
+	return nil
 }
 
 // mismatch returns the gap for a matcher that the labels of the targets contradict. It is certain only if

@@ -48,6 +48,10 @@ type service struct {
 	selector labels.Set
 	// isForOneVersion is true if the Service does not select both the new and the stable pods.
 	isForOneVersion bool
+	// hasPods is true if the Service selects pods of the Rollout.
+	hasPods bool
+	// isAnnotated is true if the Service asks to be scraped by the usual kubernetes-service-endpoints job.
+	isAnnotated bool
 }
 
 func stringMap(values map[string]any) map[string]string {
@@ -116,20 +120,22 @@ func withoutSuffix(name string) string { return genericSuffix.ReplaceAllString(n
 
 // readServices reads the Services among objects. managed names those that the controller points to one version.
 func (w *Workload) readServices(objects []manifest.Object, managed []string) {
-	selectors := map[string]labels.Set{}
+	selectors, isAnnotated := map[string]labels.Set{}, map[string]bool{}
 	for _, name := range managed {
 		selectors[name] = nil // a run creates a missing Service
 	}
 	for _, o := range objects {
 		if o.GetKind() == "Service" {
 			selectors[o.GetName()] = stringMap(manifest.MapAt(o.Object, "spec", "selector"))
+			isAnnotated[o.GetName()] = manifest.StringAt(o.Object, "metadata", "annotations", "prometheus.io/scrape") == "true"
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(selectors)) {
-		s := service{name: name, selector: selectors[name]}
+		s := service{name: name, selector: selectors[name], isAnnotated: isAnnotated[name]}
 		delete(s.selector, hashLabel)
 		selects := func(pod int) bool { return s.selector.AsSelector().Matches(labels.Set(w.pods[pod].Labels)) }
 		s.isForOneVersion = slices.Contains(managed, name) || !selects(0) || !selects(1)
+		s.hasPods = slices.Contains(managed, name) || len(s.selector) > 0 && (selects(0) || selects(1))
 		w.services = append(w.services, s)
 		if !s.isForOneVersion {
 			w.names = append(w.names, name)
