@@ -3,6 +3,7 @@ package manifest
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -64,6 +65,12 @@ func (f *Set) classify(all []Object, namespace string) {
 	})
 	seen := map[string]*Object{}
 	var sorted []*Object
+	hasRollout := map[string]bool{} // by directory
+	for _, o := range all {
+		if o.GetKind() == "Rollout" {
+			hasRollout[filepath.Dir(o.File)] = true
+		}
+	}
 	for _, o := range all {
 		switch {
 		case isLoadedKind(o):
@@ -74,7 +81,8 @@ func (f *Set) classify(all []Object, namespace string) {
 				sorted = append(sorted, &o)
 				continue
 			}
-			if first.UnhealthyReason != "" && o.UnhealthyReason == "" { // prefer the complete object to its patch
+			// Prefer the complete object to its patch, and the one next to a Rollout to one that is written for a Deployment.
+			if first.UnhealthyReason != "" && o.UnhealthyReason == "" || hasRollout[filepath.Dir(o.File)] && !hasRollout[filepath.Dir(first.File)] {
 				*first, o = o, *first
 			}
 			f.Problems = append(f.Problems, duplicateProblem(o, *first))

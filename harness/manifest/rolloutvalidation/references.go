@@ -51,6 +51,23 @@ func ValidateReferences(f *manifest.Set, o manifest.Object) []Problem {
 	return out
 }
 
+// ValidateTrafficObjects returns the reasons for which every release rejects a Rollout because of the
+// content of its Services, Ingresses and VirtualServices. It does not report missing objects.
+func ValidateTrafficObjects(f *manifest.Set, o manifest.Object) (out []Problem) {
+	r, err := resolve(f, o)
+	if err != nil {
+		return nil
+	}
+	all := slices.Concat(r.services(), r.ingresses(), r.istioObjects())
+	for _, ref := range all[:min(len(all), maxReferences)] {
+		if ref.Kind != "DestinationRule" { // the controller reads it only when it sets a weight
+			wrong, _ := r.follow(ref, all)
+			out = append(out, wrong...)
+		}
+	}
+	return slices.DeleteFunc(out, func(p Problem) bool { return p.Since != "" || p.FixedIn != "" })
+}
+
 // follow returns the problems with the content of a referenced object, or with its absence.
 func (r *rollout) follow(ref reference, all []reference) (wrong, missing []Problem) {
 	if ref.Name == "" || manifest.HasPlaceholder(ref.Name) {

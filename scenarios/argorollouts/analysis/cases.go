@@ -41,7 +41,7 @@ func (p *Params) Cases() []Case {
 		return []Case{p.Case}
 	}
 	all := []Case{CaseHealthy, CaseErrors}
-	if len(p.failableMetrics()) > 0 && !p.isOnlyScripted() {
+	if len(p.failableMetrics()) > 0 && p.scriptedOutcomeOf(CaseErrors) == measurementsPass {
 		all = append(all, CaseFailedMeasurements)
 	}
 	if p.Case == CaseAll {
@@ -58,6 +58,8 @@ func (p *Params) missingProvider(c Case) string {
 	switch {
 	case c == CaseFailedMeasurements && len(p.failableMetrics()) == 0:
 		return "a metric of another provider than Prometheus"
+	case c == CaseSmallestErrorRate && p.LeavesErrorsToProviders:
+		return "a Prometheus metric that looks at errors"
 	case !p.isOnlyScripted():
 		return ""
 	case c == CaseSlow, c == CaseNoTraffic, c == CaseSmallestErrorRate:
@@ -71,6 +73,12 @@ func (p *Params) missingProvider(c Case) string {
 // hasVisibleFault reports whether the new version has a fault that the metrics show and the analyses must catch.
 func (c Case) hasVisibleFault() bool {
 	return c == CaseErrors || c == CaseSlow || c == CaseCrashes || c == CaseSmallestErrorRate || c == CaseFailedMeasurements
+}
+
+// needsControl reports whether the run has a bad version but not CaseHealthy. If the bad version is stopped,
+// only a healthy update shows whether its fault was the reason.
+func (p *Params) needsControl() bool {
+	return p.Case.hasVisibleFault() && !slices.Contains(p.Cases(), CaseHealthy)
 }
 
 // HasRollbackWindow reports whether the Rollout sets spec.rollbackWindow.

@@ -42,7 +42,7 @@ func (p *Params) whyPromotedWithErrors(u *recordedUpdate) string {
 				"set requiredForCompletion and a count, or a longer duration", name)
 		}
 	}
-	if p.isOnlyScripted() {
+	if p.scriptedOutcomeOf(CaseErrors) == measurementsFail {
 		return u.whyPromoted(symptomScripted, 0)
 	}
 	return u.whyPromoted(symptomErrors, p.ErrorPercent)

@@ -25,14 +25,14 @@ const (
 )
 
 func isPromoted(u *recordedUpdate) bool { return u.ending == promoted }
-func isMissed(u *recordedUpdate) bool   { return !u.isCaught() }
+func isMissed(u *recordedUpdate) bool   { return !u.isCaught() || u.lateBy > 0 }
 
 // caseGuards lists the guards, the most important first.
 var caseGuards = []caseGuard{
 	{"healthy-stopped", "Healthy version stopped", "checks whether the analysis aborts or pauses a healthy version",
 		CaseHealthy, func(u *recordedUpdate) bool { return !isPromoted(u) }},
 	{"errors-missed", "Errors not caught",
-		"checks whether a version with errors is promoted, or is stopped only by measurements that had an error or no data",
+		"checks whether a version with errors is promoted, or is stopped only by measurements that had an error, had no data or also stop a healthy version",
 		CaseErrors, isMissed},
 	{"failures-missed", "Failed measurements not caught",
 		"checks whether a version is promoted although every measurement of the providers other than Prometheus fails",

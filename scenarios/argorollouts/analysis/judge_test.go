@@ -104,7 +104,7 @@ func TestTamperingBreaksGuards(t *testing.T) {
 		"a healthy canary is aborted": {[]alteration{
 			inRuns(analysis.CaseHealthy, `"phase":"Successful"`, `"phase":"Failed"`),
 			replace(analysis.CaseHealthy.Step(), recording.ResourceRollouts, `"currentStepIndex":3`, `"abort":true`),
-		}, "healthy-stopped", "a healthy canary is aborted"},
+		}, "healthy-stopped errors-missed slow-missed", "; successCondition is "},
 		"errors are promoted": {[]alteration{promote(analysis.CaseErrors.Step())},
 			"errors-missed missed-error-rate", "is promoted: metric success-rate is Failed, but the controller did not act on it"},
 		"an error is not a catch": {[]alteration{inRuns(analysis.CaseErrors, `"phase":"Failed"`, `"phase":"Error"`)},
@@ -150,6 +150,8 @@ func TestReasonsFollowTheEvidence(t *testing.T) {
 	edit := func(pattern, replacement string) alteration { return inRuns(analysis.CaseErrors, pattern, replacement) }
 	unmixed := changeQueries(func(q *recording.Query) { q.MixesVersions = false })
 	longWindow := changeQueries(func(q *recording.Query) { q.Text = strings.ReplaceAll(q.Text, "[1m]", "[30m]") })
+	const errorCount = "sum(delta(request_errors_total[10s]))"
+	countErrors := edit(`"query":"(\\.|[^"\\])*"`, `"query":"`+errorCount+`"`)
 	for want, alterations := range map[string][]alteration{
 		"the query averages it with the stable version (metric requests measured 0.98)": nil,
 		"metric requests measured 0.98, which its condition accepts":                    {unmixed},
@@ -161,6 +163,8 @@ func TestReasonsFollowTheEvidence(t *testing.T) {
 		"metric requests is a dry run":                                                  {edit(`"successful":3`, `"dryRun":true`)},
 		"the update ends before metric requests takes a measurement":                    {edit(`"metricResults"`, `"ignored"`)},
 		"no Prometheus metric looks at errors":                                          {edit(`,response_code!~\\"5\.\.\\"`, "")},
+		"the range window of 10 s has too few samples at a scrape interval of 15 s (": {countErrors,
+			changeQueries(func(q *recording.Query) { q.Text = errorCount })},
 		"no analysis ran": {func(rc *enginetest.Recording) {
 			rc.KeepRecordsWhere(func(_ int, r *recording.Record) bool {
 				return r.Object == nil || r.Object.Resource != recording.ResourceAnalysisRuns

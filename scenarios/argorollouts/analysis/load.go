@@ -40,6 +40,7 @@ func (p *Params) load(func(string) string) error {
 	p.findInvalidAnalyses(in)
 	p.prepareScriptedMetrics()
 	p.inferMetrics(in)
+	p.LeavesErrorsToProviders = p.leavesErrorsToProviders(in.queries)
 	p.rejectInvalidRules(in)
 	return nil
 }

@@ -36,8 +36,10 @@ type Params struct {
 	ReadsPodHealth bool `json:"readsPodHealth,omitempty" derived:"yes"`
 	// Inferred holds the metrics that Metrics does not declare.
 	Inferred Inferred `json:"inferred,omitzero" derived:"yes"`
-	// HasInvalidAnalysis is true if validation predicts that the controller rejects an analysis.
+	// HasInvalidAnalysis is true if validation predicts that the controller rejects an analysis, or the Rollout.
 	HasInvalidAnalysis bool `json:"hasInvalidAnalysis,omitempty" derived:"yes"`
+	// LeavesErrorsToProviders is true if there are metrics of Prometheus and of other providers, and no query looks at errors.
+	LeavesErrorsToProviders bool `json:"leavesErrorsToProviders,omitempty" derived:"yes"`
 	// ChosenSpeedup is set when the run is planned, unless the user set Speedup or --real-time.
 	ChosenSpeedup int `json:"chosenSpeedup,omitempty" derived:"yes"`
 }

@@ -81,6 +81,12 @@ func (p *Params) isOnlyScripted() bool {
 	return len(p.metricsWhere(func(m metricField) bool { return !m.isScripted() })) == 0 && len(p.failableMetrics()) > 0
 }
 
+// leavesErrorsToProviders reports whether, next to Prometheus metrics, only the scripted ones can notice errors.
+func (p *Params) leavesErrorsToProviders(queries []plannedQuery) bool {
+	return len(p.failableMetrics()) > 0 && !p.isOnlyScripted() && !p.hasUnplannedQuery(queries) &&
+		!slices.ContainsFunc(queries, func(q plannedQuery) bool { return slices.ContainsFunc(q.Selectors, symptomErrors.showsIn) })
+}
+
 // prepareScriptedMetrics gives conditions to the providers that judge for themselves, and makes a
 // metric always pass if the results that its conditions need are unknown.
 func (p *Params) prepareScriptedMetrics() {
@@ -140,11 +146,11 @@ const (
 	providersDown
 )
 
-// scriptedOutcomeOf returns the outcome in a case. Next to Prometheus metrics the scripted ones pass, so that
-// they cannot hide a query that misses the errors.
+// scriptedOutcomeOf returns the outcome in a case. Next to a query that looks at errors the scripted metrics
+// pass, so that they cannot hide its mistakes.
 func (p *Params) scriptedOutcomeOf(c Case) scriptedOutcome {
 	switch {
-	case c == CaseFailedMeasurements:
+	case c == CaseFailedMeasurements, p.LeavesErrorsToProviders && (c == CaseErrors || c == CaseRollback):
 		return measurementsFail
 	case c == CaseHealthy || !p.isOnlyScripted():
 		return measurementsPass

@@ -57,7 +57,7 @@ func (u *recordedUpdate) metricsFor(s symptom) []recordedMetric {
 // describeStop returns when and why an update that was not promoted ended: " after 70 s at weight 10 %: ...".
 func (u *recordedUpdate) describeStop() string {
 	text := " after " + formatSimulated(u.length)
-	if n := len(u.queries); n > 0 && u.version != "" && len(u.queries[n-1].PercentByVersion) > 0 {
+	if n := len(u.queries); n > 0 && !u.isBlueGreen && u.version != "" && len(u.queries[n-1].PercentByVersion) > 0 {
 		text += fmt.Sprintf(" at weight %.3g %%", u.queries[n-1].PercentByVersion[u.version])
 	}
 	m, stopped := u.stoppedBy()
@@ -78,6 +78,25 @@ func (u *recordedUpdate) describeStop() string {
 	default:
 		return fmt.Sprintf("%s: metric %s measured %s", text, m.Name, formatMeasured(last.Value))
 	}
+}
+
+// describeFalseAlarm returns the conditions by which a metric stops a healthy version, or "".
+func (u *recordedUpdate) describeFalseAlarm(c Case) string {
+	m, stopped := u.stoppedBy()
+	if !stopped || !m.failedOnData() || c != CaseHealthy && !m.failsHealthyVersion {
+		return ""
+	}
+	var text string
+	if m.spec.SuccessCondition != "" {
+		text += "; successCondition is " + strings.Join(strings.Fields(m.spec.SuccessCondition), " ")
+	}
+	if m.spec.FailureCondition != "" {
+		text += "; failureCondition is " + strings.Join(strings.Fields(m.spec.FailureCondition), " ")
+	}
+	if m.failsHealthyVersion {
+		text += "; a healthy version fails this metric too"
+	}
+	return text
 }
 
 // errorCause explains the last error of a metric.
@@ -127,8 +146,8 @@ func (u *recordedUpdate) whyPromoted(s symptom, errorPercent float64) string {
 	case m.Phase.Completed() && m.Phase != v1alpha1.AnalysisPhaseSuccessful:
 		return fmt.Sprintf("metric %s is %s, but the controller did not act on it", m.Name, m.Phase)
 	case m.Failed > 0 && limitOf(m.spec.FailureLimit) >= 0:
-		return fmt.Sprintf("%d of %s of metric %s failed, and failureLimit allows %d",
-			m.Failed, plural.Count(int(m.Count), "measurement"), m.Name, limitOf(m.spec.FailureLimit))
+		return fmt.Sprintf("%d of %s of metric %s failed, and failureLimit allows %d%s",
+			m.Failed, plural.Count(int(m.Count), "measurement"), m.Name, limitOf(m.spec.FailureLimit), u.whyFirstPassed(m))
 	case m.Count == 0:
 		return fmt.Sprintf("the update ends after %s of metric %s, before consecutiveErrorLimit is exceeded",
 			plural.Count(int(m.Error), "error"), m.Name)
@@ -137,12 +156,61 @@ func (u *recordedUpdate) whyPromoted(s symptom, errorPercent float64) string {
 	case m.cannotFail():
 		return fmt.Sprintf("the condition of metric %s cannot fail for any value from 0 upwards", m.Name)
 	case !slices.ContainsFunc(m.Measurements, hasData):
-		return fmt.Sprintf("metric %s has no data (%s), and its condition accepts that", m.Name, last.Value)
+		return fmt.Sprintf("metric %s has no data (%s), and its condition accepts that%s", m.Name, last.Value, u.whyNoData(m))
 	}
 	if causes := u.dilutionOf(m); causes != "" && s != symptomAny && s != symptomCrashes && !showsErrorRate(last.Value, errorPercent) {
 		return fmt.Sprintf("%s (metric %s measured %s)", causes, m.Name, formatMeasured(last.Value))
 	}
 	return fmt.Sprintf("metric %s measured %s, which its condition accepts", m.Name, formatMeasured(last.Value))
+}
+
+// whyFirstPassed explains the measurements that passed before a metric's first failure, or returns "".
+func (u *recordedUpdate) whyFirstPassed(m recordedMetric) string {
+	n := slices.IndexFunc(m.Measurements, func(one v1alpha1.Measurement) bool { return one.Phase != v1alpha1.AnalysisPhaseSuccessful })
+	queries := u.queriesOf(m)
+	if n <= 0 || len(queries) != len(m.Measurements) { // the controller keeps only the latest measurements
+		return ""
+	}
+	text := "; the first passed"
+	if n > 1 {
+		text = fmt.Sprintf("; the first %d passed", n)
+	}
+	last := queries[n-1]
+	query, _ := u.rules.Expand(last.Text)
+	switch {
+	case !hasData(m.Measurements[n-1]):
+		return text + " without data"
+	case query.Window > time.Duration(last.SimulatedNS-queries[0].SimulatedNS):
+		return fmt.Sprintf("%s because the range window of %s still covered the time before the analysis", text, formatSimulated(query.Window))
+	case last.MixesVersions:
+		return text + " because the query also covers the stable version"
+	}
+	return text + " with a value of " + formatMeasured(m.Measurements[n-1].Value)
+}
+
+// whyNoData explains why a metric's queries had no data, or returns "".
+func (u *recordedUpdate) whyNoData(m recordedMetric) string {
+	if reason := u.scrapeGapOf(m); reason != "" {
+		return "; " + reason
+	}
+	if !u.isBlueGreen && len(u.queries) > 0 && !slices.ContainsFunc(u.queries, func(q series.Query) bool {
+		return len(q.PercentByVersion) == 0 || q.PercentByVersion[u.version] > 0
+	}) {
+		return "; the new version receives no production traffic before it is promoted"
+	}
+	return ""
+}
+
+// scrapeGapOf names a range window of a metric that is too short for the scrape interval, or returns "".
+func (u *recordedUpdate) scrapeGapOf(m recordedMetric) string {
+	query, _ := u.rules.Expand(m.spec.Provider.Prometheus.Query)
+	for _, need := range query.Needs {
+		if interval := u.scrape.IntervalOf(need.Metric).Duration; interval > need.LongestInterval {
+			return fmt.Sprintf("the range window of %s has too few samples at a scrape interval of %s",
+				formatSimulated(need.Window), formatSimulated(interval))
+		}
+	}
+	return ""
 }
 
 // whyScriptedPassed explains why a scripted metric has no failed measurement although each should fail.
@@ -161,7 +229,7 @@ func (m recordedMetric) whyScriptedPassed() string {
 	return fmt.Sprintf("the condition of metric %s cannot fail for any value from 0 upwards", m.Name)
 }
 
-// dilutionOf returns what a metric's last query counted besides the new version's requests, or "".
+// dilutionOf returns what kept a metric's last query from showing the new version's requests, or "".
 func (u *recordedUpdate) dilutionOf(m recordedMetric) string {
 	queries := u.queriesOf(m)
 	if len(queries) == 0 {
@@ -169,16 +237,33 @@ func (u *recordedUpdate) dilutionOf(m recordedMetric) string {
 	}
 	var causes []string
 	// A background analysis may take its last measurement when the new version has all the traffic.
-	if slices.ContainsFunc(queries, func(q series.Query) bool { return q.MixesVersions && len(q.Values) == 1 }) {
+	if isAverage(queries[0].Text) && slices.ContainsFunc(queries, func(q series.Query) bool { return q.MixesVersions && len(q.Values) == 1 }) {
 		causes = append(causes, "the query averages it with the stable version")
+	}
+	if gap := u.scrapeGapOf(m); gap != "" {
+		causes = append(causes, gap)
 	}
 	last := queries[len(queries)-1]
 	age := time.Duration(last.SimulatedNS) - u.start
-	if query, err := u.rules.Expand(last.Text); err == nil && query.Window > age {
+	query, _ := u.rules.Expand(last.Text)
+	if scrapeInterval, _ := u.scrape.Intervals(); m.Count == 1 && age < scrapeInterval {
+		causes = append(causes, fmt.Sprintf("the only measurement is taken %s after the update starts", formatSimulated(age)))
+	} else if query.Window > age && isAverage(last.Text) {
 		causes = append(causes, fmt.Sprintf("the range window of %s is longer than the %s that the update had lasted",
 			formatSimulated(query.Window), formatSimulated(age)))
 	}
 	return strings.Join(causes, ", and ")
+}
+
+var (
+	quotedText = regexp.MustCompile(`"[^"]*"|'[^']*'`)
+	// averaging matches a division, a mean, a quantile, or a recording rule, which may have one of these.
+	averaging = regexp.MustCompile(`/|avg|quantile|[a-z]:[a-z]`)
+)
+
+// isAverage reports whether healthy requests can dilute the result of a query. They do not change a count of errors.
+func isAverage(query string) bool {
+	return averaging.MatchString(quotedText.ReplaceAllString(query, ""))
 }
 
 // showsErrorRate reports whether a measured value is about the error rate or the success rate, as a

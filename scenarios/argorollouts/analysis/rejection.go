@@ -25,10 +25,13 @@ func (r rejection) Error() string { return string(r) }
 // Unwrap marks a rejection as an observation, and not as a failure of the script.
 func (rejection) Unwrap() error { return driver.ErrNotReached }
 
-// findInvalidAnalyses stores whether validation finds an analysis invalid. Such an analysis still runs, so
-// that the result has the controller's own verdict. A template that is certainly missing stays missing.
+// findInvalidAnalyses stores whether validation finds an analysis, a Service or a route invalid. It is still
+// applied, so that the result has the controller's own verdict.
+// A template that is certainly missing stays missing.
 func (p *Params) findInvalidAnalyses(in planInput) {
-	p.HasInvalidAnalysis = len(rolloutvalidation.Certain(rolloutvalidation.ValidateAnalyses(in.manifests, in.rollout))) > 0
+	problems := slices.Concat(rolloutvalidation.ValidateAnalyses(in.manifests, in.rollout),
+		rolloutvalidation.ValidateTrafficObjects(in.manifests, in.rollout))
+	p.HasInvalidAnalysis = len(rolloutvalidation.Certain(problems)) > 0
 	s := p.UserObjects()
 	for _, problem := range rolloutvalidation.Certain(rolloutvalidation.ValidateReferences(in.manifests, in.rollout)) {
 		if strings.Contains(problem.Field, ".experiment.analyses") {

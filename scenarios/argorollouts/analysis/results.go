@@ -43,7 +43,8 @@ func (p *Params) resultOf(set *series.Set, c Case) caseResult {
 	if u == nil {
 		return caseResult{caveat: fmt.Sprintf("the run did not complete the case %s", c)}
 	}
-	return caseResult{[]*recordedUpdate{u}, p.describe(c, u) + p.inferenceRemark(c, u), p.inconclusiveReason(set, c, u)}
+	return caseResult{[]*recordedUpdate{u}, p.describe(c, u) + p.inferenceRemark(c, u) + p.providerRemark(c, u),
+		p.inconclusiveReason(set, c, u)}
 }
 
 // describe returns what happened to the update of a case, and why.
@@ -73,12 +74,22 @@ func (p *Params) describe(c Case, u *recordedUpdate) string {
 	text += " is " + string(u.ending)
 	switch {
 	case u.ending != promoted && c.hasVisibleFault() && !u.isCaught() && u.ending != undecided:
-		return text + ", but not for that reason," + u.describeStop()
+		return text + ", but not for that reason," + u.describeStop() + u.describeFalseAlarm(c)
+	case c.hasVisibleFault() && u.lateBy > 0:
+		return fmt.Sprintf("%spromoted unless its last pods take more than %s to start: the analysis fails only %s (in this test%s)",
+			strings.TrimSuffix(text, string(u.ending)), formatSimulated(u.lateBy), afterLastWait, u.describeStop())
 	case u.ending != promoted:
-		return text + u.describeStop()
+		return text + u.describeStop() + u.describeFalseAlarm(c)
+	}
+	return p.describePromotion(c, u, text)
+}
+
+// describePromotion completes text, which ends in "is promoted", with the reason.
+func (p *Params) describePromotion(c Case, u *recordedUpdate, text string) string {
+	switch {
 	case c == CaseHealthy:
 		return text + " after " + formatSimulated(u.length)
-	case outcome == providersDown, c == CaseFailedMeasurements:
+	case p.scriptedOutcomeOf(c) == providersDown, c == CaseFailedMeasurements:
 		return text + ": " + u.whyPromoted(symptomScripted, 0)
 	case c == CaseCrashes: // in production, the unready pods may still stall the update
 		return strings.TrimSuffix(text, string(promoted)) + "not stopped by the analysis: " + u.whyPromoted(symptomCrashes, 0)
@@ -108,7 +119,7 @@ func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) 
 		return p.ambiguityOf(u)
 	case u.ending == undecided || u.ending != promoted && !stopped:
 		return "the update was " + string(u.ending) + ", and no metric decided that"
-	case u.ending != promoted && c != CaseSmallestErrorRate && p.isStoppedLate(u.highestStep):
+	case u.ending != promoted && c != CaseSmallestErrorRate && u.isTimingOpen(c):
 		return "the update was " + string(u.ending) + " only " + afterLastWait + ", which shortened time prolongs; use --real-time"
 	case u.ending == promoted && len(u.runs) > 0 && c.hasVisibleFault():
 		return cmp.Or(p.untestedProviders(c, u), p.standInCaveat(c, u))
@@ -116,10 +127,38 @@ func (p *Params) inconclusiveReason(set *series.Set, c Case, u *recordedUpdate) 
 	return p.standInCaveat(c, u)
 }
 
+// isTimingOpen reports whether the recording leaves open how a stopped update ends in real time.
+func (u *recordedUpdate) isTimingOpen(c Case) bool {
+	if c.hasVisibleFault() {
+		return u.mayBeLate && u.isCaught() // otherwise the fault is missed either way
+	}
+	return u.mayBeLate || u.lateBy > 0
+}
+
+// hasQueryFor reports whether a Prometheus metric of the update is meant to detect the fault of a case.
+func (u *recordedUpdate) hasQueryFor(c Case) bool {
+	s, ok := map[Case]symptom{CaseErrors: symptomErrors, CaseSmallestErrorRate: symptomErrors, CaseSlow: symptomLatency,
+		CaseCrashes: symptomCrashes}[c]
+	return ok && len(u.metricsFor(s)) > 0
+}
+
+// providerRemark returns the end of the sentence about an update: what it assumes of the other providers.
+func (p *Params) providerRemark(c Case, u *recordedUpdate) string {
+	switch {
+	case len(u.scripted) == 0:
+		return ""
+	case c == CaseErrors && p.LeavesErrorsToProviders:
+		return "; no query looks at errors, so the test assumes that " + listMetrics(p.failableMetrics()) + " would notice them"
+	case u.ending == promoted && u.hasQueryFor(c) && len(p.failableMetrics()) > 0:
+		return "; only " + listMetrics(p.failableMetrics()) + ", which the test lets pass, might still stop it"
+	}
+	return ""
+}
+
 // untestedProviders returns why a metric of another provider might stop a version that the run has promoted, or "".
 func (p *Params) untestedProviders(c Case, u *recordedUpdate) string {
 	passed := p.alwaysPassingMetrics()
-	if p.scriptedOutcomeOf(c) == measurementsPass {
+	if p.scriptedOutcomeOf(c) == measurementsPass && !u.hasQueryFor(c) {
 		passed = append(passed, p.failableMetrics()...)
 	}
 	if len(passed) > 0 {

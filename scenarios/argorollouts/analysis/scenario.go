@@ -105,6 +105,9 @@ func (p *Params) expectedDuration() time.Duration {
 	const overhead, searchUpdates = 6 * time.Second, 3
 	update := p.realUpdateLength()
 	total := overhead
+	if p.needsControl() {
+		total += overhead + update
+	}
 	for _, c := range p.Cases() {
 		switch c {
 		case CaseHealthy:

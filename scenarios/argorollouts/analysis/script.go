@@ -35,6 +35,8 @@ type script struct {
 	versions int
 	// notStopped reports, by error rate, whether an update was promoted or was stopped too late to count.
 	notStopped map[float64]bool
+	// hasStoppedUpdate is true once an update has been aborted or paused.
+	hasStoppedUpdate bool
 	// badVersions holds the behavior of each version that is not healthy, if the pods are real.
 	badVersions map[string]requestmetrics.Behavior
 }
@@ -72,6 +74,11 @@ func (p *Params) run(ctx context.Context, st *driver.Driver) (err error) {
 	}
 	for _, c := range p.Cases() {
 		if err := s.runCase(ctx, c); err != nil {
+			return err
+		}
+	}
+	if p.needsControl() && s.hasStoppedUpdate {
+		if err := s.runCase(ctx, CaseHealthy); err != nil {
 			return err
 		}
 	}
@@ -224,6 +231,8 @@ func (s *script) runUpdate(ctx context.Context, step string, c Case, errorPercen
 		promoted, highestStep, err := s.update(ctx, version)
 		if promoted {
 			s.stable = version
+		} else if err == nil {
+			s.hasStoppedUpdate = true
 		}
 		if err == nil && (c == CaseHealthy || c == CaseErrors) {
 			s.notStopped[errorPercent] = promoted || c == CaseErrors && s.isStoppedLate(highestStep)

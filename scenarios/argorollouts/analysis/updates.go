@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/scrape"
 )
 
 // An ending is what the controller did with an update. It reads as the end of "the canary is ...".
@@ -37,6 +39,11 @@ type recordedUpdate struct {
 	version string
 	// highestStep is the highest status.currentStepIndex.
 	highestStep int32
+	// lateBy is the minimum time from the end of the last pause or analysis step to the measurement that
+	// stops the update in real time, or 0. mayBeLate is true if the recording does not show which comes first.
+	lateBy      time.Duration
+	mayBeLate   bool
+	isBlueGreen bool
 	// start and length are in simulated time.
 	start, length time.Duration
 	runs          []*v1alpha1.AnalysisRun
@@ -44,7 +51,8 @@ type recordedUpdate struct {
 	metrics, scripted []recordedMetric
 	queries           []series.Query
 	// rules holds the recording rules that the queries can read.
-	rules requestmetrics.Rules
+	rules  requestmetrics.Rules
+	scrape scrape.Config
 }
 
 // A recordedMetric is one metric of an AnalysisRun.
@@ -54,6 +62,8 @@ type recordedMetric struct {
 	v1alpha1.MetricResult
 	// isTerminated is true if the controller has ended the AnalysisRun because the update moved on.
 	isTerminated bool
+	// failsHealthyVersion is true if the metric also failed in a healthy update that was not promoted.
+	failsHealthyVersion bool
 }
 
 func (m recordedMetric) isScripted() bool { return m.spec.Provider.Prometheus == nil }
@@ -87,12 +97,14 @@ func (p *Params) readUpdate(set *series.Set, stepName string) *recordedUpdate {
 	if step == nil || !step.Ended {
 		return nil
 	}
-	u := &recordedUpdate{ending: undecided, rules: p.Rules, decision: series.Point{Time: step.End}}
+	u := &recordedUpdate{ending: undecided, rules: p.Rules, scrape: p.Scrape, decision: series.Point{Time: step.End},
+		isBlueGreen: p.rollout().Spec.Strategy.BlueGreen != nil}
 	if set.Step(stepRejected) != nil {
 		u.ending, u.message = rejected, step.Error
 		return u
 	}
 	var oldHash, newHash string
+	reachedAt := map[int32]time.Duration{}
 	versions, earlierRuns := map[string]string{}, map[string]bool{}
 	for _, change := range set.ChangesOf(objectChanges) {
 		if u.ending != undecided || step.Error != "" && change.Time > step.End {
@@ -116,6 +128,7 @@ func (p *Params) readUpdate(set *series.Set, stepName string) *recordedUpdate {
 			if newHash != "" && o.CurrentPodHash == newHash {
 				u.ending, u.message, u.decision = endingOf(o), o.Message, change.Point(series.Value{})
 				u.highestStep = max(u.highestStep, ptr.Deref(o.CurrentStepIndex, 0))
+				reachedAt[u.highestStep] = cmp.Or(reachedAt[u.highestStep], change.Time)
 			}
 		}
 	}
@@ -132,7 +145,24 @@ func (p *Params) readUpdate(set *series.Set, stepName string) *recordedUpdate {
 		u.scripted = append(u.scripted, lists.Filter(all, recordedMetric.isScripted)...)
 		u.metrics = append(u.metrics, slices.DeleteFunc(all, recordedMetric.isScripted)...)
 	}
+	p.measureLateness(set, u, reachedAt)
+	if stepName != CaseHealthy.Step() {
+		u.compareWith(p.readUpdate(set, CaseHealthy.Step()))
+	}
 	return u
+}
+
+// compareWith marks the metrics that also fail a healthy version. healthy may be nil.
+func (u *recordedUpdate) compareWith(healthy *recordedUpdate) {
+	if healthy == nil || healthy.ending == promoted {
+		return
+	}
+	failed := lists.Filter(slices.Concat(healthy.metrics, healthy.scripted), recordedMetric.failedOnData)
+	for _, metrics := range [][]recordedMetric{u.metrics, u.scripted} {
+		for i, m := range metrics {
+			metrics[i].failsHealthyVersion = slices.ContainsFunc(failed, func(h recordedMetric) bool { return h.Name == m.Name })
+		}
+	}
 }
 
 func endingOf(status *v1alpha1.RolloutStatus) ending {
@@ -177,7 +207,7 @@ func (u *recordedUpdate) stoppedBy() (recordedMetric, bool) {
 	if len(stopping) == 0 || u.ending == promoted {
 		return recordedMetric{}, false
 	}
-	return stopping[max(0, slices.IndexFunc(stopping, recordedMetric.failedOnData))], true
+	return stopping[max(0, slices.IndexFunc(stopping, recordedMetric.detectsFault))], true
 }
 
 // runError returns the message of an AnalysisRun that the controller could not even measure, or "".
@@ -196,8 +226,11 @@ func (u *recordedUpdate) runError() string {
 // isCaught reports whether the analysis stopped the update because of what it measured.
 func (u *recordedUpdate) isCaught() bool {
 	m, stopped := u.stoppedBy()
-	return stopped && m.failedOnData()
+	return stopped && m.detectsFault()
 }
+
+// detectsFault reports whether the metric failed on data that a healthy version does not give.
+func (m recordedMetric) detectsFault() bool { return m.failedOnData() && !m.failsHealthyVersion }
 
 // failedOnData reports whether the metric was Failed or Inconclusive on a measurement that had a value.
 // The data of a Job is its outcome, and that of a web metric without conditions is the HTTP status.

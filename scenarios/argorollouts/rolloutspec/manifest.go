@@ -239,7 +239,13 @@ func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(pa
 	if isFile {
 		simulated = withoutCredentials(ro)
 	}
-	r, err := read(f, simulated, isFile && hasParam(scenario.DescribeParams(params), "script"))
+	isScripted := isFile && hasParam(scenario.DescribeParams(params), "script")
+	if _, replacesRoutes := given("routing"); isScripted && !replacesRoutes {
+		if all := rolloutvalidation.Certain(rolloutvalidation.ValidateTrafficObjects(f, ro)); len(all) > 0 {
+			return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout: %s", ro.QualifiedName(), ro.Location(), all[0])
+		}
+	}
+	r, err := read(f, simulated, isScripted)
 	if err == nil {
 		err = r.readRouterSetup(params.(ManifestHolder).Source())
 	}
