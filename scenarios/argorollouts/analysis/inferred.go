@@ -242,6 +242,9 @@ func (m UnmeasuredMetric) isBlindTo(c Case) bool {
 
 // needsNoSeries reports whether a case has a verdict although no query is measured.
 func (p *Params) needsNoSeries(c Case) bool {
+	if c == CaseErrors && p.LeavesErrorsToProviders {
+		c = CaseFailedMeasurements // it is the same update
+	}
 	hasOtherProviders := len(p.metricsWhere(metricField.isScripted)) > 0
 	return (c == CaseFailedMeasurements || !hasOtherProviders) &&
 		!slices.ContainsFunc(p.Inferred.Unmeasured, func(m UnmeasuredMetric) bool { return m.StandIn == "" || !m.isBlindTo(c) })
@@ -269,6 +272,7 @@ func (p *Params) checkInferred() error {
 	for _, c := range []Case{CaseErrors, CaseFailedMeasurements} {
 		if p.missingProvider(c) == "" && p.needsNoSeries(c) {
 			remedy += fmt.Sprintf("\nUse --set case=%s, which needs none of these series.", c)
+			break
 		}
 	}
 	return p.untestable("no query can be measured, because the series cannot be inferred:%s\n%s", listUnmeasured(p.Inferred.Unmeasured), remedy)

@@ -105,7 +105,7 @@ func TestOnlyCasesWithAVerdictArePlanned(t *testing.T) {
 		{of: CaseHealthy, query: "queue_length", condition: "result[0] <", isBroken: true},
 		{of: CaseErrors, query: cpu, condition: "result[1] < 3", refusal: "no query can be measured"},
 		{of: CaseErrors, query: "1 - scalar(queue_length)", condition: "result < 3", refusal: "no query can be measured"},
-		{of: CaseHealthy, query: "queue_length", condition: valid, others: webMetric, refusal: "--set case=failed-measurements"},
+		{of: CaseHealthy, query: "queue_length", condition: valid, others: webMetric, refusal: "--set case=errors"},
 		{of: CaseBasic, query: "queue_length", condition: valid, others: webMetric},
 	} {
 		p, err := planMetrics(t, c.of, c.condition, c.others, c.query)
