@@ -22,8 +22,12 @@ func isFlaggerCanary(o Object) bool {
 
 // isReadOnDemand reports whether a rule may read the spec of an object of which only the metadata is parsed at first.
 func isReadOnDemand(o Object) bool {
-	return slices.Contains(routerKinds, o.GetKind()) || isFlaggerCanary(o) || o.GetKind() == "ArgoCD"
+	return slices.Contains(routerKinds, o.GetKind()) || isFlaggerCanary(o) || o.GetKind() == "ArgoCD" ||
+		o.GroupVersionKind().Group == "monitoring.coreos.com" && slices.Contains(monitoringKinds, o.GetKind())
 }
+
+// monitoringKinds are the kinds of the Prometheus Operator that the rules about analyses read.
+var monitoringKinds = []string{"ServiceMonitor", "PodMonitor", "PrometheusRule", "Prometheus"}
 
 // unit identifies objects that are deployed together: all sources of an Application, one rendering,
 // or the plain manifests of one directory.

@@ -21,8 +21,16 @@ func (w *reportBuilder) checkMetricWithinLimits(f *manifest.Set, use metricUse) 
 			return w.uncheckedMetric(ro, m, "query", m.Field+queryField, err)
 		}
 	}
-	c := newMetricCheck(m)
-	found := slices.Concat(w.checkQuery(use), w.checkConditions(ro, c), w.checkCanFail(use), w.checkThreshold(f, use, c),
+	c := newMetricCheck(m, use.series)
+	wrongSelectors := w.checkSelectors(use)
+	if len(wrongSelectors) > 0 { // accepting a result without data would let every version pass
+		c.noSeries.IsKnown, c.idle.IsKnown = false, false
+	}
+	ofConditions := w.checkConditions(ro, c)
+	for i := range ofConditions {
+		ofConditions[i].related = f.MonitoringObjects(ro, "PrometheusRule")
+	}
+	found := slices.Concat(w.checkQuery(use), wrongSelectors, ofConditions, w.checkCanFail(use), w.checkThreshold(f, use, c),
 		w.checkWindow(f, use), w.checkExperimentDuration(use))
 	if c.evaluator.Exceeded == nil {
 		return found

@@ -56,17 +56,19 @@ type metricCheck struct {
 	noSeries, idle promql.Result
 }
 
-func newMetricCheck(m rolloutvalidation.Metric) metricCheck {
+func newMetricCheck(m rolloutvalidation.Metric, series querySeries) metricCheck {
 	c := metricCheck{Metric: m, evaluator: &metriceval.Evaluator{}, conditions: lists.Filter([]condition{
 		{successField, m.SuccessCondition, m.Written.SuccessCondition}, {failureField, m.FailureCondition, m.Written.FailureCondition},
 	}, func(c condition) bool { return c.text != "" })}
 	scalars, vectors := []any{0.0, 1.0}, []any{[]float64{0}, slices.Repeat([]float64{1}, 100)}
 	c.samples = slices.Concat(scalars, vectors)
 	if p := m.Provider.Prometheus; p != nil {
+		recorded := series.recordedExpressions(p.Query)
+		noSeries, ok := promql.EvaluateThroughRules(p.Query, promql.NoSeries, recorded)
 		// A range query turns a scalar into a list, but releases before v1.8 ignore rangeQuery.
-		if noSeries, ok := promql.EvaluateWithoutRequests(p.Query, promql.NoSeries); ok && (p.RangeQuery == nil || !noSeries.IsScalar) {
+		if ok && (p.RangeQuery == nil || !noSeries.IsScalar) {
 			c.noSeries, c.samples = noSeries, vectors
-			c.idle, _ = promql.EvaluateWithoutRequests(p.Query, promql.IdleSeries)
+			c.idle, _ = promql.EvaluateThroughRules(p.Query, promql.IdleSeries, recorded)
 			if noSeries.IsScalar {
 				c.samples = scalars
 			}

@@ -35,16 +35,19 @@ type metricUse struct {
 	rolloutvalidation.Metric
 	analysis rolloutvalidation.Analysis
 	rollout  manifest.Object
+	series   querySeries
 }
 
 // analysisFindings returns the findings about the metrics of a Rollout's analyses.
 func (w *reportBuilder) analysisFindings(f *manifest.Set, ro manifest.Object) (out []ruleFinding) {
-	for _, a := range rolloutvalidation.Analyses(f, ro) {
+	analyses := rolloutvalidation.Analyses(f, ro)
+	series := newQuerySeries(f, ro, analyses)
+	for _, a := range analyses {
 		if !a.IsComplete {
 			w.markPartial(ro, "a template of an analysis is not in the manifests, or cannot be resolved")
 		}
 		for _, m := range a.Metrics {
-			for _, found := range w.checkMetricWithinLimits(f, metricUse{m, a, ro}) {
+			for _, found := range w.checkMetricWithinLimits(f, metricUse{m, a, ro, series}) {
 				if !slices.ContainsFunc(out, func(o ruleFinding) bool { return o.Rule == found.Rule && o.CauseKey == found.CauseKey }) {
 					out = append(out, found)
 				}
@@ -61,6 +64,8 @@ func (w *reportBuilder) metricFinding(m metricUse, rule string, shownBy analysis
 	event, harm := "a bad version is deployed", subject+" does not stop a bad version"
 	if shownBy != analysis.CaseErrors {
 		event, harm = "its analysis runs", "a healthy update is aborted by "+subject
+	} else if m.Provider.Prometheus == nil && m.series.usesPrometheus { // CaseErrors then affects only Prometheus
+		shownBy = analysis.CaseFailedMeasurements
 	}
 	out := ruleFinding{workload: m.rollout, related: []manifest.Object{m.Template}, Finding: findings.Finding{
 		Rule: rule, TriggerEvent: event, Severity: findings.SeverityError, CauseKey: rule + " of " + subject, Summary: summary,

@@ -65,11 +65,7 @@ func (p *Params) loadRecordingRules(in planInput) {
 	if in.manifests == nil {
 		return
 	}
-	var all requestmetrics.Rules
-	for _, o := range in.manifests.MonitoringObjects(in.rollout, "PrometheusRule") {
-		rules, _ := recordingRulesOf(o) // rejectInvalidRules reports it if a query needs the object
-		all = append(all, rules...)
-	}
+	all := RecordingRules(in.manifests, in.rollout)
 	for i, q := range in.queries {
 		if expanded, err := all.Expand(q.text); err == nil {
 			in.queries[i].Query, p.Rules = expanded.Query, p.Rules.With(expanded.Rules...)

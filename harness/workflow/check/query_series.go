@@ -1,0 +1,73 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"reckon.dev/reckon/harness/infra/requestmetrics"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/scenarios/argorollouts/analysis"
+)
+
+// querySeries holds what the manifests show about the series that the analyses of a Rollout read.
+// The functions do their work when they are first called.
+type querySeries struct {
+	// usesPrometheus is true if any analysis has a Prometheus metric.
+	usesPrometheus bool
+	wrongSelectors func() []analysis.WrongSelector
+	recordingRules func() requestmetrics.Rules
+}
+
+func newQuerySeries(f *manifest.Set, ro manifest.Object, analyses []rolloutvalidation.Analysis) querySeries {
+	anyMetric := func(match func(rolloutvalidation.Metric) bool) bool {
+		return slices.ContainsFunc(analyses, func(a rolloutvalidation.Analysis) bool { return slices.ContainsFunc(a.Metrics, match) })
+	}
+	return querySeries{
+		usesPrometheus: anyMetric(func(m rolloutvalidation.Metric) bool { return m.Provider.Prometheus != nil }),
+		recordingRules: sync.OnceValue(func() requestmetrics.Rules { return analysis.RecordingRules(f, ro) }),
+		wrongSelectors: sync.OnceValue(func() []analysis.WrongSelector {
+			if anyMetric(func(m rolloutvalidation.Metric) bool { return m.Oversized != nil }) {
+				return nil
+			}
+			return analysis.FindWrongSelectors(f, ro)
+		}),
+	}
+}
+
+// recordedExpressions returns the expression of each recorded series that a query reads, unless several
+// rules record it.
+func (s querySeries) recordedExpressions(query string) map[string]string {
+	if len(s.recordingRules()) == 0 {
+		return nil
+	}
+	expanded, _ := s.recordingRules().Expand(query) // checkQuery reports an invalid query
+	out := map[string]string{}
+	for _, rules := range lists.GroupBy(expanded.Rules, func(r requestmetrics.Rule) string { return r.Record }) {
+		if len(rules) == 1 {
+			out[rules[0].Record] = rules[0].Expr
+		}
+	}
+	return out
+}
+
+// checkSelectors returns the finding about a query with a matcher that no series satisfies.
+func (w *reportBuilder) checkSelectors(m metricUse) []ruleFinding {
+	if m.Provider.Prometheus == nil {
+		return nil
+	}
+	for _, wrong := range m.series.wrongSelectors() {
+		if wrong.Analysis != m.analysis.Field || wrong.Metric != m.Name {
+			continue
+		}
+		subject := metricSubject(m.Metric)
+		out := w.metricFinding(m, invalidQueryRuleID, analysis.CaseBasic, queryField, fmt.Sprintf(
+			"The query of %s has a wrong selector: %s. That selector never gets data, so the metric cannot tell a bad version "+
+				"from a healthy one.", subject, wrong.Reason))
+		out.Violations[0].BadOutcome = subject + " does not measure the new version"
+		return []ruleFinding{out}
+	}
+	return nil
+}
