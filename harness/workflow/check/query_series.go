@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
@@ -67,6 +68,10 @@ func (w *reportBuilder) checkSelectors(m metricUse) []ruleFinding {
 			"The query of %s has a wrong selector: %s. That selector never gets data, so the metric cannot tell a bad version "+
 				"from a healthy one.", subject, wrong.Reason))
 		out.Violations[0].BadOutcome = subject + " does not measure the new version"
+		if wrong.Premise != "" {
+			out.Severity = findings.SeverityWarning
+			out.Summary += " This assumes that " + wrong.Premise + "."
+		}
 		return []ruleFinding{out}
 	}
 	return nil
