@@ -36,6 +36,7 @@ var knownGroups = []knownGroup{
 	{name: "traefik.containo.us", kinds: []string{"TraefikService"}},
 	{name: "flagger.app", kinds: []string{"Canary"}},
 	{name: "fluxcd.controlplane.io", kinds: []string{"FluxInstance"}},
+	{name: "monitoring.coreos.com", kinds: []string{"ServiceMonitor", "PodMonitor", "PrometheusRule"}},
 	{name: "keda.sh", kinds: []string{"ScaledObject"}},
 	{name: argo, kinds: []string{"Rollout", "AnalysisTemplate", "ClusterAnalysisTemplate", "Application", "ApplicationSet", "ArgoCD"}},
 	{name: "kustomize.toolkit.fluxcd.io", kinds: []string{"Kustomization"}, isComplete: true},

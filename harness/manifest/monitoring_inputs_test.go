@@ -13,3 +13,13 @@ func TestMonitoringObjectsCountAsUsed(t *testing.T) {
 		}
 	}
 }
+
+func TestADamagedMonitoringObjectIsAnError(t *testing.T) {
+	for _, kind := range []string{"ServiceMonitor", "PodMonitor", "PrometheusRule"} {
+		text := "apiVersion: monitoring.coreos.com/v1\nkind: " + kind + "\nmetadata: {name: a}\nspec: {\n"
+		_, err := Parse("a.yaml", []byte(text)).GroupIntoSet("shop")
+		if err == nil {
+			t.Errorf("a %s with invalid YAML was ignored", kind)
+		}
+	}
+}

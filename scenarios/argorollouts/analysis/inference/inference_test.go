@@ -178,3 +178,16 @@ func TestAServiceSelectsOnlyItsPods(t *testing.T) {
 		t.Errorf("a declaration does not override the inference: %+v", r)
 	}
 }
+
+func TestANameBesideAHashIsTheApplication(t *testing.T) {
+	w := workloadIn(t, strings.ReplaceAll(rollout, "cart-stable", "cart"))
+	for query, want := range map[string]string{
+		`rate(calls_total{job="cart",rollouts_pod_template_hash="latesthash"}[1m])`: "cart",
+		`rate(calls_total{job="cart"}[1m])`:                                         "", // the stable Service
+	} {
+		r := infer(t, w, query)
+		if got := r.Metrics[0].Labels["job"]; got != want || r.Gaps[0] != nil {
+			t.Errorf("%s: all pods have job=%q (gap %v), want %q", query, got, r.Gaps[0], want)
+		}
+	}
+}

@@ -50,7 +50,7 @@ func newPodSelector(w Workload, uses []use, declared []requestmetrics.Metric) *p
 	for _, u := range uses {
 		d := declarationOf(u.name, declared)
 		if u.name == requestmetrics.Up || d != nil || !requestmetrics.IsBuiltIn(u.name) && foreignGap(u.name) == nil {
-			matchers = append(matchers, lists.Filter(u.matchers, func(m promql.Matcher) bool { return d == nil || d.Labels[m.Label] == "" })...)
+			matchers = append(matchers, lists.Filter(s.withoutOwnName(u.matchers), func(m promql.Matcher) bool { return d == nil || d.Labels[m.Label] == "" })...)
 		}
 	}
 	s.assumeServicesAreScraped(matchers)
@@ -66,6 +66,15 @@ func newPodSelector(w Workload, uses []use, declared []requestmetrics.Metric) *p
 		s.Scrape.Labels, s.assumptions = up.Labels, append(s.assumptions, up.assumptions...)
 	}
 	return s
+}
+
+// withoutOwnName leaves out the matchers that name the workload, if the selector picks a version by its hash.
+// The name then stands for the application, even if the stable Service has that name too.
+func (s *podSelector) withoutOwnName(selector []promql.Matcher) []promql.Matcher {
+	if !slices.ContainsFunc(selector, namesHash) {
+		return selector
+	}
+	return lists.Filter(selector, func(m promql.Matcher) bool { return !slices.ContainsFunc(s.names, m.Matches) })
 }
 
 // assumeServicesAreScraped adds a job for each Service, if a matcher names one that selects a single
