@@ -1,0 +1,119 @@
+package scorecard
+
+import (
+	"slices"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
+)
+
+// Answer is the result of one question about one workload.
+type Answer string
+
+// The answers, from the one that needs the most attention to the one that needs the least.
+const (
+	Unsafe        Answer = "unsafe"
+	Invalid       Answer = "invalid" // the test itself failed
+	Inconclusive  Answer = "inconclusive"
+	NotReproduced Answer = "not-reproduced" // an error of check did not happen in its run
+	Known         Answer = "known"          // the old revision or version has the same harm
+	Accepted      Answer = "accepted"
+	NotTested     Answer = "not-tested"
+	Safe          Answer = "safe"
+	NotApplicable Answer = "not-applicable"
+)
+
+// Answers lists all answers, the worst first.
+var Answers = []Answer{Unsafe, Invalid, Inconclusive, NotReproduced, Known, Accepted, NotTested, Safe, NotApplicable}
+
+// IsDecided reports whether the question got an answer.
+func (a Answer) IsDecided() bool {
+	return slices.Contains([]Answer{Unsafe, NotReproduced, Known, Accepted, Safe}, a)
+}
+
+// A Run is the outcome of one run of a cell.
+type Run struct {
+	Cell string
+	// Verdict is nil if the run has none. Err then says why.
+	Verdict *judge.Verdict
+	Err     string
+	// Report is the URL of the run's HTML page, relative to the scorecard's page. It may be empty.
+	Report string
+}
+
+// A Scorecard is the result of a test.
+type Scorecard struct {
+	Scope
+	// Questions lists the columns.
+	Questions []Question `json:"questions"`
+	Rows      []Scores   `json:"workloads"`
+	// Failures lists each cause of harm once, those that fail the test first.
+	Failures []Failure `json:"failures"`
+}
+
+// Scores holds the results of one workload.
+type Scores struct {
+	Workload
+	Results []Result `json:"results"`
+}
+
+// A Result answers one question about one workload.
+type Result struct {
+	Question Question `json:"question"`
+	Answer   Answer   `json:"answer"`
+	// Detail is a phrase that says what was observed, or why there is no answer.
+	Detail string `json:"detail,omitempty"`
+	// Caveats are phrases that say what the answer does not cover.
+	Caveats []string `json:"caveats,omitempty"`
+	// Failures holds the numbers of the failures that cause the answer.
+	Failures []int `json:"failures,omitempty"`
+	// Report and Args belong to the run that decided the answer.
+	Report string   `json:"report,omitempty"`
+	Args   []string `json:"args,omitempty"`
+}
+
+// A Failure is one cause of harm, with everywhere that it showed.
+type Failure struct {
+	// Number counts from 1.
+	Number int `json:"number"`
+	// Answer is Unsafe, Known or Accepted.
+	Answer Answer `json:"answer"`
+	// Rule is the rule of check that explains the harm, if any.
+	Rule string `json:"rule,omitempty"`
+	// Location is the line that causes the harm, or else the start of the manifest.
+	Location     findings.Location `json:"location"`
+	Fixes        []findings.Fix    `json:"fixes,omitempty"`
+	AcceptReason string            `json:"acceptReason,omitempty"`
+	// Occurrences has the worst one first.
+	Occurrences []Occurrence `json:"occurrences"`
+}
+
+// An Occurrence is a failure as one question about one workload showed it.
+type Occurrence struct {
+	Workload findings.WorkloadRef `json:"workload"`
+	Question Question             `json:"question"`
+	// Sentence says what happened, with units.
+	Sentence string   `json:"sentence"`
+	Report   string   `json:"report,omitempty"`
+	Args     []string `json:"args,omitempty"`
+}
+
+// Count returns how many questions have the answer.
+func (s Scorecard) Count(a Answer) (n int) {
+	for _, row := range s.Rows {
+		for _, r := range row.Results {
+			if r.Answer == a {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// Fails reports whether anything is unsafe, or could not be read.
+func (s Scorecard) Fails() bool { return s.Count(Unsafe) > 0 || len(s.Unread) > 0 }
+
+// HasAnswer reports whether any question got an answer.
+func (s Scorecard) HasAnswer() bool {
+	return slices.ContainsFunc(Answers, func(a Answer) bool { return a.IsDecided() && s.Count(a) > 0 })
+}

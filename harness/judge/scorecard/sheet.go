@@ -1,0 +1,120 @@
+// Package scorecard defines the result of "reckon test": for each workload and question, whether
+// the real controllers kept the workload safe. A Sheet says which runs answer which question, and
+// Fill turns it into a Scorecard from their verdicts. It does no I/O.
+package scorecard
+
+import "reckon.dev/reckon/harness/judge/findings"
+
+// Question is the ID of one column of the scorecard.
+type Question string
+
+// The questions, in the order of the columns.
+const (
+	QuestionUpdate      Question = "update"
+	QuestionRollback    Question = "rollback"
+	QuestionAbort       Question = "abort"
+	QuestionBadRelease  Question = "bad-release"
+	QuestionGoodRelease Question = "good-release"
+	QuestionDrain       Question = "drain"
+	QuestionZone        Question = "zone"
+	QuestionFindings    Question = "findings"
+	// QuestionUpgrade is asked only when two controller versions are compared.
+	QuestionUpgrade Question = "upgrade"
+)
+
+// Questions lists the questions that a user can select.
+var Questions = []Question{QuestionUpdate, QuestionRollback, QuestionAbort, QuestionBadRelease, QuestionGoodRelease,
+	QuestionDrain, QuestionZone, QuestionFindings}
+
+var questionTexts = map[Question]string{
+	QuestionUpdate:      "Does an update complete without losing requests?",
+	QuestionRollback:    "Is a rollback safe?",
+	QuestionAbort:       "Is an abort safe?",
+	QuestionBadRelease:  "Is a bad release stopped?",
+	QuestionGoodRelease: "Is a good release let through?",
+	QuestionDrain:       "Can a node be drained?",
+	QuestionZone:        "What does a lost zone cost?",
+	QuestionFindings:    "Does each error that check predicts really happen?",
+	QuestionUpgrade:     "Does upgrading the controller leave the workload alone?",
+}
+
+// Text returns the question in words.
+func (q Question) Text() string { return questionTexts[q] }
+
+// A Sheet is a scorecard without answers. It is stored with the campaign, so that the scorecard can
+// be filled in without the repository.
+type Sheet struct {
+	Scope
+	Rows []Row `json:"rows"`
+}
+
+// Scope says what a test covers, and what it leaves out.
+type Scope struct {
+	// Version is the Argo Rollouts version, or empty if no Rollout is tested. VersionSource is the
+	// file or flag that sets it, or empty for the default.
+	Version       string `json:"version,omitempty"`
+	VersionSource string `json:"versionSource,omitempty"`
+	// Against is the Git revision, and From the controller version, whose harm is already known.
+	Against string `json:"against,omitempty"`
+	From    string `json:"from,omitempty"`
+	// NotSelected counts the workloads that have no row, and Unchanged those that have none because
+	// they are the same in Against.
+	NotSelected int `json:"notSelected,omitempty"`
+	Unchanged   int `json:"unchanged,omitempty"`
+	// Unread lists what check could not read. Each item fails the test, as it fails check.
+	Unread []findings.Finding `json:"unread,omitempty"`
+	// Notes are sentences that limit the result without failing it.
+	Notes []string `json:"notes,omitempty"`
+}
+
+// A Workload identifies a row.
+type Workload struct {
+	// WorkloadRef has the name as check prints it.
+	findings.WorkloadRef
+	// Kind is Rollout, Deployment or StatefulSet.
+	Kind string `json:"kind"`
+	// Equivalent lists the other workloads that the row's runs stand for.
+	Equivalent []findings.WorkloadRef `json:"equivalent,omitempty"`
+}
+
+// A Row holds the questions about one workload. A question without an entry was not asked.
+type Row struct {
+	Workload
+	Entries []Entry `json:"entries"`
+}
+
+// An Entry says how one question about one workload is answered. It has trials, or a reason why it
+// has none. With both, the question is tested only in part, and the answer is never safe.
+type Entry struct {
+	Question Question `json:"question"`
+	Trials   []Trial  `json:"trials,omitempty"`
+	// NotApplicable and NotTested are reasons, as phrases: "the Rollout has no analysis".
+	NotApplicable string `json:"notApplicable,omitempty"`
+	NotTested     string `json:"notTested,omitempty"`
+	// Defects are findings that make the answer unsafe without a run, such as a Rollout that the
+	// controller rejects.
+	Defects []findings.Finding `json:"defects,omitempty"`
+}
+
+// A Trial is one cell whose runs answer a question. Several trials may name the same cell.
+type Trial struct {
+	Cell string `json:"cell"`
+	// OldCell asks the same of Scope.Against or Scope.From. Harm that it has too is known.
+	OldCell string `json:"oldCell,omitempty"`
+	// Args are the reckon arguments that repeat the trial.
+	Args []string `json:"args,omitempty"`
+	// Guards lists the IDs of the guards that answer the question, each of which must be observed. If
+	// it is empty, all guards do, except IgnoredGuards. An ID also matches "ID/SERVICE".
+	Guards        []string `json:"guards,omitempty"`
+	IgnoredGuards []string `json:"ignoredGuards,omitempty"`
+	// Predicted is the finding of check that the trial must reproduce, if any.
+	Predicted *findings.Finding `json:"predicted,omitempty"`
+	// Findings may explain a failure, the most likely first. One does if it names an exceeded guard,
+	// or if it names no guard and no other finding explains the failure. An accepted finding makes the
+	// harm that it explains accepted.
+	Findings []findings.Finding `json:"findings,omitempty"`
+	// Caveat is a phrase that limits any answer: "no real requests, because Istio routes the traffic".
+	Caveat string `json:"caveat,omitempty"`
+	// Assumption holds the sentences that follow a loss of requests: what it assumes, and the remedy.
+	Assumption string `json:"assumption,omitempty"`
+}
