@@ -23,7 +23,7 @@ var (
 		"context", "on", "namespace", "image", "shards", "cpu", "arch"}
 	gatePlanFlags = []string{"set", "guard", "rollout", "deployment", "statefulset", "plugin", "version", "kubernetes", "provider",
 		"node-image", "repeat", "real-time", "drill", "fleet", "baselines", "recorded", "search", "chaos", "faults", "budget", "seed",
-		requireCompleteFlag}
+		"manifests", requireCompleteFlag}
 )
 
 // addResumeFlag registers --resume, whose optional value names the campaign to continue.

@@ -32,7 +32,7 @@ type checkFlags struct {
 	render.Options
 	versionGiven                         bool
 	version, from, to, against, baseline string
-	failOn, explain                      string
+	baselineFlag, failOn, explain        string
 	strict                               bool
 	outputs                              []string
 	deep                                 time.Duration
@@ -73,6 +73,7 @@ The last two lines of the report tell how much of that was checked.
 				return a.explainRule(f.explain)
 			}
 			f.versionGiven = cmd.Flags().Changed("version")
+			f.baselineFlag = flagAsTyped(cmd, "known-findings")
 			return a.check(cmd.Context(), args, f)
 		},
 	}
@@ -82,6 +83,7 @@ The last two lines of the report tell how much of that was checked.
 	flags.StringVar(&f.ReleaseName, "release", "", "Helm release name (default: the chart name)")
 	flags.StringVarP(&f.Namespace, "namespace", "n", "",
 		"namespace for objects without one (default: the one used in their file, or default)")
+	setFlagGroup(cmd, renderingFlags, "namespace")
 	flags.StringArrayVar(&f.AllowDirs, "allow-dir", nil,
 		"directory outside the repository that symlinks and chart dependencies may use (repeatable)")
 	flags.Var(&f.RepoMap, "repo", "local directory with the content of a Git repository, Helm repository or chart (repeatable)")
@@ -93,7 +95,7 @@ The last two lines of the report tell how much of that was checked.
 	flags.StringVar(&f.to, "to", "", "the new version for --from")
 	flags.StringVar(&f.against, "against", "",
 		"fail only on findings that are new since this Git revision or directory")
-	flags.StringVar(&f.baseline, "baseline", "", "fail only on findings that are not in this file, written by -o json=FILE")
+	addKnownFindingsFlag(cmd, &f.baseline)
 	addOutputsFlag(cmd, &f.outputs, checkFormats())
 	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
 	flags.Lookup("deep").NoOptDefVal = "30s"
@@ -133,7 +135,8 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	f.Progress = &parallel.Progress{}
 	stopWatching := a.newStatus().Watch(f.Progress)
 	r, err := check.Repository(ctx, check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from,
-		Against: f.against, BaselineFile: f.baseline, FaultSearchDuration: f.deep, FailOn: findings.Severity(f.failOn), Strict: f.strict})
+		Against: f.against, BaselineFile: f.baseline, BaselineFlag: f.baselineFlag, FaultSearchDuration: f.deep,
+		FailOn: findings.Severity(f.failOn), Strict: f.strict})
 	stopWatching()
 	if err != nil {
 		return err

@@ -125,8 +125,7 @@ scenarios and the versions to run them on. Start with "reckon check".`,
 	root.AddCommand(newVersion(a), newWorker(a))
 	addDefaultExitCodes(root)
 	root.SetGlobalNormalizationFunc(normalizeFlagName)
-	width := cmp.Or(a.textOptions().Width, helpWidth)
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", fmt.Sprintf(".FlagUsagesWrapped %d", width)))
+	a.useGroupedHelp(root, cmp.Or(a.textOptions().Width, helpWidth))
 	return root
 }
 

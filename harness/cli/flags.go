@@ -25,6 +25,33 @@ func normalizeFlagName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	return pflag.NormalizedName(name)
 }
 
+// formerFlagNames maps a flag to its former name, which remains an alias.
+var formerFlagNames = map[string]string{"manifests": "fleet", "known-findings": "baseline"}
+
+// addRenamedFlag registers a string flag, and its former name as a hidden alias.
+func addRenamedFlag(cmd *cobra.Command, value *string, name, usage string) {
+	former := formerFlagNames[name]
+	cmd.Flags().StringVar(value, name, "", usage+" (alias: --"+former+")")
+	cmd.Flags().StringVar(value, former, "", "alias of --"+name)
+	cmd.Flag(former).Hidden = true
+	cmd.MarkFlagsMutuallyExclusive(name, former)
+}
+
+// flagAsTyped returns the name, with dashes, under which the user set a renamed flag, or "" if it is
+// unset. Error messages repeat that name.
+func flagAsTyped(cmd *cobra.Command, name string) string {
+	for _, spelling := range []string{name, formerFlagNames[name]} {
+		if cmd.Flags().Changed(spelling) {
+			return "--" + spelling
+		}
+	}
+	return ""
+}
+
+func addKnownFindingsFlag(cmd *cobra.Command, file *string) {
+	addRenamedFlag(cmd, file, "known-findings", "fail only on findings that are not in this file, written by reckon check -o json=FILE")
+}
+
 // addOutputFlag registers --output with the known formats. The first one is the default.
 func addOutputFlag(cmd *cobra.Command, output *string, known ...string) {
 	last := len(known) - 1
@@ -71,7 +98,7 @@ func explainUnknownFlag(cmd *cobra.Command, err error) error {
 var targetFlags = map[string]string{
 	"fleet": "the path", "rollout": "the manifest", "deployment": "the manifest", "statefulset": "the manifest",
 	"drill": "the drill", "kubernetes": "the version", "context": "the context", "on": "the context", "plan": "the hash",
-	"summary": "the path",
+	"summary": "the path", "manifests": "the path",
 }
 
 // mayBeEmpty lists the commands and flags for which an empty value only causes a warning and counts

@@ -60,10 +60,10 @@ gate.
 		exit.CodeRefused:      "the campaign cannot be resumed",
 		exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
 	}.help()
-	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests",
+	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --manifests ./manifests",
 		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines", "reckon gate argo-rollouts v1.9.2 latest",
-		"reckon gate kubernetes v1.33.4 v1.34.3 --fleet ./manifests", "reckon gate istio 1.29.5 1.30.2 --fleet ./manifests",
-		"reckon gate istio 1.30.2 --fleet ./manifests --against origin/main", "reckon gate --resume")
+		"reckon gate kubernetes v1.33.4 v1.34.3 --manifests ./manifests", "reckon gate istio 1.29.5 1.30.2 --manifests ./manifests",
+		"reckon gate istio 1.30.2 --manifests ./manifests --against origin/main", "reckon gate --resume")
 	arguments := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if cmd.Flags().Changed(resumeFlag) {
@@ -118,7 +118,7 @@ func newGatePlan(a *app) *cobra.Command {
 	f := &gateFlags{}
 	cmd := f.command(a)
 	cmd.Short = "List the runs of an upgrade gate without starting them"
-	cmd.Example = examples("reckon plan gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests")
+	cmd.Example = examples("reckon plan gate argo-rollouts v1.8.3 v1.9.2 --manifests ./manifests")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := f.setTarget(cmd, args); err != nil {
 			return exit.UsageError(err)
@@ -146,7 +146,7 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	a.addSourceFlag(cmd)
 	cmd.Flags().StringVar(&f.Drill, "drill", "",
 		"drill file, built-in drill or scenario to run on both versions (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
-	cmd.Flags().StringVar(&f.ManifestsPath, "fleet", "",
+	addRenamedFlag(cmd, &f.ManifestsPath, "manifests",
 		"also upgrade from OLD to NEW with these manifests deployed, and check that they are not disrupted; for istio, the mesh "+
 			"to compare: a directory, a file, or - for standard input")
 	addBaselinesFlag(cmd, &f.BaselinesDir, "use the recordings in this directory instead of running the old version")

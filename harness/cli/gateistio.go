@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/upgradegate"
 )
 
-const istioGateHelp = `For istio, the gate loads the manifests in --fleet into both versions of istiod,
-and compares the configuration that they send to each proxy. No Envoy runs. A
+const istioGateHelp = `For istio, the gate loads --manifests into both versions of istiod, and
+compares the configuration that they send to each proxy. No Envoy runs. A
 change is breaking, a behavior change, or cosmetic. The first two fail the gate
 until you accept them, and a resource that was not loaded leaves it undecided.
 With --against, one istiod compares a Git revision with the working tree, and
@@ -28,14 +28,15 @@ var (
 
 func (f *gateFlags) addIstioPlanFlags(cmd *cobra.Command) {
 	flags, o := cmd.Flags(), &f.Istio
-	flags.StringVar(&o.Against, "against", "", "istio: compare --fleet with this Git revision or directory, instead of comparing two versions")
-	flags.StringArrayVar(&o.ValuesFiles, "values", nil, "istio: Helm values file for the charts in --fleet, as in reckon check (repeatable)")
+	flags.StringVar(&o.Against, "against", "", "istio: compare --manifests with this Git revision or directory, instead of comparing two versions")
+	flags.StringArrayVar(&o.ValuesFiles, "values", nil, "istio: Helm values file for the charts in --manifests, as in reckon check (repeatable)")
 	flags.StringVar(&o.SettingsPath, "mesh-config", "",
-		"istio: file with istiod's Helm values, an IstioOperator, the istio ConfigMap or a mesh config (default: those in --fleet)")
+		"istio: file with istiod's Helm values, an IstioOperator, the istio ConfigMap or a mesh config (default: those in --manifests)")
 	flags.StringArrayVar(&o.Settings, "setting", nil,
 		"istio: environment variable or Helm value of istiod, such as PILOT_ENABLE_X=false or compatibilityVersion=1.30 (repeatable)")
 	flags.StringArrayVar(&o.OldSettings, "old-setting", nil, "istio: like --setting, for the old side only")
 	flags.StringArrayVar(&o.NewSettings, "new-setting", nil, "istio: like --setting, for the new side only")
+	setFlagGroup(cmd, istioFlags, istioPlanFlags...)
 	addPreRunCheck(cmd, func(*cobra.Command) error {
 		for _, setting := range slices.Concat(o.Settings, o.OldSettings, o.NewSettings) {
 			if name, _, ok := strings.Cut(setting, "="); !ok || name == "" {
@@ -52,6 +53,7 @@ func (f *gateFlags) addIstioDecisionFlags(cmd *cobra.Command) {
 	flags.StringVar(&o.AcceptPath, "accept-file", "", "istio: file with one 'ID: REASON' per line")
 	flags.StringVar(&o.FailOn, "fail-on", "",
 		"istio: mildest class of change that fails the gate: breaking or behavior (default: behavior, or breaking with --against)")
+	setFlagGroup(cmd, istioFlags, istioDecisionFlags...)
 	classes := []string{string(xdsgate.Breaking), string(xdsgate.Behavior)}
 	complete(cmd, "fail-on", classes)
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
@@ -86,6 +88,7 @@ func gateArgs(cmd *cobra.Command, args []string) error {
 // setTarget takes the component and the versions from args, and rejects flags that do not apply to them.
 func (f *gateFlags) setTarget(cmd *cobra.Command, args []string) error {
 	f.SetTarget(args[0], args[1:]...)
+	f.ManifestsFlag = flagAsTyped(cmd, "manifests")
 	const only = "works only with `reckon gate istio`, without --drill"
 	for _, name := range slices.Concat(istioPlanFlags, istioDecisionFlags) {
 		switch flag := cmd.Flags().Lookup(name); {
@@ -96,8 +99,8 @@ func (f *gateFlags) setTarget(cmd *cobra.Command, args []string) error {
 			return fmt.Errorf("--%s: the value is missing", name)
 		}
 	}
-	if f.ComparesProxyConfig() && cmd.Flags().Changed("fleet") && f.ManifestsPath == "" {
-		return errors.New("--fleet: the path is missing")
+	if f.ComparesProxyConfig() && f.ManifestsFlag != "" && f.ManifestsPath == "" {
+		return errors.New(f.ManifestsFlag + ": the path is missing")
 	}
 	if f.output == "sarif" && !f.ComparesProxyConfig() {
 		return errors.New("-o sarif " + only)

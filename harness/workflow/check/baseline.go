@@ -11,12 +11,12 @@ import (
 	"reckon.dev/reckon/harness/util/strictyaml"
 )
 
-// maxBaselineSize limits the file that --baseline names. It leaves room for the findings of 100,000
+// maxBaselineSize limits the file of known findings. It leaves room for the findings of 100,000
 // workloads.
 const maxBaselineSize = 256 * bounded.MiB
 
-// readBaseline reads a JSON report. It returns nil for an empty file name.
-func readBaseline(file string) (*findings.Report, error) {
+// readBaseline reads a JSON report. It returns nil for an empty file name. Errors name flag.
+func readBaseline(file, flag string) (*findings.Report, error) {
 	if file == "" {
 		return nil, nil
 	}
@@ -25,14 +25,14 @@ func readBaseline(file string) (*findings.Report, error) {
 		text, err = strictyaml.ToUTF8(text) // PowerShell's > writes UTF-16
 	}
 	if err != nil {
-		return nil, fmt.Errorf("--baseline: %w", err)
+		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
 	var known struct {
 		Format string `json:"format"`
 		findings.Report
 	}
 	if err := json.Unmarshal(text, &known); err != nil || known.Format != report.CheckJSONFormat {
-		return nil, errors.Join(fmt.Errorf("--baseline %s: expected a file written by reckon check -o json=%s", file, file),
+		return nil, errors.Join(fmt.Errorf("%s %s: expected a file written by reckon check -o json=%s", flag, file, file),
 			strictyaml.ExplainTypeError(err))
 	}
 	return &known.Report, nil

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,7 +27,9 @@ type Request struct {
 	// Against, if set, is a Git revision, a directory or a manifest file with an older state of the files.
 	Against string
 	// BaselineFile, if set, is a JSON report whose findings are accepted.
-	BaselineFile        string
+	BaselineFile string
+	// BaselineFlag is the flag that set BaselineFile, for error messages. Empty means --known-findings.
+	BaselineFlag        string
 	FaultSearchDuration time.Duration
 	// FailOn and Strict are as in Options.
 	FailOn findings.Severity
@@ -57,7 +60,7 @@ func Repository(ctx context.Context, q Request) (*findings.Report, error) {
 }
 
 func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, error) {
-	baseline, err := readBaseline(q.BaselineFile)
+	baseline, err := readBaseline(q.BaselineFile, cmp.Or(q.BaselineFlag, "--known-findings"))
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@
 package upgradegate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,8 @@ type Gate struct {
 	// ManifestsPath is the path of manifests that stay deployed while the component is upgraded from the
 	// old to the new version.
 	ManifestsPath string
+	// ManifestsFlag is the flag that set ManifestsPath, for error messages. Empty means --manifests.
+	ManifestsFlag string
 	// BaselinesDir is a directory of recordings to use instead of running the old version.
 	BaselinesDir string
 	// MaxSearchedScripts is the maximum number of extra test cases to add. They are the shortest
@@ -48,6 +51,8 @@ type Gate struct {
 	// notes describe what Plan resolved or left out.
 	notes []string
 }
+
+func (f *Gate) manifestsFlag() string { return cmp.Or(f.ManifestsFlag, "--manifests") }
 
 // GateRuns are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
 type GateRuns [3][]report.RunData

@@ -154,8 +154,8 @@ func (f *Gate) planIstioSides(fullProxies, crds []string) (p GatePlan, err error
 	setParam(&before, "--against", "revision", f.Istio.Against)
 	setParam(&before, "--against", "fullProxies", fullProxies)
 	setParam(&after, "--against", "fullProxies", fullProxies)
-	setParam(&before, "--fleet", "requireCRDs", crds)
-	setParam(&after, "--fleet", "requireCRDs", crds)
+	setParam(&before, f.manifestsFlag(), "requireCRDs", crds)
+	setParam(&after, f.manifestsFlag(), "requireCRDs", crds)
 	if f.OldVersion != f.NewVersion {
 		setParam(&after, "OLD", "proxyVersions", []string{scenario.ModelVersion(f.OldVersion)})
 	}
@@ -192,7 +192,7 @@ func (f *Gate) istioOverrides(flag string, own []string) plan.Overrides {
 	}
 	setParam(&o, flag, "env", env)
 	setParam(&o, flag, "helmValues", values)
-	setParam(&o, "--fleet", "fleet", f.ManifestsPath)
+	setParam(&o, f.manifestsFlag(), "fleet", f.ManifestsPath)
 	setParam(&o, "--values", "values", f.Istio.ValuesFiles)
 	setParam(&o, "--mesh-config", "settings", f.Istio.SettingsPath)
 	return o

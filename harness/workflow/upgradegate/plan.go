@@ -169,12 +169,12 @@ var upgradeScenarios = map[string]string{scenario.ArgoRollouts: "upgrade-noop", 
 // scenario for that. These cells use both versions, so they are not compared with other cells.
 func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 	name, way := upgradeScenarios[f.Component], intermediateReleases(f.OldVersion, f.NewVersion)
-	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --fleet.
+	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --manifests.
 	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !scenario.IsNewerRelease(f.NewVersion, f.OldVersion))
 	if name == "" || far && f.ManifestsPath == "" {
 		if f.ManifestsPath != "" {
-			return nil, fmt.Errorf("--fleet is not supported for %s; it works only for argo-rollouts and kubernetes, "+
-				"and for istio without --drill", f.Component)
+			return nil, fmt.Errorf("%s is not supported for %s; it works only for argo-rollouts and kubernetes, "+
+				"and for istio without --drill", f.manifestsFlag(), f.Component)
 		}
 		return &plan.Plan{}, nil
 	}
@@ -191,7 +191,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 		d.Spec.Cluster.KubernetesVersion = beside.Spec.Cluster.KubernetesVersion
 	}
 	if f.ManifestsPath != "" {
-		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.ManifestsPath), map[string]string{"fleet": "--fleet"}
+		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.ManifestsPath), map[string]string{"fleet": f.manifestsFlag()}
 	} else if f.Component == scenario.ArgoRollouts && f.RolloutPath != "" && f.RolloutPath != "-" {
 		// The sample Rollouts must not decide a gate on the user's Rollout.
 		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.RolloutPath), map[string]string{"fleet": "--rollout"}
