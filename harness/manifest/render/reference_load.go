@@ -3,6 +3,7 @@ package render
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
 )
@@ -23,11 +24,46 @@ type LoadedWorkload struct {
 // LoadWorkload reads the workload of a kind that a reference names; the reference may name another kind.
 // Relative paths in it are resolved against dir.
 func LoadWorkload(kind, reference, dir string) (*LoadedWorkload, error) {
+	return new(Loader).LoadWorkload(kind, reference, dir)
+}
+
+// A Loader loads workloads, and renders the same files only once. It is for one goroutine, and for a time
+// in which the files do not change.
+type Loader struct {
+	renderings map[renderingKey]renderingResult
+}
+
+// renderingKey holds all that WorkloadReference.Render depends on.
+type renderingKey struct {
+	path, options string
+	isPlain       bool
+}
+
+type renderingResult struct {
+	set *manifest.Set
+	err error
+}
+
+func (l *Loader) render(r WorkloadReference) (*manifest.Set, error) {
+	key := renderingKey{r.Paths[0], r.query(), r.Source == "" && !strings.Contains(r.Name, ":")}
+	out, ok := l.renderings[key]
+	if !ok {
+		out.set, out.err = r.Render()
+		if l.renderings == nil {
+			l.renderings = map[renderingKey]renderingResult{}
+		}
+		l.renderings[key] = out
+	}
+	return out.set, out.err
+}
+
+// LoadWorkload is like the function of that name. Callers share the objects, and must not modify them.
+func (l *Loader) LoadWorkload(kind, reference, dir string) (*LoadedWorkload, error) {
 	ref, err := ParseWorkloadReference(reference, dir)
 	if err != nil {
 		return nil, err
 	}
-	rendered, err := ref.Render()
+	rendered, err := l.render(ref)
 	switch {
 	case err != nil:
 		return nil, err
@@ -82,4 +118,15 @@ func (r WorkloadReference) loadPlainBuiltIn(kind string) (*LoadedWorkload, error
 	}
 	return &LoadedWorkload{Object: o, Manifests: all.Set(), Notes: notes,
 		PodTemplate: manifest.MapAt(o.Object, "spec", "template"), Neighbors: slices.Concat(all.Objects, all.ScaledObjects)}, nil
+}
+
+// FullReferenceTo returns a reference that selects a workload of the result with everything that was read,
+// such as Services and AnalysisTemplates in other files.
+func (s *Result) FullReferenceTo(o manifest.Object) WorkloadReference {
+	whole := s.input
+	whole.Name = o.GetNamespace() + "/" + o.GetName()
+	if o.RenderingID == "" || len(s.namesakes()[o.String()]) > 1 {
+		whole.Source = SourceOf(o)
+	}
+	return whole
 }

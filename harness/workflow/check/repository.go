@@ -39,6 +39,15 @@ type Request struct {
 // Repository renders and checks the requested files, accepts the known findings, and compares the
 // result with the older state or version. Its errors carry an exit code.
 func Repository(ctx context.Context, q Request) (*findings.Report, error) {
+	in, err := Inspect(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	return in.Report, nil
+}
+
+// Inspect is like Repository, and also returns what was checked.
+func Inspect(ctx context.Context, q Request) (*Inspection, error) {
 	oldDir := q.Against
 	if info, err := os.Stat(oldDir); oldDir != "" && (err != nil || !info.IsDir() && !isManifestFile(oldDir)) {
 		state, err := render.Checkout(ctx, q.Render.BaseDir, q.Against)
@@ -50,7 +59,7 @@ func Repository(ctx context.Context, q Request) (*findings.Report, error) {
 		defer state.Remove() // outside of the call below, which an interrupt abandons
 		oldDir = state.Dir
 	}
-	return exit.CallInterruptibly(ctx, func() (*findings.Report, error) {
+	return exit.CallInterruptibly(ctx, func() (*Inspection, error) {
 		r, err := q.run(ctx, oldDir)
 		if err != nil {
 			return nil, exit.UsageError(err)
@@ -59,7 +68,7 @@ func Repository(ctx context.Context, q Request) (*findings.Report, error) {
 	})
 }
 
-func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, error) {
+func (q Request) run(ctx context.Context, oldDir string) (*Inspection, error) {
 	baseline, err := readBaseline(q.BaselineFile, cmp.Or(q.BaselineFlag, "--known-findings"))
 	if err != nil {
 		return nil, err
@@ -108,7 +117,7 @@ func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, erro
 		r.Notes = append(r.Notes, old.notes...)
 		r.AddCaveats(findings.Location{}, q.nestedStateCaveats(oldDir)...)
 	}
-	return r, nil
+	return &Inspection{Report: r, Manifests: now.objects, source: now.source}, nil
 }
 
 // revision is one rendered state of the files.

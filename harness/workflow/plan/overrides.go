@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/suggest"
@@ -55,6 +56,8 @@ type Overrides struct {
 	DefaultKubernetes string `json:"-"`
 	// Resolver resolves the version queries in the drill and in the other fields.
 	Resolver Resolver `json:"-"`
+	// Loader, if set, lets several plans share the manifests that it has rendered.
+	Loader *render.Loader `json:"-"`
 }
 
 // parsedOverrides is the validated form of Overrides.
@@ -71,6 +74,7 @@ type parsedOverrides struct {
 type versionOverride struct{ version, flag string }
 
 func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
+	o.Loader = cmp.Or(o.Loader, new(render.Loader))
 	w := parsedOverrides{o, map[string]*strictyaml.Document{}, map[string]versionOverride{}, map[string]float64{}, nil}
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {

@@ -194,12 +194,17 @@ func (s *UserRollout) Deployment() *appsv1.Deployment {
 // Load reads the manifest that params names, if any, and fills the parameters that the user did not
 // set. given reports whether a parameter was set, and the directory that its path is relative to.
 func Load(params any, given func(param string) (dir string, ok bool)) error {
+	return LoadWith(new(render.Loader), params, given)
+}
+
+// LoadWith is like Load, and reuses what the loader has rendered.
+func LoadWith(loader *render.Loader, params any, given func(param string) (dir string, ok bool)) error {
 	holder, ok := params.(ManifestHolder)
 	if !ok || holder.Source().File == "" {
 		return nil
 	}
 	dir, _ := given(ManifestParam)
-	found, err := render.LoadWorkload("Rollout", holder.Source().File, dir)
+	found, err := loader.LoadWorkload("Rollout", holder.Source().File, dir)
 	if err != nil {
 		return scenario.NewFieldError(ManifestParam, "%v", err)
 	}

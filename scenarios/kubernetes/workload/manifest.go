@@ -104,6 +104,11 @@ func (o *StatefulSetSource) own() (string, string, **Origin) { return "StatefulS
 // the user did not set. The callback given reports whether the user set a parameter, and returns
 // the directory of the file that set it.
 func LoadManifest(params any, given func(param string) (dir string, ok bool)) error {
+	return LoadManifestWith(new(render.Loader), params, given)
+}
+
+// LoadManifestWith is like LoadManifest, and reuses what the loader has rendered.
+func LoadManifestWith(loader *render.Loader, params any, given func(param string) (dir string, ok bool)) error {
 	o, ok := params.(manifestParams)
 	if !ok {
 		return nil
@@ -114,7 +119,7 @@ func LoadManifest(params any, given func(param string) (dir string, ok bool)) er
 	}
 	param := strings.ToLower(kind)
 	dir, _ := given(param)
-	r, err := findWorkload(kind, file, dir)
+	r, err := findWorkload(loader, kind, file, dir)
 	if err != nil {
 		return scenario.NewFieldError(param, "%v", err)
 	}
@@ -212,8 +217,8 @@ func (m *Manifest) FormatValue(param string) string {
 }
 
 // findWorkload reads the values of the workload that a render.WorkloadReference names.
-func findWorkload(kind, reference, dir string) (*Manifest, error) {
-	found, err := render.LoadWorkload(kind, reference, dir)
+func findWorkload(loader *render.Loader, kind, reference, dir string) (*Manifest, error) {
+	found, err := loader.LoadWorkload(kind, reference, dir)
 	if err != nil {
 		return nil, err
 	}

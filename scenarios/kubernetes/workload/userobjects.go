@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/yamlpos"
@@ -148,7 +149,7 @@ func KeepRevisions(set *userobjects.Set, n int) {
 // ReadSuccessor reads a manifest that is applied over the workload. Where a parameter overrides a
 // field and the manifest does not change that field, the override stays.
 func (o *Origin) ReadSuccessor(kind, reference, dir string) (*userobjects.Set, error) {
-	m, err := findWorkload(kind, reference, dir)
+	m, err := findWorkload(new(render.Loader), kind, reference, dir)
 	if err != nil {
 		return nil, err
 	}

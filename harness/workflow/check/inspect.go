@@ -1,0 +1,75 @@
+package check
+
+import (
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+)
+
+// An Inspection is the report of a check, together with the manifests that it is about.
+type Inspection struct {
+	Report *findings.Report
+	// Manifests holds the rendered objects.
+	Manifests *manifest.Set
+	source    *render.Result
+}
+
+// A Workload is a Rollout, Deployment or StatefulSet, with what a check has derived about it.
+type Workload struct {
+	manifest.Object
+	// Ref identifies it in findings.
+	Ref findings.WorkloadRef
+	// Reference selects it, with all objects that the check saw, in a scenario's parameters.
+	Reference render.WorkloadReference
+	// Problem explains why its spec cannot be read. The fields below are then unset.
+	Problem string
+	// MinReplicas and MaxReplicas are its autoscaler's bounds, or both equal its fixed size.
+	MinReplicas, MaxReplicas int
+	// PDBPods counts the pods that its PodDisruptionBudget selects, including those of other workloads.
+	PDBPods int
+	// FullUpdate holds the moves that update it to the end, separated by commas. PartialUpdate holds those
+	// that take a Rollout to its last weight below 100, and is empty if it has no such step.
+	FullUpdate, PartialUpdate string
+	// HasShortPause is set if a pause could end before a script has made its next move.
+	HasShortPause bool
+}
+
+// Workloads returns all workloads, Rollouts first.
+func (in *Inspection) Workloads() (out []Workload) {
+	f := in.Manifests
+	owners := map[manifest.Object]podOwner{}
+	for _, o := range readPodOwners(f) {
+		owners[o.Object] = o
+	}
+	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
+		w := Workload{Object: o, Ref: rolloutOf(o), Reference: in.source.FullReferenceTo(o), Problem: o.InvalidReason}
+		switch owner := owners[o]; {
+		case w.Problem != "":
+		case o.GetKind() == "Rollout":
+			w.PDBPods = owner.pdbPods
+			w.readRollout(readRollout(f, o))
+		case owner.err != nil:
+			w.Problem = owner.err.Error()
+		default:
+			sizes := replicaRangeOf(f, o, owner.intParam("replicas"))
+			w.MinReplicas, w.MaxReplicas, w.PDBPods, w.FullUpdate = sizes.minReplicas, sizes.maxReplicas, owner.pdbPods, "update"
+		}
+		out = append(out, w)
+	}
+	return out
+}
+
+func (w *Workload) readRollout(ro rolloutEntry) {
+	if ro.problem != "" {
+		w.Problem = ro.problem
+		return
+	}
+	moves := ro.movesReplacer()
+	w.MinReplicas, w.MaxReplicas = ro.minReplicas, ro.maxReplicas
+	w.FullUpdate, w.HasShortPause = moves.Replace(fullUpdatePlaceholder), slices.ContainsFunc(ro.steps(), isShortPause)
+	if partial := moves.Replace(midUpdatePlaceholder); partial != midUpdatePlaceholder {
+		w.PartialUpdate = partial
+	}
+}

@@ -1,0 +1,63 @@
+package testplan
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// fingerprint is equal for workloads whose runs would be the same apart from names. It covers the workload,
+// the objects that are deployed with it, and its findings.
+func (s *subject) fingerprint() [sha256.Size]byte {
+	if s.Problem != "" {
+		return sha256.Sum256(fmt.Append(nil, s.Ref))
+	}
+	parts := []any{s.MinReplicas, s.MaxReplicas, s.PDBPods, s.PartialReason, relevantContent(s.Object)}
+	for _, o := range s.manifests.ObjectsDeployedWith(s.Object) {
+		parts = append(parts, relevantContent(o))
+	}
+	for _, f := range s.findings {
+		parts = append(parts, f.Rule, f.Severity, f.AcceptReason)
+		if isError(f) { // each line that needs a fix is reported
+			parts = append(parts, f.FixLocation)
+		}
+	}
+	text, _ := json.Marshal(parts) // they were decoded from JSON
+	text = replaceWord(text, s.GetName(), "\x00name")
+	return sha256.Sum256(replaceWord(text, s.GetNamespace(), "\x00namespace"))
+}
+
+// replaceWord replaces a name wherever it is not part of a longer word.
+func replaceWord(text []byte, word, with string) []byte {
+	pattern, err := regexp.Compile(`\b` + regexp.QuoteMeta(word) + `\b`)
+	if err != nil || word == "" {
+		return text
+	}
+	return pattern.ReplaceAllLiteral(text, []byte(with))
+}
+
+// Fields that cannot affect a run, because its pods are simulated.
+var (
+	ignoredPodFields       = []string{"volumes", "imagePullSecrets", "securityContext"}
+	ignoredContainerFields = []string{"image", "imagePullPolicy", "command", "args", "env", "envFrom", "volumeMounts", "securityContext"}
+)
+
+// relevantContent returns a copy of an object without the fields that cannot affect a run.
+func relevantContent(o manifest.Object) map[string]any {
+	out := o.DeepCopy().Object
+	delete(out, "status")
+	if o.GetKind() == "Secret" || o.GetKind() == "ConfigMap" {
+		delete(out, "data")
+	}
+	pod := manifest.MapAt(out, "spec", "template", "spec")
+	maps.DeleteFunc(pod, func(field string, _ any) bool { return slices.Contains(ignoredPodFields, field) })
+	for _, container := range slices.Concat(manifest.MapsIn(pod, "containers"), manifest.MapsIn(pod, "initContainers")) {
+		maps.DeleteFunc(container, func(field string, _ any) bool { return slices.Contains(ignoredContainerFields, field) })
+	}
+	return out
+}

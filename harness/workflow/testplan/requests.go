@@ -1,0 +1,67 @@
+package testplan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/prestop"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+const preStopParam = "preStop"
+
+// safePreStop is longer than Traefik takes to stop sending requests to a deleted pod.
+const safePreStop = 5 * time.Second
+
+// requestGuards are the guards that only runs with real requests have.
+var requestGuards = []string{judge.ErrorsGuard, judge.LatencyGuard}
+
+// routersWithoutRequests explains why Traefik cannot carry the routes of the most common other routers.
+// Planning finds the remaining ones.
+var routersWithoutRequests = map[string]string{"istio": "Istio routes the traffic", "alb": "an AWS load balancer routes the traffic"}
+
+// addRequests makes a run send real requests, or records why it cannot.
+func (s *subject) addRequests(r *run) {
+	for _, router := range manifest.TrafficRouters(s.Object) {
+		if reason := routersWithoutRequests[router]; reason != "" {
+			r.dropRequests(reason)
+			return
+		}
+	}
+	if !s.receivesRequests() {
+		r.dropRequests("no Service balances traffic over its pods")
+		return
+	}
+	r.params[scenario.RequestsParam] = "true"
+	var pod corev1.PodSpec
+	_ = manifest.ConvertUnstructured(manifest.MapAt(s.manifests.PodTemplate(s.Object), "spec"), &pod) // planning reports an invalid one
+	switch delay, isKnown := prestop.Delay(&pod); {
+	case !isKnown && delay < safePreStop:
+		r.params[preStopParam] = safePreStop.String()
+		r.caveat = fmt.Sprintf("assumes that the preStop hook takes at least %g s", safePreStop.Seconds())
+	case delay == 0:
+		r.assumption = fmt.Sprintf("This assumes that the application stops listening at SIGTERM, because the pod has no preStop hook. "+
+			"A preStop sleep of %g s lets the proxy catch up first.", safePreStop.Seconds())
+	case delay < safePreStop:
+		r.assumption = fmt.Sprintf("This assumes that the application stops listening when its preStop hook ends, after %g s. "+
+			"A preStop sleep of %g s lets the proxy catch up first.", delay.Seconds(), safePreStop.Seconds())
+	}
+}
+
+// receivesRequests reports whether clients reach the pods through a proxy. They choose a pod of a headless
+// Service themselves.
+func (s *subject) receivesRequests() bool {
+	return len(manifest.TrafficRouters(s.Object)) > 0 || s.spec("strategy", "blueGreen") != nil ||
+		slices.ContainsFunc(s.services(), func(o manifest.Object) bool { return manifest.StringAt(o.Object, "spec", "clusterIP") != "None" })
+}
+
+// services returns the Services that select the workload's pods.
+func (s *subject) services() []manifest.Object {
+	return lists.Filter(s.manifests.ObjectsDeployedWith(s.Object), func(o manifest.Object) bool { return o.GetKind() == "Service" })
+}

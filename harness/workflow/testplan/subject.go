@@ -1,0 +1,106 @@
+package testplan
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/wildcard"
+	"reckon.dev/reckon/harness/workflow/check"
+)
+
+// A subject is a workload with its findings, and the runs that have been drafted for it.
+type subject struct {
+	check.Workload
+	manifests *manifest.Set
+	// version is that of Argo Rollouts.
+	version string
+	// findings includes the accepted ones, and has the most severe first.
+	findings []findings.Finding
+	// hasNamesake is set if another workload has the same namespace and name.
+	hasNamesake bool
+	runs        []*run
+}
+
+func subjectsOf(in *check.Inspection) []*subject {
+	r, found := in.Report, map[findings.WorkloadRef][]findings.Finding{}
+	all := slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories)
+	slices.SortStableFunc(all, func(a, b findings.Finding) int { return a.Severity.Compare(b.Severity) })
+	for _, f := range all {
+		if f.Precondition == "" {
+			found[f.Workload()] = append(found[f.Workload()], f)
+		}
+	}
+	workloads, namesakes := in.Workloads(), map[string]int{}
+	for _, w := range workloads {
+		namesakes[w.QualifiedName()]++
+	}
+	return lists.Map(workloads, func(w check.Workload) *subject {
+		return &subject{Workload: w, manifests: in.Manifests, version: r.ArgoRolloutsVersion, findings: found[w.Ref],
+			hasNamesake: namesakes[w.QualifiedName()] > 1}
+	})
+}
+
+// selectFrom returns the workloads that the request selects. Each pattern must match one.
+func (q Request) selectFrom(all []*subject) ([]*subject, error) {
+	if len(q.Workloads) == 0 {
+		return lists.Filter(all, func(s *subject) bool {
+			return q.All || s.isRollout() || slices.ContainsFunc(s.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
+		}), nil
+	}
+	isSelected := map[*subject]bool{}
+	for _, pattern := range q.Workloads {
+		matches, name := wildcard.Compile(pattern, wildcard.Braces), func(s *subject) string { return s.GetName() }
+		if strings.Contains(pattern, "/") {
+			name = func(s *subject) string { return s.QualifiedName() }
+		}
+		found := lists.Filter(all, func(s *subject) bool { return matches(name(s)) })
+		if len(found) == 0 {
+			names := lists.Unique(lists.Map(all, name))
+			return nil, fmt.Errorf("--workload %s: no workload matches%s; the files contain %s", pattern,
+				suggest.DidYouMean(pattern, names), suggest.List(names, 8))
+		}
+		for _, s := range found {
+			isSelected[s] = true
+		}
+	}
+	return lists.Filter(all, func(s *subject) bool { return isSelected[s] }), nil
+}
+
+func (s *subject) isRollout() bool { return s.GetKind() == "Rollout" }
+
+// spec returns a map in the workload's spec, or nil.
+func (s *subject) spec(path ...string) map[string]any {
+	return manifest.MapAt(s.Object.Object, append([]string{"spec"}, path...)...)
+}
+
+// findingsOf returns the findings of the given rules.
+func (s *subject) findingsOf(rules ...string) []findings.Finding {
+	return lists.Filter(s.findings, func(f findings.Finding) bool { return slices.Contains(rules, f.Rule) })
+}
+
+func isError(f findings.Finding) bool { return f.Severity == findings.SeverityError }
+
+// maxLabelLength is the limit that drills have for a label.
+const maxLabelLength = 40
+
+var unfitForLabel = regexp.MustCompile(`[^\w./-]`)
+
+// label returns the label of a run, such as "shop/checkout rollback". A name that is ambiguous or too
+// long ends with a digest of the workload's identity, which stays the same from one test to the next.
+func (s *subject) label(topic string) string {
+	name, room := unfitForLabel.ReplaceAllString(s.QualifiedName(), "-"), maxLabelLength-len(topic)-1
+	if !s.hasNamesake && name == s.QualifiedName() && len(name) <= room {
+		return name + " " + topic
+	}
+	digest := "~" + manifest.DigestOf(s.String(), render.SourceOf(s.Object), topic)[:5]
+	topic = topic[max(0, len(topic)-(maxLabelLength-len(digest)-1)):]
+	room = maxLabelLength - len(topic) - len(digest) - 1
+	return strings.TrimLeft(name[max(0, len(name)-room):], "/-") + digest + " " + topic
+}

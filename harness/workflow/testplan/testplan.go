@@ -1,0 +1,170 @@
+// Package testplan implements the planning of "reckon test". It turns the result of a check into an
+// ordinary drill that asks each workload the questions that apply to it, and into the sheet that says
+// which run answers which question.
+package testplan
+
+import (
+	"context"
+	"slices"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/check"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
+)
+
+// A Request specifies the files to test, and which workloads and questions.
+type Request struct {
+	check.Request
+	// Workloads holds patterns for NAME or NAMESPACE/NAME. Without any, and unless All is set, a test covers
+	// Rollouts, and the other workloads that have an error or a warning.
+	Workloads []string
+	All       bool
+	// Questions defaults to all but the one about a lost zone.
+	Questions []scorecard.Question
+	Overrides plan.Overrides
+}
+
+// Generated is a planned test.
+type Generated struct {
+	// Drill is nil, and Text, its YAML, is empty, if no question needs a run. Plan then has no cells.
+	Drill *drills.Drill
+	Text  []byte
+	Plan  *plan.Plan
+	Sheet scorecard.Sheet
+}
+
+// Generate checks the requested files and plans their test. A question that cannot be planned is marked
+// as not tested, and is no error. Errors carry an exit code.
+func Generate(ctx context.Context, q Request) (*Generated, error) {
+	in, err := check.Inspect(ctx, q.Request)
+	if err != nil {
+		return nil, err
+	}
+	return exit.CallInterruptibly(ctx, func() (*Generated, error) {
+		d, err := build(q, in, func(findings.WorkloadRef) bool { return true }, "")
+		if err != nil {
+			return nil, err
+		}
+		out, err := planRuns(q, d.runs)
+		if err != nil {
+			return nil, err
+		}
+		out.Sheet = d.sheet()
+		return out, nil
+	})
+}
+
+// asks reports whether the request selects a question.
+func (q Request) asks(question scorecard.Question) bool {
+	if len(q.Questions) == 0 {
+		return question != scorecard.QuestionZone
+	}
+	return slices.Contains(q.Questions, question)
+}
+
+// A draft is a sheet whose runs are not planned yet.
+type draft struct {
+	scope scorecard.Scope
+	rows  []draftRow
+	runs  []*run
+}
+
+type draftRow struct {
+	scorecard.Workload
+	entries []entry
+}
+
+// An entry is a scorecard.Entry whose trials refer to runs instead of cells.
+type entry struct {
+	scorecard.Entry
+	trials []trial
+}
+
+type trial struct {
+	scorecard.Trial
+	run *run
+}
+
+// build drafts the test of the selected workloads for which keep returns true. labelSuffix ends the label
+// of each run.
+func build(q Request, in *check.Inspection, keep func(findings.WorkloadRef) bool, labelSuffix string) (*draft, error) {
+	all := subjectsOf(in)
+	selected, err := q.selectFrom(all)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	d := &draft{scope: scopeOf(in.Report)}
+	d.scope.NotSelected = len(all) - len(selected)
+	selected = lists.Filter(selected, func(s *subject) bool { return keep(s.Ref) })
+	d.scope.Unchanged = len(all) - d.scope.NotSelected - len(selected)
+	for _, same := range lists.GroupBy(selected, (*subject).fingerprint) {
+		s := same[0]
+		row := draftRow{Workload: scorecard.Workload{WorkloadRef: s.Ref, Kind: s.GetKind()}}
+		for _, other := range same[1:] {
+			row.Equivalent = append(row.Equivalent, other.Ref)
+		}
+		for _, question := range lists.Filter(scorecard.Questions, q.asks) {
+			row.entries = append(row.entries, s.ask(question))
+		}
+		for _, r := range s.runs {
+			r.label = s.label(r.topic + labelSuffix)
+		}
+		if s.isRollout() {
+			d.scope.Version, d.scope.VersionSource = in.Report.ArgoRolloutsVersion, in.Report.VersionSource
+		}
+		d.rows, d.runs = append(d.rows, row), append(d.runs, s.runs...)
+	}
+	return d, nil
+}
+
+func scopeOf(r *findings.Report) scorecard.Scope {
+	out := scorecard.Scope{Unread: lists.Filter(r.Findings, func(f findings.Finding) bool { return f.Source != nil || f.WorkloadName == "" })}
+	for _, c := range r.Caveats {
+		out.Notes = append(out.Notes, c.Text)
+	}
+	for _, s := range r.Coverage.Hiding() {
+		if s.Risk == findings.RiskExternal {
+			out.Notes = append(out.Notes, "not tested, because it was not rendered: "+s.Finding().Summary)
+		}
+	}
+	return out
+}
+
+// sheet returns the sheet. The runs must have been planned.
+func (d *draft) sheet() scorecard.Sheet {
+	out := scorecard.Sheet{Scope: d.scope}
+	for _, row := range d.rows {
+		out.Rows = append(out.Rows, scorecard.Row{Workload: row.Workload, Entries: lists.Map(row.entries, entry.planned)})
+	}
+	return out
+}
+
+func (e entry) planned() scorecard.Entry {
+	out := e.Entry
+	for _, t := range e.trials {
+		if t.run.problem != "" {
+			out.NotTested = joinPhrases(out.NotTested, t.run.problem)
+			continue
+		}
+		t.Cell, t.Args, t.Caveat = t.run.cell, t.run.args(), joinPhrases(t.Caveat, t.run.caveat)
+		if t.run.sendsRequests() {
+			t.Assumption = t.run.assumption
+		}
+		out.Trials = append(out.Trials, t.Trial)
+	}
+	return out
+}
+
+func joinPhrases(a, b string) string {
+	switch {
+	case a == "" || a == b:
+		return b
+	case b == "":
+		return a
+	}
+	return a + "; " + b
+}
