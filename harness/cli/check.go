@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -74,7 +73,7 @@ The last two lines of the report tell how much of that was checked.
 			}
 			f.versionGiven = cmd.Flags().Changed("version")
 			f.baselineFlag = flagAsTyped(cmd, "known-findings")
-			return a.check(cmd.Context(), args, f)
+			return a.check(cmd, args, f)
 		},
 	}
 	flags := cmd.Flags()
@@ -114,7 +113,8 @@ The last two lines of the report tell how much of that was checked.
 // lot and retain little, so less frequent garbage collection is faster.
 const gcPercent = 130
 
-func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
+func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
+	ctx := cmd.Context()
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	outputs, err := parseOutputs(f.outputs, checkFormats(), slices.Concat(paths, f.ValuesFiles))
 	if err == nil {
@@ -149,7 +149,7 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	if err := a.writeOutputs(outputs, render); err != nil {
 		return err
 	}
-	return exitWith(code, nil)
+	return exitWith(code, a.pointToTest(cmd, paths, outputs, r))
 }
 
 // checkExitCode returns the exit code for a report. A check that examined nothing does not pass.

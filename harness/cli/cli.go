@@ -79,12 +79,13 @@ func shutdownSignals() []os.Signal {
 // app holds the streams and global flags that all commands share.
 type app struct {
 	Environment
-	quiet, verbose bool
-	cache          string
-	clusters       string
-	sources        string
-	args           []string // the command line, without the program's name
-	goos           string   // replaces runtime.GOOS in tests
+	quiet, verbose  bool
+	cache           string
+	clusters        string
+	sources         string
+	args            []string // the command line, without the program's name
+	goos            string   // replaces runtime.GOOS in tests
+	assumesTerminal bool     // makes tests see the output for people
 }
 
 // helpWidth is the width of the help text when standard output is not a terminal.
@@ -95,13 +96,14 @@ func newRoot(a *app) *cobra.Command {
 		Use:   "reckon",
 		Short: "Test what updates, rollbacks and controller upgrades do to Kubernetes workloads",
 		Long: `Reckon tests what updates, rollbacks and controller upgrades do to your
-Kubernetes workloads. It predicts the result by simulating the controller, and
-confirms it by running the real controller in a temporary local cluster.
+Kubernetes workloads. Start in the repository that holds your manifests:
 
-A scenario is one test, such as a rollback. A drill is a file that lists
-scenarios and the versions to run them on. Start with "reckon check".`,
-		Example: examples("reckon check ./manifests", "reckon predict rollback-window --version argo-rollouts=v1.9.2",
-			"reckon run default", "reckon gate argo-rollouts v1.8.3 v1.9.2"),
+  reckon check .   What would go wrong?             seconds, no cluster
+  reckon test .    Does it really go wrong?         minutes, real controllers
+  reckon gate      What does this upgrade change?   minutes, two versions
+
+test and gate start their own temporary cluster on this machine.`,
+		Example:       examples("reckon check .", "reckon test .", "reckon gate argo-rollouts v1.8.3 v1.9.2 --manifests ."),
 		SilenceErrors: true, SilenceUsage: true,
 		Version: ownVersion(),
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
@@ -114,11 +116,11 @@ scenarios and the versions to run them on. Start with "reckon check".`,
 	root.PersistentFlags().StringVar(&a.cache, "cache", "",
 		"directory for components and clusters (default: reckon in the user cache directory)")
 	root.PersistentFlags().StringVar(&a.clusters, "clusters", "", "directory for clusters (default: clusters in the cache directory)")
-	addCommandGroup(root, "Common tasks", newCheck(a), interruptible(newPredict(a)), newRun(a), newGate(a))
+	addCommandGroup(root, "Start here", newCheck(a), newGate(a))
+	addCommandGroup(root, "Run one test (a scenario) or a file of tests (a drill)", newRun(a), interruptible(newPredict(a)),
+		interruptible(newScenarios(a)), interruptible(newDrills(a)), interruptible(newPlan(a)), interruptible(newSchema(a)))
 	addCommandGroup(root, "Investigate a problem", newSearch(a), newChaos(a), newBisect(a), interruptible(newImport(a)))
 	addCommandGroup(root, "Use an existing cluster", interruptible(newTrust(a)), newWatch(a))
-	addCommandGroup(root, "Choose and write drills", interruptible(newScenarios(a)), interruptible(newDrills(a)),
-		interruptible(newPlan(a)), interruptible(newSchema(a)))
 	addCommandGroup(root, "Work with results", interruptible(newReport(a)), interruptible(newCompare(a)),
 		interruptible(newCampaigns(a)), interruptible(newHistory(a)), newMerge(a), interruptible(newJudge(a)))
 	addCommandGroup(root, "Set up this machine", newDoctor(a), newBuild(a), newCluster(a), newClean(a))

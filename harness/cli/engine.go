@@ -54,10 +54,16 @@ func (a *app) addSourceFlag(cmd *cobra.Command) {
 	complete(cmd, "source", toolchain.SelectableSources())
 }
 
+// writesToTerminal reports whether a person, and not a script, reads standard output.
+func (a *app) writesToTerminal() bool {
+	f, ok := a.Out.(*os.File)
+	return a.assumesTerminal || ok && term.IsTerminal(int(f.Fd()))
+}
+
 // textOptions returns the options for text output. Colour and width are set only for a terminal.
 func (a *app) textOptions() report.TextOptions {
 	f, ok := a.Out.(*os.File)
-	if !ok || !term.IsTerminal(int(f.Fd())) {
+	if !ok || !a.writesToTerminal() {
 		return report.TextOptions{Verbose: a.verbose}
 	}
 	width, _, err := term.GetSize(int(f.Fd()))
