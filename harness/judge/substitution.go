@@ -1,7 +1,5 @@
 package judge
 
-import "slices"
-
 // A Substitution is one difference between the user's manifests and the objects that a run applied.
 type Substitution struct {
 	// Object is the kind and name, such as "Rollout checkout".
@@ -13,6 +11,9 @@ type Substitution struct {
 	Original string `json:"original,omitempty"`
 	Applied  string `json:"applied,omitempty"`
 	Reason   string `json:"reason"`
+	// Routine means that the substitution cannot change the result, so that a brief report only counts
+	// it. scenario.Predict sets it. In parameters it is always unset, because they determine a plan's hash.
+	Routine bool `json:"routine,omitempty"`
 }
 
 // Reasons of the substitutions that most runs need, and that do not change what a controller decides.
@@ -26,12 +27,6 @@ const (
 	ReasonRedacted           = "literal values may be credentials, and would be recorded"
 	ReasonPreStop            = "pods are simulated, and this notes how long their preStop hook takes"
 )
-
-var routineReasons = []string{ReasonOwnNamespace, ReasonNamespaceReference, ReasonServedVersion, ReasonAllocatedAddress,
-	ReasonVersionLabel, ReasonReadinessGate, ReasonRedacted, ReasonPreStop}
-
-// IsRoutine reports whether a brief report may count the substitution instead of listing it.
-func (s Substitution) IsRoutine() bool { return slices.Contains(routineReasons, s.Reason) }
 
 // ParamsObject is the object of a substitution that changes a parameter instead of a manifest.
 const ParamsObject = "parameter"

@@ -54,7 +54,7 @@ func TestEveryFormatStatesWhatWasNotCovered(t *testing.T) {
 
 func TestTextListsRoutineSubstitutionsOnlyIfVerbose(t *testing.T) {
 	runs := []RunData{{Verdict: judge.Verdict{Outcome: judge.Pass, Substitutions: []judge.Substitution{
-		{Object: "Namespace shop", Reason: judge.ReasonOwnNamespace}, {Object: "ScaledObject web", Reason: "KEDA does not run"},
+		{Object: "Namespace shop", Reason: judge.ReasonOwnNamespace, Routine: true}, {Object: "ScaledObject web", Reason: "KEDA does not run"},
 	}}}}
 	for _, verbose := range []bool{false, true} {
 		var b strings.Builder
@@ -65,6 +65,24 @@ func TestTextListsRoutineSubstitutionsOnlyIfVerbose(t *testing.T) {
 		if !strings.Contains(text, "ScaledObject web") || strings.Contains(text, "Namespace shop") != verbose ||
 			strings.Contains(text, "1 routine") == verbose {
 			t.Errorf("verbose=%t:\n%s", verbose, text)
+		}
+	}
+}
+
+func TestPageStartsWithTheTimelineAndFoldsRoutineSubstitutions(t *testing.T) {
+	run := passing(t)
+	run.Verdict.Substitutions = []judge.Substitution{{Object: "Namespace shop", Routine: true}, {Object: "ScaledObject web"}}
+	var b strings.Builder
+	if err := WriteRunHTML(&b, run); err != nil {
+		t.Fatal(err)
+	}
+	rest := b.String()
+	for _, want := range []string{"<h1>", "1 difference from your manifests", "</header>", `<h2 id="timeline">`, `id="summary"`,
+		"ScaledObject web", "<details><summary>1 routine difference", "Namespace shop"} {
+		var found bool
+		_, rest, found = strings.Cut(rest, want)
+		if !found {
+			t.Fatalf("%q is missing or out of order", want)
 		}
 	}
 }

@@ -82,7 +82,7 @@ type pageView struct {
 	Routing                        *routingView
 	WeightMismatches               *judge.Table
 	Reconvergence                  []judge.Table
-	Substitutions                  *judge.Table
+	Substitutions, RoutineChanges  *judge.Table
 	Unexplained                    []bool
 	Binaries                       []binaryView
 	ClusterProperties, Params, Run []pair
@@ -160,13 +160,14 @@ func newView(r RunData, c *chart) pageView {
 		Title: h.Label() + " " + h.Sentence, Badges: badges(h), Sentence: h.Sentence, PredictionSentence: PredictionSentence(v),
 		Notes: pageNotes(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), SourceEdits: sourceEdits(v),
 		RecordingSize: count(int(v.RecordCount), "record") + " in " + FormatDuration(v.DurationSec),
-		Chart:         c, Tables: r.Prediction.Tables, Reconvergence: reconvergenceTables(v), Substitutions: substitutionTable(v.Substitutions),
+		Chart:         c, Tables: r.Prediction.Tables, Reconvergence: reconvergenceTables(v),
 		ClusterProperties: pairs(v.Cluster.Properties), Run: runPairs(r),
 		ChangedParams: strings.Join(lists.Map(r.ChangedParams, paramName), ", "), Binaries: binariesOf(v),
 	}
 	if !r.Header.StartTime.IsZero() {
 		out.Started = r.Header.StartTime.UTC().Format("2006-01-02 15:04:05 UTC")
 	}
+	out.Substitutions, out.RoutineChanges = substitutionTables(v.Substitutions)
 	out.Params, out.ParamGroups = paramTables(r.Header.Params)
 	if h.Word != WordInvalid || len(v.Reasons) > 1 { // otherwise the headline already gives the only reason
 		out.Reasons = v.Reasons

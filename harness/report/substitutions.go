@@ -18,14 +18,19 @@ func titleOfSubstitutions(all []judge.Substitution) string {
 	return "Changed parameters"
 }
 
-// substitutionTable lists how the applied objects differ from the user's manifests. It returns nil
-// if they do not.
-func substitutionTable(all []judge.Substitution) *judge.Table {
+// substitutionTables lists how the applied objects differ from the user's manifests: the differences
+// that could change the result, and the others. A table without rows is nil.
+func substitutionTables(all []judge.Substitution) (relevant, routine *judge.Table) {
+	return substitutionTable(titleOfSubstitutions(all), lists.Filter(all, func(s judge.Substitution) bool { return !s.Routine })),
+		substitutionTable("Routine differences", lists.Filter(all, func(s judge.Substitution) bool { return s.Routine }))
+}
+
+func substitutionTable(title string, all []judge.Substitution) *judge.Table {
 	if len(all) == 0 {
 		return nil
 	}
 	return &judge.Table{
-		Title: titleOfSubstitutions(all), Head: []string{"Object", "Field", "Original", "In this run", "Reason"},
+		Title: title, Head: []string{"Object", "Field", "Original", "In this run", "Reason"},
 		Rows: lists.Map(all, func(s judge.Substitution) []string {
 			return []string{s.Object, cmp.Or(s.Field, "whole object"), cmp.Or(s.Original, "-"), cmp.Or(s.Applied, "-"), s.Reason}
 		}),
@@ -70,7 +75,7 @@ func (t *textWriter) substitutions(v judge.Verdict) {
 	if len(v.Substitutions) == 0 || isUnusable(v) && !t.o.Verbose {
 		return
 	}
-	shown := lists.Filter(v.Substitutions, func(s judge.Substitution) bool { return t.o.Verbose || !s.IsRoutine() })
+	shown := lists.Filter(v.Substitutions, func(s judge.Substitution) bool { return t.o.Verbose || !s.Routine })
 	t.print("\n")
 	title := titleOfSubstitutions(v.Substitutions)
 	switch total := len(v.Substitutions); len(shown) {
@@ -87,9 +92,12 @@ func (t *textWriter) substitutions(v judge.Verdict) {
 }
 
 func markdownSubstitutions(b *strings.Builder, v judge.Verdict) {
-	if t := substitutionTable(v.Substitutions); t != nil {
-		fmt.Fprintf(b, "\n<details><summary>%s (%d)</summary>\n\n", t.Title, len(t.Rows))
-		markdownTable(b, *t)
-		b.WriteString("\n</details>\n")
+	relevant, routine := substitutionTables(v.Substitutions)
+	for _, t := range []*judge.Table{relevant, routine} {
+		if t != nil {
+			fmt.Fprintf(b, "\n<details><summary>%s (%d)</summary>\n\n", t.Title, len(t.Rows))
+			markdownTable(b, *t)
+			b.WriteString("\n</details>\n")
+		}
 	}
 }

@@ -18,6 +18,8 @@ type StoredText struct {
 	Stored string
 	// Shown is the format that people see, with the same arguments. If it is empty, they see Stored.
 	Shown string
+	// Routine marks a reason whose substitutions cannot change the result of a run.
+	Routine bool
 
 	pattern *regexp.Regexp
 }
@@ -30,6 +32,19 @@ func RegisterText(t StoredText) *StoredText {
 	t.pattern = regexp.MustCompile("(?s)^" + verbs.Replace(regexp.QuoteMeta(t.Stored)) + "$")
 	storedTexts = append(storedTexts, &t)
 	return &t
+}
+
+// RoutineReason registers the reason of substitutions that cannot change the result of a run, and
+// returns it. Call it only to initialize a package-level variable.
+func RoutineReason(reason string) string {
+	return RegisterText(StoredText{Stored: reason, Routine: true}).Stored
+}
+
+func init() {
+	for _, reason := range []string{judge.ReasonOwnNamespace, judge.ReasonNamespaceReference, judge.ReasonServedVersion,
+		judge.ReasonAllocatedAddress, judge.ReasonVersionLabel, judge.ReasonReadinessGate, judge.ReasonRedacted, judge.ReasonPreStop} {
+		RoutineReason(reason)
+	}
 }
 
 // StoredTexts returns all registered texts.
@@ -65,13 +80,15 @@ func shownText(sentence string) string {
 	return sentence
 }
 
-// showStoredTexts replaces the stored sentences in p. It copies the lists, which the parameters may share.
+// showStoredTexts replaces the stored sentences in p, and marks the routine substitutions. It copies
+// the lists, which the parameters may share.
 func showStoredTexts(p *judge.Prediction) {
 	p.Notes, p.Substitutions = slices.Clone(p.Notes), slices.Clone(p.Substitutions)
 	for i, note := range p.Notes {
 		p.Notes[i] = shownText(note)
 	}
 	for i, s := range p.Substitutions {
+		p.Substitutions[i].Routine = slices.ContainsFunc(storedTexts, func(t *StoredText) bool { return t.Routine && t.Matches(s.Reason) })
 		p.Substitutions[i].Reason = shownText(s.Reason)
 	}
 }

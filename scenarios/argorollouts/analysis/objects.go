@@ -192,14 +192,21 @@ func (p *Params) objectsToApply() *userobjects.Set {
 	forEachArg(s, func(o *unstructured.Unstructured, arg string) {
 		if userobjects.Get(o, arg+".valueFrom.fieldRef.fieldPath") == "metadata.namespace" {
 			s.Replace(o, arg, map[string]any{"name": userobjects.Get(o, arg+".name"), "value": p.metricsNamespace()},
-				"the metrics have the Rollout's namespace, not the run's")
+				reasonMetricsNamespace)
 		}
 	})
 	if k := p.SimulatedSecondsPerSecond(); k > 1 {
 		reason := fmt.Sprintf("time runs %d times faster, for the controller's timers and for Prometheus alike; --real-time keeps it", k)
 		shorten(s, k, reason)
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: "AnalysisRun", Field: "status.metricResults.measurements.finishedAt",
-			Reason: "a measurement that ends in an error is backdated, so that the controller retries it after 10 simulated seconds"})
+			Reason: reasonBackdated})
 	}
 	return s
 }
+
+// These substitutions keep the analysis as it is in production, despite the run's namespace and clock.
+var (
+	reasonMetricsNamespace = scenario.RoutineReason("the metrics have the Rollout's namespace, not the run's")
+	reasonBackdated        = scenario.RoutineReason(
+		"a measurement that ends in an error is backdated, so that the controller retries it after 10 simulated seconds")
+)

@@ -61,7 +61,7 @@ func redirectProviders(s *userobjects.Set, template *unstructured.Unstructured) 
 		case len(written) != 1:
 			PassAlways(s, template, metric, "the metric does not have exactly one provider; it always passes")
 		case written["prometheus"] != nil:
-			s.Redact(template, at+".prometheus.address", "RUN-PROMETHEUS", "the queries go to the run's own Prometheus")
+			s.Redact(template, at+".prometheus.address", "RUN-PROMETHEUS", reasonOwnPrometheus)
 			const reason = "the run's Prometheus needs no credentials"
 			s.Redact(template, at+".prometheus.authentication", nil, reason)
 			s.Redact(template, at+".prometheus.headers", headers, reason)

@@ -29,7 +29,7 @@ func CollectObjects(f *manifest.Set, ro manifest.Object, plugins ...Plugin) *use
 // adaptObjects adapts what is specific to a Rollout. adaptMetrics is called for each AnalysisTemplate.
 func adaptObjects(s *userobjects.Set, plugins []Plugin, adaptMetrics func(*userobjects.Set, *unstructured.Unstructured)) *userobjects.Set {
 	s.Replace(s.Workload(), yamlpos.JoinPath([]string{"metadata", "labels", "argo-rollouts.argoproj.io/controller-instance-id"}), nil,
-		"the test cluster has one controller, without an instance ID")
+		reasonNoInstanceID)
 	replaceRouters(s, plugins)
 	const noPlugins = "the controller loads no plugins"
 	for _, step := range userobjects.Items(s.Workload(), canaryPath+".steps") {
@@ -89,7 +89,8 @@ func templateReferences(o *unstructured.Unstructured) (out []string) {
 
 // replaceClusterTemplates moves ClusterAnalysisTemplates into the run's namespace.
 func replaceClusterTemplates(s *userobjects.Set) {
-	const prefix, reason = "cluster-", "runs share the cluster, so each ClusterAnalysisTemplate becomes an AnalysisTemplate"
+	const prefix = "cluster-"
+	reason := reasonClusterTemplate
 	for _, o := range s.OfKind("ClusterAnalysisTemplate") {
 		s.Remove(o, reason)
 		s.Add(userobjects.New(o.GetAPIVersion(), "AnalysisTemplate", prefix+o.GetName(), o.Object["spec"]), reason)

@@ -17,7 +17,7 @@ func replaceRouters(s *userobjects.Set, supplied []Plugin) {
 	ro := s.Workload()
 	for _, vs := range VirtualServicePaths(ro) {
 		if name, _, inOtherNamespace := strings.Cut(stringAt(ro, vs+".name"), "."); inOtherNamespace {
-			s.Replace(ro, vs+".name", name, "the VirtualService is created in the run's namespace")
+			s.Replace(ro, vs+".name", name, reasonVirtualServiceNamespace)
 		}
 	}
 	routers := func() []string { return manifest.TrafficRouters(manifest.Object{Unstructured: ro}) }
