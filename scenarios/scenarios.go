@@ -4,9 +4,11 @@ package scenarios
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis"
 	"reckon.dev/reckon/scenarios/argorollouts/bluegreen"
@@ -30,45 +32,57 @@ import (
 )
 
 // All returns every scenario, in the order in which they are listed.
-func All() []scenario.Scenario {
-	return []scenario.Scenario{
-		rolloutscript.Scenario.AsScenario(),
-		rollback.WindowScenario.AsScenario(),
-		rollback.AbortScenario.AsScenario(),
-		canary.AbortScenario.AsScenario(),
-		canary.SizesScenario.AsScenario(),
-		canary.PromoteScenario.AsScenario(),
-		canary.ProgressScenario.AsScenario(),
-		canary.AutoscaledScenario.AsScenario(),
-		analysis.Scenario.AsScenario(),
-		bluegreen.Scenario.AsScenario(),
-		canary.SupersededScenario.AsScenario(),
-		canary.EditScenario.AsScenario(),
-		canary.RoutingScenario.AsScenario(),
-		upgradeidle.Scenario.AsScenario(),
-		upgrademidflight.Scenario.AsScenario(),
-		kubernetesupgrade.Scenario.AsScenario(),
-		workloadscript.DeploymentScenario.AsScenario(),
-		deployments.RollingUpdateScenario.AsScenario(),
-		deployments.ScalingScenario.AsScenario(),
-		deployments.SingleReplicaRestartScenario.AsScenario(),
-		deployments.StalledUpdateScenario.AsScenario(),
-		revisions.Scenario.AsScenario(),
-		workloadscript.StatefulSetScenario.AsScenario(),
-		statefulsetpartition.Scenario.AsScenario(),
-		eviction.Scenario.AsScenario(),
-		eviction.SharedBudgetScenario.AsScenario(),
-		autoscaled.UpdateScenario.AsScenario(),
-		autoscaled.ManifestApplyScenario.AsScenario(),
-		connections.MassEvictionScenario.AsScenario(),
-		connections.ScaleOutScenario.AsScenario(),
-		connections.AutoscaledScenario.AsScenario(),
-		connections.KEDAScenario.AsScenario(),
-		connections.RestartScenario.AsScenario(),
-		istiodthrottle.Scenario.AsScenario(),
-		istiodcost.Scenario.AsScenario(),
-		istioconfig.Scenario.AsScenario(),
+func All() []scenario.Scenario { return slices.Concat(lists.Map(Groups(), inGroup)...) }
+
+func inGroup(g Group) []scenario.Scenario {
+	switch g {
+	case GroupArgoRollouts:
+		return []scenario.Scenario{
+			rolloutscript.Scenario.AsScenario(),
+			rollback.WindowScenario.AsScenario(),
+			rollback.AbortScenario.AsScenario(),
+			canary.AbortScenario.AsScenario(),
+			canary.SizesScenario.AsScenario(),
+			canary.PromoteScenario.AsScenario(),
+			canary.ProgressScenario.AsScenario(),
+			canary.AutoscaledScenario.AsScenario(),
+			analysis.Scenario.AsScenario(),
+			bluegreen.Scenario.AsScenario(),
+			canary.SupersededScenario.AsScenario(),
+			canary.EditScenario.AsScenario(),
+			canary.RoutingScenario.AsScenario(),
+			upgradeidle.Scenario.AsScenario(),
+			upgrademidflight.Scenario.AsScenario(),
+		}
+	case GroupKubernetes:
+		return []scenario.Scenario{
+			kubernetesupgrade.Scenario.AsScenario(),
+			workloadscript.DeploymentScenario.AsScenario(),
+			deployments.RollingUpdateScenario.AsScenario(),
+			deployments.ScalingScenario.AsScenario(),
+			deployments.SingleReplicaRestartScenario.AsScenario(),
+			deployments.StalledUpdateScenario.AsScenario(),
+			revisions.Scenario.AsScenario(),
+			workloadscript.StatefulSetScenario.AsScenario(),
+			statefulsetpartition.Scenario.AsScenario(),
+			eviction.Scenario.AsScenario(),
+			eviction.SharedBudgetScenario.AsScenario(),
+			autoscaled.UpdateScenario.AsScenario(),
+			autoscaled.ManifestApplyScenario.AsScenario(),
+		}
+	case GroupIstio:
+		return []scenario.Scenario{
+			connections.MassEvictionScenario.AsScenario(),
+			connections.ScaleOutScenario.AsScenario(),
+			connections.AutoscaledScenario.AsScenario(),
+			connections.KEDAScenario.AsScenario(),
+			connections.RestartScenario.AsScenario(),
+			istiodthrottle.Scenario.AsScenario(),
+			istiodcost.Scenario.AsScenario(),
+			istioconfig.Scenario.AsScenario(),
+		}
 	}
+	return nil
 }
 
 // Names returns the names of all scenarios.

@@ -130,15 +130,15 @@ func (a *app) flagsHelp(cmd *cobra.Command, width int) string {
 		switch {
 		case len(names) == 0:
 		case g.advanced && len(flags) >= minAbridgedFlags && !isAskedFor:
-			abridged = append(abridged, []string{"  " + string(g.group) + ":", strings.Join(names, ", ")})
+			abridged = append(abridged, []string{string(g.group) + ":", strings.Join(names, ", ")})
 		default:
 			sections = append(sections, string(g.group)+" flags:\n"+members.FlagUsagesWrapped(width))
 		}
 	}
 	if len(abridged) > 0 {
 		var b strings.Builder
-		report.NewPrinter(&b, width).PrintColumns(abridged...)
-		sections = append(sections, "More flags (--help -v describes them):\n"+b.String())
+		report.NewPrinter(&b, width).PrintSection("More flags (--help -v describes them):", abridged...)
+		sections = append(sections, b.String())
 	}
 	return strings.TrimRight(strings.Join(sections, "\n"), "\n")
 }

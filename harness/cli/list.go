@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,10 +18,14 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// listEntry is one row in the output of `reckon scenarios` or `reckon drills`.
-type listEntry struct {
-	Name    string `json:"name"`
-	Summary string `json:"summary"`
+func scenarioEntry(s scenario.Scenario) listEntry {
+	return listEntry{Name: s.Name, Summary: s.Summary, Group: scenarios.GroupOf(s.Name),
+		Featured: slices.Contains(scenarioListing.featured, s.Name), SharesName: slices.Contains(drills.BuiltInNames(), s.Name)}
+}
+
+func drillEntry(name string, d *drills.Drill) listEntry {
+	return listEntry{Name: name, Summary: d.Metadata.Summary, Group: scenarios.GroupOf(d.Spec.Scenarios[0].Name),
+		Featured: slices.Contains(drillListing.featured, name), SharesName: slices.Contains(scenarios.Names(), name)}
 }
 
 func newScenarios(a *app) *cobra.Command {
@@ -35,11 +40,7 @@ func newScenarios(a *app) *cobra.Command {
 			if len(args) == 1 {
 				return a.describe(args[0], output)
 			}
-			var all []listEntry
-			for _, s := range scenarios.All() {
-				all = append(all, listEntry{s.Name, s.Summary})
-			}
-			return a.list(all, output)
+			return a.list(scenarioListing, lists.Map(scenarios.All(), scenarioEntry), output)
 		},
 	}
 	addOutputFlag(cmd, &output, "text", "json")
@@ -59,10 +60,14 @@ func (a *app) printJSONOrText(output string, v any, printText func(*report.Print
 	return page.Err()
 }
 
-func (a *app) list(all []listEntry, output string) error {
+func (a *app) list(l listing, all []listEntry, output string) error {
 	return a.printJSONOrText(output, all, func(page *report.Printer) {
-		// Omit the header row, because scripts read the first column.
-		page.PrintColumns(lists.Map(all, func(l listEntry) []string { return []string{l.Name, l.Summary} })...)
+		if a.writesToTerminal() {
+			l.printGroups(page, all)
+			return
+		}
+		// Omit all headings, because scripts read the first column.
+		page.PrintColumns(lists.Map(all, func(e listEntry) []string { return []string{e.Name, e.Summary} })...)
 	})
 }
 
@@ -73,6 +78,7 @@ type scenarioDescription struct {
 	Components map[string][]string `json:"components"` // by provider
 	Parameters []parameter         `json:"parameters"`
 	Guards     map[string]string   `json:"guards,omitempty"`
+	Moves      []scenario.MoveHelp `json:"moves,omitempty"`
 }
 
 // parameter is the JSON form of a scenario.Param.
@@ -82,6 +88,8 @@ type parameter struct {
 	Default string `json:"default"`
 	Bounds  string `json:"bounds,omitempty"`
 	Doc     string `json:"meaning"`
+	// shortDoc replaces Doc in text, if it is set.
+	shortDoc string
 }
 
 func (a *app) describe(name, output string) error {
@@ -90,9 +98,13 @@ func (a *app) describe(name, output string) error {
 		return exit.UsageError(fmt.Errorf("%w; available scenarios: %s", err, strings.Join(scenarios.Names(), ", ")))
 	}
 	needs := s.RequiredCapabilities(s.Defaults())
-	d := scenarioDescription{listEntry: listEntry{s.Name, s.Summary}, Components: map[string][]string{}}
+	d := scenarioDescription{listEntry: scenarioEntry(s), Components: map[string][]string{}}
 	for _, p := range scenario.DescribeParams(s.Defaults()) {
-		d.Parameters = append(d.Parameters, parameter{Name: p.Name, Type: p.Type, Default: p.Default, Bounds: p.Bounds, Doc: p.Doc})
+		described := parameter{Name: p.Name, Type: p.Type, Default: p.Default, Bounds: p.Bounds, Doc: p.Doc}
+		if p.Moves != nil {
+			d.Moves, described.shortDoc = p.Moves, p.ShortDoc+"; see the moves below"
+		}
+		d.Parameters = append(d.Parameters, described)
 	}
 	for _, need := range needs {
 		d.Needs = append(d.Needs, string(need))
@@ -117,9 +129,10 @@ func (d scenarioDescription) print(page *report.Printer, needs string) {
 	page.PrintParagraph("", "")
 	var rows [][]string
 	for _, p := range d.Parameters {
-		rows = append(rows, []string{p.Name, p.Type, p.Default, p.Bounds, p.Doc})
+		rows = append(rows, []string{p.Name, p.Type, p.Default, p.Bounds, cmp.Or(p.shortDoc, p.Doc)})
 	}
 	page.PrintTable([]string{"PARAMETER", "TYPE", "DEFAULT", "ALLOWED", "MEANING"}, rows...)
+	printMoves(page, d.Moves)
 	if len(d.Guards) > 0 {
 		page.PrintParagraph("", "")
 		rows = nil
@@ -143,9 +156,9 @@ func newDrills(a *app) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				all = append(all, listEntry{name, d.Metadata.Summary})
+				all = append(all, drillEntry(name, d))
 			}
-			return a.list(all, output)
+			return a.list(drillListing, all, output)
 		},
 	}
 	addOutputFlag(cmd, &output, "text", "json")

@@ -48,11 +48,21 @@ func (p *Printer) PrintColumns(rows ...[]string) {
 }
 
 // PrintTable writes rows below column headings.
-func (p *Printer) PrintTable(heads []string, rows ...[]string) {
+func (p *Printer) PrintTable(heads []string, rows ...[]string) { p.printTable("", heads, rows) }
+
+// PrintSection writes a title, and below it indented rows in columns. It writes nothing without rows.
+func (p *Printer) PrintSection(title string, rows ...[]string) {
+	if len(rows) > 0 {
+		p.PrintParagraph("", title)
+		p.printTable(indent, make([]string, len(rows[0])), rows)
+	}
+}
+
+func (p *Printer) printTable(margin string, heads []string, rows [][]string) {
 	tab := newTable(lists.Map(heads, func(head string) column { return column{head: Sanitize(head)} }), rows)
 	// Wrap sentences first, then long words, and names only as a last resort.
 	for _, longest := range []int{math.MaxInt, 24, 0} {
-		if _, fits := tab.widths(tab.columns, p.t.o.Width); fits {
+		if _, fits := tab.widths(tab.columns, p.t.o.Width-len(margin)); fits {
 			break
 		}
 		for i := range tab.columns {
@@ -62,7 +72,7 @@ func (p *Printer) PrintTable(heads []string, rows ...[]string) {
 		}
 	}
 	if p.t.err == nil {
-		p.t.err = tab.write(p.t.w, "", p.t.o.Width)
+		p.t.err = tab.write(p.t.w, margin, p.t.o.Width)
 	}
 }
 

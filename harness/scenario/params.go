@@ -27,6 +27,23 @@ type Param struct {
 	Min, Max *int64
 	// Enum lists the valid values. It is nil if the parameter is not an enumeration.
 	Enum []string
+	// Moves is set if the parameter is a script. Doc then ends with an example of each move, and
+	// ShortDoc is Doc without them.
+	Moves    []MoveHelp
+	ShortDoc string
+}
+
+// MoveHelp describes one move of a script.
+type MoveHelp struct {
+	Group   string `json:"group"`
+	Example string `json:"example"`
+	Doc     string `json:"meaning"`
+}
+
+// A script is the type of a parameter that lists moves.
+type script interface {
+	ValueHelp() string
+	MoveHelp() []MoveHelp
 }
 
 func (p Param) isBounded() bool { return p.Min != nil || p.Max != nil || p.Enum != nil }
@@ -45,8 +62,9 @@ func DescribeParams(defaults any) []Param {
 		if err != nil {
 			def = []byte("?")
 		}
-		if values, ok := of.(interface{ ValueHelp() string }); ok {
-			p.Doc += ": " + values.ValueHelp()
+		if s, ok := of.(script); ok {
+			p.ShortDoc, p.Moves = p.Doc, s.MoveHelp()
+			p.Doc += ": " + s.ValueHelp()
 		}
 		p.Default = string(def)
 		out = append(out, p)

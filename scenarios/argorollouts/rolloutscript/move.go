@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -79,6 +80,9 @@ var Grammar = &moves.Grammar[ScriptMove]{
 
 // ValueHelp lists one example of each move, for the help of a parameter of this type.
 func (Script) ValueHelp() string { return Grammar.Examples() }
+
+// MoveHelp describes each move.
+func (Script) MoveHelp() []scenario.MoveHelp { return Grammar.Describe() }
 
 // MappingForm returns the struct from which the JSON schema of a move's YAML mapping form is generated.
 func (ScriptMove) MappingForm() any { return MoveArguments{} }

@@ -101,7 +101,7 @@ var sharedMoveSimulations = map[string]moveDefinition{
 // rolloutMoves defines the moves that only Rollouts have.
 var rolloutMoves = []*moveDefinition{
 	{
-		Syntax: syntax{Name: MovePromote, Help: "ends a pause step"},
+		Syntax: syntax{Name: MovePromote, Group: moves.GroupRelease, Help: "ends a pause step"},
 		live:   moves.WritesStatus, action: rollouts.MovePromote,
 		simulate: func(c *Simulation, move ScriptMove) {
 			switch status := c.Machine().Status(); {
@@ -114,27 +114,27 @@ var rolloutMoves = []*moveDefinition{
 		},
 	},
 	{
-		Syntax: syntax{Name: MovePromoteFull, Aliases: []string{"promote --full"}, Help: "skips remaining steps and analyses"},
+		Syntax: syntax{Name: MovePromoteFull, Group: moves.GroupRelease, Aliases: []string{"promote --full"}, Help: "skips remaining steps and analyses"},
 		live:   moves.WritesStatus, action: rollouts.MovePromoteFull,
 		simulate: (*Simulation).expectUpdate,
 	},
 	{
-		Syntax: syntax{Name: MoveSkipStep, Aliases: []string{"promote --skip-current-step"}, Help: "advances the step index"},
+		Syntax: syntax{Name: MoveSkipStep, Group: moves.GroupRelease, Aliases: []string{"promote --skip-current-step"}, Help: "advances the step index"},
 		live:   moves.WritesStatus, action: rollouts.MoveSkipCurrentStep,
 		simulate: (*Simulation).expectUpdate,
 	},
 	{
-		Syntax: syntax{Name: MoveSkipAll, Aliases: []string{"promote --skip-all-steps"}, Help: "jumps past the last step"},
+		Syntax: syntax{Name: MoveSkipAll, Group: moves.GroupRelease, Aliases: []string{"promote --skip-all-steps"}, Help: "jumps past the last step"},
 		live:   moves.WritesStatus, action: rollouts.MoveSkipAllSteps,
 		simulate: (*Simulation).expectUpdate,
 	},
 	{
-		Syntax: syntax{Name: MoveAbort, Help: "aborts the update"},
+		Syntax: syntax{Name: MoveAbort, Group: moves.GroupRelease, Help: "aborts the update"},
 		live:   moves.WritesStatus, action: rollouts.MoveAbort,
 		simulate: (*Simulation).expectUpdate,
 	},
 	{
-		Syntax: syntax{Name: MoveRetry, Help: "retries an aborted update"},
+		Syntax: syntax{Name: MoveRetry, Group: moves.GroupRelease, Help: "retries an aborted update"},
 		live:   moves.WritesStatus, action: rollouts.MoveRetry,
 		simulate: func(c *Simulation, _ ScriptMove) {
 			if !c.Machine().Status().Abort {
@@ -143,12 +143,12 @@ var rolloutMoves = []*moveDefinition{
 		},
 	},
 	{
-		Syntax: syntax{Name: MoveDropLastWeight, Help: "removes the last `setWeight`"},
+		Syntax: syntax{Name: MoveDropLastWeight, Group: moves.GroupRelease, Help: "removes the last `setWeight`"},
 		live:   moves.WritesSteps, perform: (*performer).dropLastWeight,
 		simulate: (*Simulation).dropLastWeight,
 	},
 	{
-		Syntax: syntax{Name: untilName, Example: "until 25", Pattern: ` ([0-9]+%?|` + lastWeightWords + `)`, NeverAtOnce: true,
+		Syntax: syntax{Name: untilName, Group: moves.GroupTiming, Example: "until 25", Pattern: ` ([0-9]+%?|` + lastWeightWords + `)`, NeverAtOnce: true,
 			Help:  "starts the next move at that canary weight; `until last weight` uses the last `setWeight` below 100",
 			IsSet: func(d *ScriptMove) bool { return d.UntilWeight != nil },
 			Parse: func(d *ScriptMove, args []string) error {
@@ -174,28 +174,28 @@ var rolloutMoves = []*moveDefinition{
 		live: moves.WritesNothing,
 	},
 	{
-		Syntax:   syntax{Name: MoveAnalysisSucceeds, Help: "ends the running analysis as Successful"},
+		Syntax:   syntax{Name: MoveAnalysisSucceeds, Group: moves.GroupAnalysis, Help: "ends the running analysis as Successful"},
 		action:   rollouts.MoveAnalysisPasses,
 		simulate: (*Simulation).expectAnalysis,
 	},
 	{
-		Syntax: syntax{Name: MoveAnalysisFails,
+		Syntax: syntax{Name: MoveAnalysisFails, Group: moves.GroupAnalysis,
 			Help: "ends the running analysis as Failed; with a position: `background analysis fails`"},
 		action:   rollouts.MoveAnalysisFails,
 		simulate: (*Simulation).expectAnalysis,
 	},
 	{
-		Syntax:   syntax{Name: MoveAnalysisErrors, Help: "ends the running analysis as Error"},
+		Syntax:   syntax{Name: MoveAnalysisErrors, Group: moves.GroupAnalysis, Help: "ends the running analysis as Error"},
 		action:   rollouts.MoveAnalysisErrors,
 		simulate: (*Simulation).expectAnalysis,
 	},
 	{
-		Syntax:   syntax{Name: MoveAnalysisInconclusive, Help: "ends the running analysis as Inconclusive"},
+		Syntax:   syntax{Name: MoveAnalysisInconclusive, Group: moves.GroupAnalysis, Help: "ends the running analysis as Inconclusive"},
 		action:   rollouts.MoveAnalysisInconclusive,
 		simulate: (*Simulation).expectAnalysis,
 	},
 	{
-		Syntax: syntax{Name: "unpin stable", Help: "removes the hash from the stable or active Service's selector"},
+		Syntax: syntax{Name: "unpin stable", Group: moves.GroupRelease, Help: "removes the hash from the stable or active Service's selector"},
 		action: rollouts.MoveUnpinStableSelector, execute: (*runner.Executor).RemoveStableSelectorHash,
 		simulate: func(c *Simulation, _ ScriptMove) {
 			c.note("the script triggers a reconcile; without one, the controller can take up to 15 minutes to notice the changed selector")
@@ -205,19 +205,19 @@ var rolloutMoves = []*moveDefinition{
 		},
 	},
 	{
-		Syntax:  syntax{Name: "stop controller", Help: "stops the controller gracefully"},
+		Syntax:  syntax{Name: "stop controller", Group: moves.GroupController, Help: "stops the controller gracefully"},
 		refusal: controllerRefusal, action: rollouts.MoveStopController,
 	},
 	{
-		Syntax:  syntax{Name: "kill controller", Help: "terminates the controller immediately"},
+		Syntax:  syntax{Name: "kill controller", Group: moves.GroupController, Help: "terminates the controller immediately"},
 		refusal: controllerRefusal, action: rollouts.MoveKillController,
 	},
 	{
-		Syntax:  syntax{Name: MoveRestartController, Aliases: []string{"start controller"}, Help: "starts the controller again"},
+		Syntax:  syntax{Name: MoveRestartController, Group: moves.GroupController, Aliases: []string{"start controller"}, Help: "starts the controller again"},
 		refusal: controllerRefusal, action: rollouts.MoveReplaceController,
 	},
 	{
-		Syntax: syntax{Name: "controller", Example: "controller v1.9.2", Pattern: ` [^ ]+`,
+		Syntax: syntax{Name: "controller", Group: moves.GroupController, Example: "controller v1.9.2", Pattern: ` [^ ]+`,
 			Help:  "switches to that release",
 			IsSet: func(d *ScriptMove) bool { return d.ControllerRelease != "" },
 			Parse: func(d *ScriptMove, args []string) error {
@@ -237,7 +237,7 @@ var rolloutMoves = []*moveDefinition{
 		},
 	},
 	{
-		Syntax: syntax{Name: "steps", Example: "{steps: [...]}",
+		Syntax: syntax{Name: "steps", Group: moves.GroupRelease, Example: "{steps: [...]}",
 			Help:   "replaces the canary steps",
 			IsSet:  func(d *ScriptMove) bool { return d.Steps != nil },
 			Format: func(d ScriptMove) string { return "edit steps to " + d.Steps.Title() }},
@@ -245,7 +245,7 @@ var rolloutMoves = []*moveDefinition{
 		simulate: func(c *Simulation, m ScriptMove) { c.editSteps(*m.Steps) },
 	},
 	{
-		Syntax: syntax{Name: "set", Example: "{set: {...}}",
+		Syntax: syntax{Name: "set", Group: moves.GroupRelease, Example: "{set: {...}}",
 			Help:   "edits a field: `{set: {rollbackWindow: 3}}`",
 			IsSet:  func(d *ScriptMove) bool { return d.SetFields != nil },
 			Format: func(d ScriptMove) string { return "set " + d.SetFields.String() },

@@ -60,7 +60,7 @@ var apiFaultMoves = []*Definition{
 	apiFaultMove(apiproxy.Hold, HoldAfter, writeExample, writePattern,
 		"holds the controller after that write, until the move after the next has been made"),
 	{
-		Syntax: Syntax[Move]{Name: ClearFaults, Help: "ends all API faults"},
+		Syntax: Syntax[Move]{Name: ClearFaults, Group: GroupAPI, Help: "ends all API faults"},
 		Needs:  cluster.CapabilityAPIProxy, Refusal: apiFaultRefusal,
 		Perform: func(t *Target, _ context.Context, _ Move) error {
 			t.Driver.APIFaults.Clear()
@@ -73,7 +73,7 @@ var apiFaultMoves = []*Definition{
 // name alone is a valid move.
 func apiFaultMove(kind apiproxy.FaultType, name, operand, pattern, help string) *Definition {
 	d := &Definition{
-		Syntax: Syntax[Move]{Name: name, Pattern: pattern, Help: help, Check: func(m Move) error {
+		Syntax: Syntax[Move]{Name: name, Group: GroupAPI, Pattern: pattern, Help: help, Check: func(m Move) error {
 			_, err := parseFault(kind, m)
 			return err
 		}},

@@ -24,7 +24,7 @@ const Evict = "evict"
 const evictExample = "evict 3"
 
 var evictMove = &Definition{
-	Syntax: Syntax[Move]{Name: Evict, Example: evictExample, Pattern: ` [0-9]+( ?%)?( (pods?|of))*( (canary|stable)( pods?)?)?`,
+	Syntax: Syntax[Move]{Name: Evict, Group: GroupPod, Example: evictExample, Pattern: ` [0-9]+( ?%)?( (pods?|of))*( (canary|stable)( pods?)?)?`,
 		Help:   "requests each pod's eviction once, with PodDisruptionBudgets in force; also `evict 50% stable` (rounded up)",
 		IsSet:  func(m *Move) bool { return m.Evict != nil && !m.evictsIstiod() },
 		Parse:  func(m *Move, args []string) error { return parseSelection(&m.Evict, args, evictExample) },

@@ -22,6 +22,7 @@ import (
 type Syntax[M any] struct {
 	Name    string
 	Aliases []string
+	Group   Group
 	// Help is the move's description in the manual.
 	Help string
 	// Example shows the move with its argument. It is empty if the name alone is a valid move.
@@ -58,7 +59,7 @@ type Grammar[M any] struct {
 
 // Adapt returns the syntax of a shared move for use in g.
 func (g *Grammar[M]) Adapt(s Syntax[Move]) Syntax[M] {
-	out := Syntax[M]{Name: s.Name, Aliases: s.Aliases, Help: s.Help, Example: s.Example, Pattern: s.Pattern}
+	out := Syntax[M]{Name: s.Name, Aliases: s.Aliases, Group: s.Group, Help: s.Help, Example: s.Example, Pattern: s.Pattern}
 	if s.IsSet != nil {
 		out.IsSet = func(m *M) bool { return s.IsSet(new(g.Get(m))) }
 		out.Format = func(m M) string { return s.Format(g.Get(&m)) }

@@ -19,7 +19,7 @@ const Load = "load"
 const maxLoadPercent = 10000
 
 var loadMove = &Definition{
-	Syntax: Syntax[Move]{Name: Load, Example: "load 150", Pattern: ` [0-9]+%?`,
+	Syntax: Syntax[Move]{Name: Load, Group: GroupPod, Example: "load 150", Pattern: ` [0-9]+%?`,
 		Help: "runs one sync of the workload's HPA, or of a sample HPA, with each metric at 150 % of its target; " +
 			"with a ScaledObject, sets the load that KEDA follows from then on",
 		IsSet:  func(m *Move) bool { return m.LoadPercent != nil },

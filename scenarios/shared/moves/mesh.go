@@ -40,7 +40,7 @@ const webhookRefusal = "Reckon does not change the admission webhooks of an exis
 
 var meshMoves = []*Definition{
 	{
-		Syntax: Syntax[Move]{Name: Evict, Example: "evict 80% istiod", Pattern: ` [0-9]+( ?%)?( (pods?|of))* istiod( pods?)?`,
+		Syntax: Syntax[Move]{Name: Evict, Group: GroupMesh, Example: "evict 80% istiod", Pattern: ` [0-9]+( ?%)?( (pods?|of))* istiod( pods?)?`,
 			Help: fmt.Sprintf("terminates some of %d real istiod replicas (rounded up), and replaces them after %s",
 				istiodReplicas, replacementDelay),
 			IsSet:  (*Move).evictsIstiod,
@@ -56,11 +56,11 @@ var meshMoves = []*Definition{
 		Refusal: "Reckon does not evict the istiod of an existing cluster; omit --context",
 	},
 	{
-		Syntax: Syntax[Move]{Name: WebhookDown, Help: "makes the sidecar injector's webhook unreachable, so that new pods are refused"},
+		Syntax: Syntax[Move]{Name: WebhookDown, Group: GroupMesh, Help: "makes the sidecar injector's webhook unreachable, so that new pods are refused"},
 		Needs:  cluster.CapabilityScriptedReadiness, Refusal: webhookRefusal, Perform: (*Target).webhookDown,
 	},
 	{
-		Syntax: Syntax[Move]{Name: WebhookUp, Help: "ends `webhook down`, and waits until the controllers retry the refused pods"},
+		Syntax: Syntax[Move]{Name: WebhookUp, Group: GroupMesh, Help: "ends `webhook down`, and waits until the controllers retry the refused pods"},
 		Needs:  cluster.CapabilityScriptedReadiness, Refusal: webhookRefusal, Perform: (*Target).webhookUp,
 	},
 }

@@ -45,7 +45,7 @@ var (
 )
 
 func nodeMove(name string, needs cluster.Capability, perform func(*Target, context.Context, Move) error, help string) *Definition {
-	return &Definition{Syntax: Syntax[Move]{Name: name, Pattern: ` [a-z0-9][a-z0-9.-]*`, Help: help}, Needs: needs, Perform: perform,
+	return &Definition{Syntax: Syntax[Move]{Name: name, Group: GroupNode, Pattern: ` [a-z0-9][a-z0-9.-]*`, Help: help}, Needs: needs, Perform: perform,
 		Refusal: "Reckon does not change the nodes of an existing cluster"}
 }
 

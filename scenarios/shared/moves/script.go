@@ -18,6 +18,21 @@ type Script []Move
 // ValueHelp lists one example of each move, for the help of a parameter of this type.
 func (Script) ValueHelp() string { return Shared.Examples() }
 
+// MoveHelp describes each move, and says which ones need a certain kind of workload.
+func (Script) MoveHelp() []scenario.MoveHelp {
+	annotated := &Grammar[Move]{}
+	for _, d := range Table {
+		s := d.Syntax
+		if !d.Supports(recording.KindDeployment) {
+			s.Help += " (StatefulSet only)"
+		} else if !d.Supports(recording.KindStatefulSet) {
+			s.Help += " (not for a StatefulSet)"
+		}
+		annotated.Moves = append(annotated.Moves, &s)
+	}
+	return annotated.Describe()
+}
+
 // maxDescribedLength is the longest list of moves, in bytes, that a result's first sentence spells out.
 const maxDescribedLength = 70
 

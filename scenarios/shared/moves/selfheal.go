@@ -32,7 +32,7 @@ const (
 
 var selfHealMoves = []*Definition{
 	{
-		Syntax: Syntax[Move]{Name: SelfHeal, Aliases: []string{"self heal"},
+		Syntax: Syntax[Move]{Name: SelfHeal, Group: GroupRelease, Aliases: []string{"self heal"},
 			Help: "reapplies a manifest whenever a field that it declares changes, as Argo CD's `selfHeal` does"},
 		Refusal: manifestRefusal,
 		Perform: func(t *Target, _ context.Context, _ Move) error {
@@ -43,7 +43,7 @@ var selfHealMoves = []*Definition{
 		},
 	},
 	{
-		Syntax:  Syntax[Move]{Name: StopSelfHeal, Help: "ends `self-heal`"},
+		Syntax:  Syntax[Move]{Name: StopSelfHeal, Group: GroupRelease, Help: "ends `self-heal`"},
 		Refusal: manifestRefusal,
 		Perform: func(t *Target, _ context.Context, _ Move) error {
 			t.stopSelfHeal()

@@ -93,29 +93,29 @@ var (
 // Table defines the shared moves, in the order of the help. Run `make pages` after changing it.
 var Table = []*Definition{
 	{
-		Syntax:  Syntax[Move]{Name: Create, Help: "creates the workload for the first time; only as the first move"},
+		Syntax:  Syntax[Move]{Name: Create, Group: GroupRelease, Help: "creates the workload for the first time; only as the first move"},
 		Perform: (*Target).create,
 	},
 	{
-		Syntax: Syntax[Move]{Name: CreateBeside, Aliases: []string{"create beside Deployment"},
+		Syntax: Syntax[Move]{Name: CreateBeside, Group: GroupRelease, Aliases: []string{"create beside Deployment"},
 			Help: "like `create`, while a Deployment with the same selector, or the one in `workloadRef`, is running"},
 		Perform: (*Target).create,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Update, Help: "deploys the next version: v2, then v3"},
+		Syntax: Syntax[Move]{Name: Update, Group: GroupRelease, Help: "deploys the next version: v2, then v3"},
 		Writes: WritesTemplate, Perform: (*Target).update,
 	},
 	{
-		Syntax: Syntax[Move]{Name: BadUpdate, Help: "deploys the next version, whose pods never become ready"},
+		Syntax: Syntax[Move]{Name: BadUpdate, Group: GroupRelease, Help: "deploys the next version, whose pods never become ready"},
 		Needs:  cluster.CapabilityScriptedReadiness, Refusal: podsRefusal, Perform: (*Target).update,
 	},
 	{
-		Syntax: Syntax[Move]{Name: RollBack, Aliases: []string{"rollback", "undo"}, Pattern: ` to [0-9]+`,
+		Syntax: Syntax[Move]{Name: RollBack, Group: GroupRelease, Aliases: []string{"rollback", "undo"}, Pattern: ` to [0-9]+`,
 			Help: "deploys the previous revision; also `roll back to 3`"},
 		Writes: WritesTemplate, Perform: (*Target).rollBack,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Scale, Example: "scale 20", Pattern: `( to)? [0-9]+( ?%)?`,
+		Syntax: Syntax[Move]{Name: Scale, Group: GroupRelease, Example: "scale 20", Pattern: `( to)? [0-9]+( ?%)?`,
 			Help:  "changes `spec.replicas`; also `scale 150%` of the current count (rounded up)",
 			IsSet: func(m *Move) bool { return m.ScaleTo != nil || m.ScalePercent != nil },
 			Parse: func(m *Move, args []string) error {
@@ -139,7 +139,7 @@ var Table = []*Definition{
 		Writes: WritesReplicas, Perform: (*Target).scale,
 	},
 	{
-		Syntax: Syntax[Move]{Name: UpdateAndScale, Example: UpdateAndScale + " 2", Pattern: `( to)? [0-9]+`,
+		Syntax: Syntax[Move]{Name: UpdateAndScale, Group: GroupRelease, Example: UpdateAndScale + " 2", Pattern: `( to)? [0-9]+`,
 			Help:  "deploys the next version and changes `spec.replicas` in one write, as a sync does",
 			IsSet: func(m *Move) bool { return m.UpdateAndScaleTo != nil },
 			Parse: func(m *Move, args []string) error {
@@ -151,16 +151,16 @@ var Table = []*Definition{
 		Perform: (*Target).update,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Apply, Example: "apply ../after", Pattern: ` .+`,
+		Syntax: Syntax[Move]{Name: Apply, Group: GroupRelease, Example: "apply ../after", Pattern: ` .+`,
 			Help: "applies another manifest, overlay or chart, as `kubectl apply` does"},
 		Refusal: manifestRefusal, Perform: (*Target).applyManifest,
 	},
 	{
-		Syntax:  Syntax[Move]{Name: ApplyAgain, Help: "reapplies the workload's manifest as of the last update or apply"},
+		Syntax:  Syntax[Move]{Name: ApplyAgain, Group: GroupRelease, Help: "reapplies the workload's manifest as of the last update or apply"},
 		Refusal: manifestRefusal, Perform: (*Target).applyAgain,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Patch, Example: "{patch: {spec: {...}}}",
+		Syntax: Syntax[Move]{Name: Patch, Group: GroupRelease, Example: "{patch: {spec: {...}}}",
 			Help:   "changes any fields in one write; add `kind` and `metadata.name` to change another object",
 			IsSet:  func(m *Move) bool { return m.Patch != nil },
 			Format: func(m Move) string { return describePatch(m.Patch) },
@@ -168,19 +168,19 @@ var Table = []*Definition{
 		Perform: (*Target).patch,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Pause, Help: "sets `spec.paused`"},
+		Syntax: Syntax[Move]{Name: Pause, Group: GroupRelease, Help: "sets `spec.paused`"},
 		Kinds:  pausableKinds, Perform: (*Target).setPaused,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Resume, Help: "clears `spec.paused`"},
+		Syntax: Syntax[Move]{Name: Resume, Group: GroupRelease, Help: "clears `spec.paused`"},
 		Kinds:  pausableKinds, Perform: (*Target).setPaused,
 	},
 	{
-		Syntax:  Syntax[Move]{Name: RestartPods, Aliases: []string{"restart"}, Help: "restarts all pods"},
+		Syntax:  Syntax[Move]{Name: RestartPods, Group: GroupPod, Aliases: []string{"restart"}, Help: "restarts all pods"},
 		Perform: (*Target).restartPods,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Lose, Example: loseExample, Pattern: podsPattern,
+		Syntax: Syntax[Move]{Name: Lose, Group: GroupPod, Example: loseExample, Pattern: podsPattern,
 			Help:   "makes pods unready, one by one; also `lose 80% stable` (rounded up)",
 			IsSet:  func(m *Move) bool { return m.MakeUnready != nil },
 			Parse:  func(m *Move, args []string) error { return parsePods(&m.MakeUnready, args) },
@@ -192,7 +192,7 @@ var Table = []*Definition{
 		Needs: cluster.CapabilityScriptedReadiness, Refusal: podsRefusal, Perform: (*Target).lose,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Regain, Example: "regain canary", Pattern: podsPattern,
+		Syntax: Syntax[Move]{Name: Regain, Group: GroupPod, Example: "regain canary", Pattern: podsPattern,
 			Help:   "restores lost pods; accepts a count or percentage",
 			IsSet:  func(m *Move) bool { return m.MakeReadyAgain != nil },
 			Parse:  func(m *Move, args []string) error { return parsePods(&m.MakeReadyAgain, args) },
@@ -204,25 +204,25 @@ var Table = []*Definition{
 		Needs: cluster.CapabilityScriptedReadiness, Refusal: podsRefusal, Perform: (*Target).regain,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Break, Help: "makes the current version's pods unready for good, including later ones"},
+		Syntax: Syntax[Move]{Name: Break, Group: GroupPod, Help: "makes the current version's pods unready for good, including later ones"},
 		Needs:  cluster.CapabilityScriptedReadiness, Refusal: podsRefusal, Perform: (*Target).breakPods,
 	},
 	evictMove, loadMove,
 	drainNodeMove, uncordonNodeMove, loseNodeMove, regainNodeMove, reclaimNodeMove, loseZoneMove, regainZoneMove,
 	{
-		Syntax: Syntax[Move]{Name: Partition, Example: "partition 2", Pattern: numberPattern, Help: "sets the rolling update's partition"},
+		Syntax: Syntax[Move]{Name: Partition, Group: GroupRelease, Example: "partition 2", Pattern: numberPattern, Help: "sets the rolling update's partition"},
 		Kinds:  statefulSetOnly, Perform: (*Target).partition,
 	},
 	{
-		Syntax: Syntax[Move]{Name: DeletePod, Example: "delete 0", Pattern: numberPattern, Help: "deletes the pod with that ordinal"},
+		Syntax: Syntax[Move]{Name: DeletePod, Group: GroupPod, Example: "delete 0", Pattern: numberPattern, Help: "deletes the pod with that ordinal"},
 		Kinds:  statefulSetOnly, Perform: (*Target).deletePod,
 	},
 	{
-		Syntax:  Syntax[Move]{Name: Resync, Help: "changes a label of the workload, so that the controller reconciles it as its periodic resync would"},
+		Syntax:  Syntax[Move]{Name: Resync, Group: GroupController, Help: "changes a label of the workload, so that the controller reconciles it as its periodic resync would"},
 		Perform: (*Target).resync,
 	},
 	{
-		Syntax: Syntax[Move]{Name: Wait, Example: "wait 30s", Pattern: ` [0-9a-zµ.]+`, Help: "lets time pass",
+		Syntax: Syntax[Move]{Name: Wait, Group: GroupTiming, Example: "wait 30s", Pattern: ` [0-9a-zµ.]+`, Help: "lets time pass",
 			IsSet: func(m *Move) bool { return m.Wait != nil },
 			Parse: func(m *Move, args []string) error {
 				m.Wait = new(scenario.Duration)
