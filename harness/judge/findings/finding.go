@@ -128,6 +128,12 @@ type Violation struct {
 	OutcomeClaim string `json:"claim,omitempty"`
 }
 
+// OutcomeClaimID returns the ID of the claim in OutcomeClaim, or "".
+func (h Violation) OutcomeClaimID() string {
+	id, _, _ := strings.Cut(h.OutcomeClaim, " ")
+	return id
+}
+
 func (h Violation) String() string {
 	if h.OutcomeClaim != "" {
 		return fmt.Sprintf("%s (%s)", h.BadOutcome, h.OutcomeClaim)

@@ -46,6 +46,9 @@ var Rules = mustParseRules(rulesMarkdown)
 // RuleIDUpgrade is the rule ID under which reports show an UpgradeEffect.
 const RuleIDUpgrade = "upgrade"
 
+// RuleIDEarlyStop is the rule ID of a finding about pods that stop before the proxy has caught up.
+const RuleIDEarlyStop = "early-stop"
+
 // mustParseRules reads the format that rules.md describes. It panics if a rule is malformed, because the
 // text is part of the program.
 func mustParseRules(markdown string) []Rule {

@@ -1,14 +1,137 @@
 package scorecard
 
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
 // Fill answers the questions of a sheet from the runs of its cells.
 func Fill(sheet Sheet, runs []Run) Scorecard {
-	card := Scorecard{Scope: sheet.Scope, Questions: Questions}
-	for _, row := range sheet.Rows {
-		scores := Scores{Workload: row.Workload}
-		for _, e := range row.Entries {
-			scores.Results = append(scores.Results, Result{Question: e.Question, Answer: Inconclusive})
-		}
-		card.Rows = append(card.Rows, scores)
+	f := filler{runsByCell: map[string][]Run{}}
+	for _, r := range runs {
+		f.runsByCell[r.Cell] = append(f.runsByCell[r.Cell], r)
 	}
+	card := Scorecard{Scope: sheet.Scope, Questions: columnsOf(sheet), Rows: make([]Scores, len(sheet.Rows))}
+	var harms []harm
+	for i, row := range sheet.Rows {
+		results := make([]Result, len(row.Entries))
+		for k, e := range row.Entries {
+			harms = append(harms, f.answer(&results[k], row.WorkloadRef, e)...)
+		}
+		card.Rows[i] = Scores{Workload: row.Workload, Results: results}
+	}
+	card.Failures = mergeByCause(harms)
 	return card
+}
+
+// columnsOf returns the questions that apply to at least one row.
+func columnsOf(sheet Sheet) []Question {
+	applies := map[Question]bool{}
+	for _, row := range sheet.Rows {
+		for _, e := range row.Entries {
+			applies[e.Question] = applies[e.Question] || !e.isNotApplicable()
+		}
+	}
+	return slices.DeleteFunc(slices.Concat(Questions, []Question{QuestionUpgrade}), func(q Question) bool { return !applies[q] })
+}
+
+func (e Entry) isNotApplicable() bool {
+	return e.NotApplicable != "" && e.NotTested == "" && len(e.Trials)+len(e.Defects) == 0
+}
+
+type filler struct{ runsByCell map[string][]Run }
+
+// An outcome is what one run, or one defect, contributes to a Result.
+type outcome struct {
+	Result
+	harms []harm
+}
+
+// answer fills in the result of an entry from the worst of its outcomes, and returns the harm in all of them.
+func (f filler) answer(result *Result, workload findings.WorkloadRef, e Entry) (harms []harm) {
+	if e.isNotApplicable() {
+		*result = Result{Question: e.Question, Answer: NotApplicable, Detail: e.NotApplicable}
+		return nil
+	}
+	outcomes := f.outcomesOf(workload, e)
+	*result = slices.MinFunc(outcomes, func(a, b outcome) int { return cmp.Compare(a.Answer.rank(), b.Answer.rank()) }).Result
+	var caveats, untested []string
+	for _, o := range outcomes {
+		caveats, untested = append(caveats, o.Caveats...), append(untested, o.Untested...)
+		for _, h := range o.harms {
+			h.result, h.Workload, h.Question = result, workload, e.Question
+			harms = append(harms, h)
+		}
+	}
+	result.Question, result.Caveats, result.Untested = e.Question, lists.Unique(caveats), lists.Unique(untested)
+	if result.Answer == NotTested && slices.ContainsFunc(outcomes, func(o outcome) bool { return o.Answer.IsDecided() }) {
+		result.Answer = PartlyTested
+	}
+	if result.Answer == NotTested || result.Answer == PartlyTested {
+		result.Detail = strings.Join(result.Untested, "; ")
+	}
+	return harms
+}
+
+// outcomesOf returns at least one outcome.
+func (f filler) outcomesOf(workload findings.WorkloadRef, e Entry) (out []outcome) {
+	for _, d := range e.Defects {
+		h := harm{finding: &d, cause: causeOf(d), magnitude: d.Magnitude(), Occurrence: Occurrence{Sentence: d.Sentence(), Args: d.ReproduceArgs}}
+		h.answer = answerFor(&d, e.KnownDefects)
+		out = append(out, outcome{Result{Answer: h.answer, Detail: h.Sentence, Args: h.Args}, []harm{h}})
+	}
+	for _, t := range e.Trials {
+		runs := f.runsByCell[t.Cell]
+		if len(runs) == 0 {
+			runs = []Run{{}}
+		}
+		for _, r := range runs {
+			out = append(out, trialRun{Trial: t, Run: r, question: e.Question, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
+		}
+	}
+	if e.NotTested != "" || len(out) == 0 {
+		out = append(out, outcome{Result: notTested(cmp.Or(e.NotTested, "no run was planned"))})
+	}
+	return out
+}
+
+func notTested(reasons ...string) Result { return Result{Answer: NotTested, Untested: reasons} }
+
+// mergeByCause returns one failure for each cause, and adds its number to the results that show it.
+func mergeByCause(harms []harm) []Failure {
+	type key struct {
+		cause  cause
+		answer Answer
+	}
+	slices.SortStableFunc(harms, func(a, b harm) int { return cmp.Compare(a.answer.rank(), b.answer.rank()) })
+	out := []Failure{}
+	for _, same := range lists.GroupBy(harms, func(h harm) key { return key{h.cause, h.answer} }) {
+		slices.SortStableFunc(same, func(a, b harm) int { return cmp.Compare(b.magnitude, a.magnitude) })
+		failure := newFailure(len(out)+1, same)
+		for _, h := range same {
+			if !slices.Contains(h.result.Failures, failure.Number) { // a result may have several runs
+				h.result.Failures = append(h.result.Failures, failure.Number)
+				failure.Occurrences = append(failure.Occurrences, h.Occurrence)
+			}
+		}
+		out = append(out, failure)
+	}
+	return out
+}
+
+// newFailure describes the cause of the harms, of which the worst comes first.
+func newFailure(number int, same []harm) Failure {
+	out := Failure{Number: number, Answer: same[0].answer, Location: same[0].cause.at}
+	for _, h := range same {
+		out.Assumption = cmp.Or(out.Assumption, h.assumption)
+		if f := h.finding; f != nil && out.Rule == "" {
+			out.Rule, out.Location, out.Fixes = f.Rule, locationOf(*f), f.Fixes
+			out.AcceptReason, out.FixedInVersion = f.AcceptReason, f.FixedInVersion
+		}
+	}
+	return out
 }

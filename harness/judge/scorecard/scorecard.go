@@ -19,24 +19,29 @@ const (
 	Known         Answer = "known"          // the old revision or version has the same harm
 	Accepted      Answer = "accepted"
 	NotTested     Answer = "not-tested"
+	PartlyTested  Answer = "partly-tested" // no harm was observed, but something was skipped
 	Safe          Answer = "safe"
 	NotApplicable Answer = "not-applicable"
 )
 
 // Answers lists all answers, the worst first.
-var Answers = []Answer{Unsafe, Invalid, Inconclusive, NotReproduced, Known, Accepted, NotTested, Safe, NotApplicable}
+var Answers = []Answer{Unsafe, Invalid, Inconclusive, NotReproduced, Known, Accepted, NotTested, PartlyTested, Safe, NotApplicable}
+
+func (a Answer) rank() int { return slices.Index(Answers, a) }
 
 // IsDecided reports whether the question got an answer.
 func (a Answer) IsDecided() bool {
-	return slices.Contains([]Answer{Unsafe, NotReproduced, Known, Accepted, Safe}, a)
+	return slices.Contains([]Answer{Unsafe, NotReproduced, Known, Accepted, PartlyTested, Safe}, a)
 }
 
 // A Run is the outcome of one run of a cell.
 type Run struct {
 	Cell string
-	// Verdict is nil if the run has none. Err then says why.
+	// Verdict is nil if the run has none. Err then says why it failed, or NotRun why it was left out
+	// on purpose. With neither, its result is missing, which is inconclusive.
 	Verdict *judge.Verdict
 	Err     string
+	NotRun  string
 	// Report is the URL of the run's HTML page, relative to the scorecard's page. It may be empty.
 	Report string
 }
@@ -57,6 +62,17 @@ type Scores struct {
 	Results []Result `json:"results"`
 }
 
+// Worst returns the answer that needs the most attention.
+func (s Scores) Worst() Answer {
+	worst := NotApplicable
+	for _, r := range s.Results {
+		if r.Answer.rank() < worst.rank() {
+			worst = r.Answer
+		}
+	}
+	return worst
+}
+
 // A Result answers one question about one workload.
 type Result struct {
 	Question Question `json:"question"`
@@ -67,6 +83,8 @@ type Result struct {
 	Caveats []string `json:"caveats,omitempty"`
 	// Failures holds the numbers of the failures that cause the answer.
 	Failures []int `json:"failures,omitempty"`
+	// Untested holds the reasons why all or part of the question was not tested, whatever the answer.
+	Untested []string `json:"untested,omitempty"`
 	// Report and Args belong to the run that decided the answer.
 	Report string   `json:"report,omitempty"`
 	Args   []string `json:"args,omitempty"`
@@ -81,9 +99,13 @@ type Failure struct {
 	// Rule is the rule of check that explains the harm, if any.
 	Rule string `json:"rule,omitempty"`
 	// Location is the line that causes the harm, or else the start of the manifest.
-	Location     findings.Location `json:"location"`
-	Fixes        []findings.Fix    `json:"fixes,omitempty"`
-	AcceptReason string            `json:"acceptReason,omitempty"`
+	Location findings.Location `json:"location"`
+	// Assumption holds the sentences that say what the harm depends on, and what prevents it.
+	Assumption string `json:"assumption,omitempty"`
+	// FixedInVersion is the first release of Argo Rollouts without the fault, if the release causes it.
+	FixedInVersion string         `json:"fixedIn,omitempty"`
+	Fixes          []findings.Fix `json:"fixes,omitempty"`
+	AcceptReason   string         `json:"acceptReason,omitempty"`
 	// Occurrences has the worst one first.
 	Occurrences []Occurrence `json:"occurrences"`
 }

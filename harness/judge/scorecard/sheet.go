@@ -94,6 +94,8 @@ type Entry struct {
 	// Defects are findings that make the answer unsafe without a run, such as a Rollout that the
 	// controller rejects.
 	Defects []findings.Finding `json:"defects,omitempty"`
+	// KnownDefects reports that Scope.Against or Scope.From has the same defects.
+	KnownDefects bool `json:"knownDefects,omitempty"`
 }
 
 // A Trial is one cell whose runs answer a question. Several trials may name the same cell.
@@ -101,17 +103,19 @@ type Trial struct {
 	Cell string `json:"cell"`
 	// OldCell asks the same of Scope.Against or Scope.From. Harm that it has too is known.
 	OldCell string `json:"oldCell,omitempty"`
+	// KnownFindings reports that the old side has the Predicted finding too, so that it needs no run.
+	KnownFindings bool `json:"knownFindings,omitempty"`
 	// Args are the reckon arguments that repeat the trial.
 	Args []string `json:"args,omitempty"`
-	// Guards lists the IDs of the guards that answer the question, each of which must be observed. If
+	// Guards lists the IDs of the guards that answer the question; a run must have at least one. If
 	// it is empty, all guards do, except IgnoredGuards. An ID also matches "ID/SERVICE".
 	Guards        []string `json:"guards,omitempty"`
 	IgnoredGuards []string `json:"ignoredGuards,omitempty"`
 	// Predicted is the finding of check that the trial must reproduce, if any.
 	Predicted *findings.Finding `json:"predicted,omitempty"`
-	// Findings may explain a failure, the most likely first. One does if it names an exceeded guard,
-	// or if it names no guard and no other finding explains the failure. An accepted finding makes the
-	// harm that it explains accepted.
+	// Findings may explain a failure, the most likely first. One does if it names an exceeded guard.
+	// One that names no guard explains what no other does, apart from failed requests, which only
+	// early-stop explains. An accepted finding makes the harm that it explains accepted.
 	Findings []findings.Finding `json:"findings,omitempty"`
 	// Caveat is a phrase that limits any answer: "no real requests, because Istio routes the traffic".
 	Caveat string `json:"caveat,omitempty"`

@@ -14,8 +14,6 @@ import (
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
-const earlyStopRuleID = "early-stop"
-
 // scaleDown is a setting of a Rollout's strategy that decides how soon pods go after they lose traffic.
 type scaleDown struct {
 	field, event string
@@ -65,7 +63,7 @@ func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) (out ruleFin
 	first := causes[0]
 	stop.Gap = first.gap
 	out = ruleFinding{workload: o.Object, Finding: findings.Finding{
-		Rule: earlyStopRuleID, TriggerEvent: "traffic shifts away from pods that are then deleted", Severity: findings.SeverityWarning,
+		Rule: findings.RuleIDEarlyStop, TriggerEvent: "traffic shifts away from pods that are then deleted", Severity: findings.SeverityWarning,
 		Summary:    fmt.Sprintf("Requests can fail during %s, because %s. %s", first.event, stop.Cause(), stop.Assumption()),
 		Violations: []findings.Violation{{BadOutcome: "pods can stop before the proxy has stopped sending them requests"}},
 	}}

@@ -1,0 +1,234 @@
+package scorecard
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// A harm is what one cause did in one run.
+type harm struct {
+	Occurrence
+	cause  cause
+	answer Answer
+	// finding explains the harm, or is nil.
+	finding *findings.Finding
+	// guards holds the exceeded limits, the most important first.
+	guards     []judge.GuardResult
+	magnitude  float64
+	assumption string
+	// result is the answer that the harm belongs to.
+	result *Result
+}
+
+// A cause is the same for harm that one edit removes, in any question and in any overlay of a manifest.
+type cause struct {
+	at findings.Location
+	// what is a finding's cause or rule, or the ID of a guard.
+	what string
+}
+
+func causeOf(f findings.Finding) cause {
+	if f.CauseKey == "" && f.SuggestedEdit != nil {
+		return cause{locationOf(f), f.SuggestedEdit.Field}
+	}
+	return cause{locationOf(f), cmp.Or(f.CauseKey, f.Rule, f.Sentence())}
+}
+
+func locationOf(f findings.Finding) findings.Location { return cmp.Or(f.FixLocation, f.Manifest) }
+
+func answerFor(f *findings.Finding, isKnown bool) Answer {
+	switch {
+	case f != nil && f.AcceptReason != "":
+		return Accepted
+	case isKnown:
+		return Known
+	}
+	return Unsafe
+}
+
+// requestGuards measure what clients saw, and symptomGuards also those states that come with any
+// lack of capacity. If another limit is exceeded in the same run, they are its consequences.
+var (
+	requestGuards = []string{judge.ErrorsGuard, judge.LatencyGuard}
+	symptomGuards = slices.Concat(requestGuards, []string{"canary-overload", "missing", "missing-pods", "missing-percent"})
+)
+
+// harms groups the exceeded limits of a run by their cause.
+func (t trialRun) harms() []harm {
+	var out []harm
+	add := func(f *findings.Finding, g ...judge.GuardResult) {
+		if i := slices.IndexFunc(out, func(h harm) bool { return h.finding == f }); i >= 0 {
+			out[i].guards = append(out[i].guards, g...)
+		} else {
+			out = append(out, harm{finding: f, guards: g})
+		}
+	}
+	var symptoms []judge.GuardResult
+	for _, g := range t.guards(judge.StatusBroken) {
+		if f := t.explain(g.ID); f != nil || !containsGuard(symptomGuards, g.ID) {
+			add(f, g)
+		} else {
+			symptoms = append(symptoms, g)
+		}
+	}
+	if slices.ContainsFunc(t.confirmingClaims(), func(c judge.ClaimResult) bool { return c.Status == judge.StatusHeld }) {
+		add(t.Predicted)
+	}
+	if i := slices.IndexFunc(out, func(h harm) bool { return !h.isOnlyRequests() }); i >= 0 {
+		out[i].guards = append(out[i].guards, symptoms...)
+	} else if len(symptoms) > 0 {
+		add(nil, symptoms...)
+	}
+	return lists.Map(out, t.complete)
+}
+
+// isOnlyRequests reports whether requests failed or were slow although the pods and routes were in order.
+func (h harm) isOnlyRequests() bool {
+	return len(h.guards) > 0 && !slices.ContainsFunc(h.guards, func(g judge.GuardResult) bool { return !containsGuard(requestGuards, g.ID) })
+}
+
+// explain returns the finding that explains an exceeded limit, or nil.
+func (t trialRun) explain(guard string) *findings.Finding {
+	var candidates []*findings.Finding
+	if t.Predicted != nil {
+		candidates = append(candidates, t.Predicted)
+	}
+	for i := range t.Findings {
+		candidates = append(candidates, &t.Findings[i])
+	}
+	var fallback *findings.Finding
+	for _, f := range candidates {
+		named := judge.NonEmpty(lists.Map(f.Violations, func(v findings.Violation) string { return v.Guard })...)
+		switch {
+		case f.Rule == findings.RuleIDEarlyStop:
+			if guard == judge.ErrorsGuard && !hasUnavoidableLoss(t.Verdict) {
+				return f
+			}
+		case containsGuard(named, guard):
+			return f
+		case len(named) == 0 && guard != judge.ControllerPanicGuard && !containsGuard(requestGuards, guard):
+			fallback = cmp.Or(fallback, f)
+		}
+	}
+	return fallback
+}
+
+// hasUnavoidableLoss reports whether requests fail however long deleted pods keep serving.
+func hasUnavoidableLoss(v *judge.Verdict) bool {
+	return v.Routing != nil && v.Routing.PredictedLoss != nil && v.Routing.PredictedLoss.Unavoidable >= 0.5
+}
+
+// complete describes a harm that has only its finding and its guards.
+func (t trialRun) complete(h harm) harm {
+	h.Occurrence = Occurrence{Sentence: t.describe(h), Report: t.Report, Args: t.Args}
+	if len(h.guards) > 0 && h.guards[0].Worst != nil {
+		h.magnitude = *h.guards[0].Worst / max(h.guards[0].Limit, 1)
+	}
+	switch {
+	case h.isOnlyRequests():
+		h.cause = cause{t.manifest, h.guards[0].ID}
+		if h.guards[0].ID == judge.ErrorsGuard && !hasUnavoidableLoss(t.Verdict) {
+			h.assumption = t.Assumption
+			if r := t.Verdict.Routing; h.assumption == "" && r != nil && r.Warning != "" {
+				h.assumption = capitalize(r.Warning)
+			}
+		}
+	case h.finding != nil:
+		h.cause = causeOf(*h.finding)
+	default:
+		h.cause = cause{t.manifest, h.guards[0].ID}
+	}
+	h.answer = answerFor(h.finding, t.isKnown(h))
+	hasOldResult := slices.ContainsFunc(t.oldRuns, func(r Run) bool { return r.Verdict != nil && r.Verdict.Outcome != judge.Invalid })
+	if h.answer == Unsafe && t.OldCell != "" && !hasOldResult {
+		h.Sentence += " The run before the change has no result, so this may not be new."
+	}
+	return h
+}
+
+// isKnown reports whether the old side has the same harm, at least as large.
+func (t trialRun) isKnown(h harm) bool {
+	if t.KnownFindings && h.finding != nil && h.finding == t.Predicted {
+		return true
+	}
+	return slices.ContainsFunc(t.oldRuns, func(old Run) bool {
+		if old.Verdict == nil || old.Verdict.Outcome == judge.Invalid {
+			return false
+		}
+		if len(h.guards) == 0 {
+			return t.endsLike(old)
+		}
+		return !slices.ContainsFunc(h.guards, func(g judge.GuardResult) bool { return !hasSameHarm(old.Verdict, g) })
+	})
+}
+
+// endsLike reports whether another run confirms the same bad final state.
+func (t trialRun) endsLike(other Run) bool {
+	return !slices.ContainsFunc(t.confirmingClaims(), func(c judge.ClaimResult) bool {
+		return !slices.ContainsFunc(other.Verdict.Claims, func(o judge.ClaimResult) bool { return o.ID == c.ID && o.Observed == c.Observed })
+	})
+}
+
+// hasSameHarm reports whether an old run exceeds a limit at least as far as g. How many requests fail,
+// and whether any do, is partly chance, so for those it is enough that the old run could lose some.
+func hasSameHarm(old *judge.Verdict, g judge.GuardResult) bool {
+	if r := old.Routing; g.ID == judge.ErrorsGuard && r != nil && r.PredictedLoss != nil && r.PredictedLoss.Outlook() != judge.LossNone {
+		return true
+	}
+	return slices.ContainsFunc(old.Guards, func(o judge.GuardResult) bool {
+		return o.ID == g.ID && o.Status == judge.StatusBroken &&
+			(containsGuard(requestGuards, g.ID) || o.Worst == nil || g.Worst == nil || !judge.Exceeds(*g.Worst, *o.Worst))
+	})
+}
+
+// events name what happens to the workload. The other questions use the words of their scenario.
+var events = map[Question]string{
+	QuestionUpdate: "an update", QuestionRollback: "a rollback", QuestionAbort: "an abort",
+	QuestionDrain: "a node drain", QuestionZone: "a lost zone",
+	QuestionBadRelease: "the test", QuestionGoodRelease: "the test",
+}
+
+// describe returns one sentence on what a harm did.
+func (t trialRun) describe(h harm) string {
+	if len(h.guards) == 0 {
+		return h.finding.Sentence()
+	}
+	var impacts []string
+	for _, g := range h.guards {
+		if len(impacts) == 0 || !containsGuard(symptomGuards, g.ID) {
+			impacts = append(impacts, t.describeImpact(g))
+		}
+	}
+	out := cmp.Or(events[t.question], t.Verdict.Event, "the run") + " " + strings.Join(lists.Unique(impacts), ", and ")
+	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard }) {
+		out += "; " + describeRequests(t.Verdict.Requests)
+	}
+	return capitalize(strings.TrimSuffix(out, ".")) + "."
+}
+
+func (t trialRun) describeImpact(g judge.GuardResult) string {
+	switch r := t.Verdict.Requests; {
+	case g.ID == judge.ErrorsGuard && r != nil:
+		return fmt.Sprintf("lost %d of %d requests", r.Failed, r.Sent)
+	case g.Impact != "" && g.Unit == "x" && g.Worst != nil:
+		return fmt.Sprintf("%s (%s the normal load)", g.Impact, judge.FormatValue(*g.Worst, g.Unit))
+	case g.Impact != "":
+		return g.Impact
+	case g.Worst == nil:
+		return fmt.Sprintf("exceeded the limit on %q", g.Name())
+	}
+	return fmt.Sprintf("exceeded the limit on %q (%s, limit %s)", g.Name(), judge.FormatValue(*g.Worst, g.Unit), judge.FormatValue(g.Limit, g.Unit))
+}
+
+func capitalize(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(first)) + text[size:]
+}

@@ -1,0 +1,186 @@
+package scorecard
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
+)
+
+// A trialRun is one run of a trial.
+type trialRun struct {
+	Trial
+	Run
+	question Question
+	manifest findings.Location
+	oldRuns  []Run
+}
+
+func (t trialRun) outcome() (out outcome) {
+	switch v := t.Verdict; {
+	case v == nil && t.NotRun != "":
+		out.Result = notTested(t.NotRun)
+	case v == nil && t.Err != "":
+		out.Result = Result{Answer: Invalid, Detail: firstLine(t.Err)}
+	case v == nil:
+		out.Result = Result{Answer: Inconclusive, Detail: "the run has no result"}
+	case v.Outcome == judge.Invalid && !v.StoppedDeliberately:
+		out.Result = Result{Answer: Invalid, Detail: firstLine(strings.Join(v.Reasons, "\n"))}
+	default:
+		out = t.observedOutcome()
+	}
+	out.Report, out.Args = t.Report, t.Args
+	return out
+}
+
+// firstLine drops the further lines of an error, which quote a log.
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
+}
+
+// observedOutcome evaluates a valid run. Harm that was observed counts even if the run is incomplete.
+func (t trialRun) observedOutcome() outcome {
+	out := outcome{Result: Result{Answer: Safe, Untested: t.untested()}, harms: t.harms()}
+	out.Caveats = t.caveats(len(out.harms) > 0)
+	if len(out.harms) > 0 {
+		worst := slices.MinFunc(out.harms, func(a, b harm) int { return cmp.Compare(a.answer.rank(), b.answer.rank()) })
+		out.Answer, out.Detail = worst.answer, worst.Sentence
+	}
+	switch doubt := t.doubt(); {
+	case out.Answer == Unsafe:
+	case doubt != "": // accepted or known harm must not hide it
+		out.Answer, out.Detail = Inconclusive, doubt
+	case len(out.harms) > 0:
+	case len(t.guards(judge.StatusHeld)) == 0 && len(out.Untested) > 0:
+		out.Answer = NotTested
+	case t.Predicted != nil:
+		out.Answer = NotReproduced
+		out.Detail = fmt.Sprintf("the run did not show what check predicts (%s): %s", t.Predicted.Rule, t.Predicted.Sentence())
+	case len(out.Untested) > 0:
+		out.Answer = PartlyTested
+	default:
+		out.Detail = describeSafeRun(t.Verdict)
+	}
+	return out
+}
+
+// counts reports whether a guard answers the trial's question.
+func (t Trial) counts(guard string) bool {
+	if len(t.Guards) > 0 && !containsGuard(t.Guards, guard) {
+		return false
+	}
+	return !containsGuard(t.IgnoredGuards, guard)
+}
+
+// containsGuard reports whether ids has the guard, or the guard of which it is the form for one Service.
+func containsGuard(ids []string, guard string) bool {
+	metric, _, _ := strings.Cut(guard, "/")
+	return slices.Contains(ids, guard) || slices.Contains(ids, metric)
+}
+
+// guards returns the results with a status that answer the question. A panic of the controller answers any.
+func (t trialRun) guards(status judge.Status) []judge.GuardResult {
+	return lists.Filter(t.Verdict.Guards, func(g judge.GuardResult) bool {
+		return g.Status == status && (t.counts(g.ID) || g.ID == judge.ControllerPanicGuard && status == judge.StatusBroken)
+	})
+}
+
+// untested returns what the run could not check, and no other run of its cell could.
+func (t trialRun) untested() (out []string) {
+	for _, g := range t.Verdict.SkippedGuards {
+		if t.counts(g.ID) {
+			out = append(out, fmt.Sprintf("%q was not checked: %s", cmp.Or(g.Title, g.ID), g.Reason))
+		}
+	}
+	for _, g := range t.guards(judge.Inconclusive) {
+		if g.IsLasting {
+			out = append(out, g.Why)
+		}
+	}
+	return out
+}
+
+// doubt returns why the run may have missed harm that another run could show, or "".
+func (t trialRun) doubt() string {
+	v, held := t.Verdict, t.guards(judge.StatusHeld)
+	if v.StoppedDeliberately {
+		return "the run was stopped before its end"
+	}
+	if faults := v.IneffectiveFaults(); len(faults) > 0 {
+		return faults[0]
+	}
+	for _, g := range t.guards(judge.Inconclusive) {
+		if !g.IsLasting {
+			return g.Name() + ": " + g.Why
+		}
+	}
+	for _, c := range t.confirmingClaims() {
+		if c.Status == judge.Inconclusive {
+			return c.Name() + ": " + c.Why
+		}
+	}
+	allowsNoFailure := func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Limit == 0 }
+	if v.Requests != nil && v.Requests.Failed > 0 && slices.ContainsFunc(held, allowsNoFailure) {
+		return describeRequests(v.Requests) + ", but only at times when the measurement was not reliable"
+	}
+	if len(held)+len(t.guards(judge.StatusBroken))+len(t.untested())+len(t.confirmingClaims()) == 0 {
+		return "the run measured nothing that answers the question"
+	}
+	return ""
+}
+
+// confirmingClaims returns the claims that predict the bad final state of the Predicted finding.
+func (t trialRun) confirmingClaims() []judge.ClaimResult {
+	if t.Predicted == nil {
+		return nil
+	}
+	return lists.Filter(t.Verdict.Claims, func(c judge.ClaimResult) bool {
+		return slices.ContainsFunc(t.Predicted.Violations, func(v findings.Violation) bool { return v.OutcomeClaimID() == c.ID })
+	})
+}
+
+// caveats returns what the answer does not cover. Warnings about possible harm matter only if the run had none.
+func (t trialRun) caveats(hasHarm bool) []string {
+	out := judge.NonEmpty(t.Caveat)
+	if hasHarm {
+		return out
+	}
+	out = append(out, t.Verdict.Warnings...)
+	if r := t.Verdict.Routing; r != nil && r.Warning != "" {
+		out = append(out, r.Warning)
+	}
+	for _, g := range t.guards(judge.StatusHeld) {
+		if t.Predicted == nil && g.PredictedWorst != nil && judge.Exceeds(*g.PredictedWorst, g.Limit) {
+			out = append(out, fmt.Sprintf("%q was predicted to exceed its limit, which may depend on a race that did not happen", g.Name()))
+		}
+	}
+	return out
+}
+
+func describeSafeRun(v *judge.Verdict) string {
+	var parts []string
+	for _, l := range v.NodeLosses {
+		recovery := "recovered"
+		if l.RecoveredSec == nil {
+			recovery = "did not recover"
+		} else if l.NeededNodes {
+			recovery = "recovered only with its nodes"
+		}
+		parts = append(parts, fmt.Sprintf("it lost %d of %s, which got %.0f %% of the traffic until Kubernetes noticed, and %s",
+			l.Total().Lost, plural.Count(l.Total().Ready, "ready pod"), l.DeadTrafficPercent, recovery))
+	}
+	if v.Requests != nil {
+		parts = append(parts, describeRequests(v.Requests))
+	}
+	return cmp.Or(strings.Join(parts, "; "), "no safety limit was exceeded")
+}
+
+func describeRequests(c *judge.RequestCount) string {
+	return fmt.Sprintf("%d of %d requests failed", c.Failed, c.Sent)
+}

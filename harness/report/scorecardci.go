@@ -1,0 +1,186 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
+)
+
+// scorecardFormat names the JSON schema of a scorecard.
+const scorecardFormat = "reckon/scorecard/v1"
+
+// WriteScorecardJSON writes the result of `reckon test` as JSON, with the exit code and the number of each answer.
+func WriteScorecardJSON(w io.Writer, s scorecard.Scorecard, exitCode int) error {
+	v, totals := newScorecardView(s, exitCode), map[scorecard.Answer]int{}
+	for _, a := range scorecard.Answers {
+		totals[a] = s.Count(a)
+	}
+	return EncodeJSON(w, struct {
+		Format   string                   `json:"format"`
+		ExitCode int                      `json:"exitCode"`
+		Summary  string                   `json:"summary"`
+		Totals   map[scorecard.Answer]int `json:"totals"`
+		scorecard.Scorecard
+	}{scorecardFormat, exitCode, v.scope() + " " + v.exit.Line(v.totals()), totals, s})
+}
+
+// These limits keep the Markdown within the 65,536 characters of a comment on GitHub.
+const (
+	maxMarkdownRows     = 60
+	maxMarkdownFailures = 12
+	maxMarkdownPlaces   = 5
+)
+
+// WriteScorecardMarkdown writes the result of `reckon test` for a pull request or a job summary.
+func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) error {
+	v := newScorecardView(s, exitCode)
+	var b strings.Builder
+	l := v.lead()
+	fmt.Fprintf(&b, "# reckon test: %s, %s\n\n%s %s\n", l.Label, md(l.Sentence), md(v.scope()), md(v.exit.Line(v.totals())))
+	markdownScores(&b, v)
+	failures := v.failures()
+	detailed := min(len(failures), maxMarkdownFailures)
+	for _, f := range failures[:detailed] {
+		markdownFailure(&b, f)
+	}
+	markdownItems(&b, "## More problems", lists.Map(failures[detailed:], func(f failureView) string {
+		return fmt.Sprintf("%s %d: %s at %s: %s", answerLabel(f.Answer), f.Number, f.Subject, f.Location, f.Occurrences[0].Sentence)
+	}))
+	markdownItems(&b, "## Not read", lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }))
+	notes := lists.Map(v.notes(), func(n scoreNote) string { return notePrefix(n.Label) + " " + n.sentence(maxMarkdownPlaces) })
+	for _, note := range v.generalNotes(maxMarkdownPlaces) {
+		notes = append(notes, labelNote+": "+note)
+	}
+	markdownItems(&b, "## Coverage and notes", notes)
+	if v.HasAnswer() {
+		fmt.Fprintf(&b, "\n%s\n", scorecardFidelity)
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func markdownScores(b *strings.Builder, v scorecardView) {
+	if len(v.Rows) == 0 {
+		return
+	}
+	b.WriteString("\n")
+	markdownRow(b, append([]string{"Workload"}, lists.Map(v.Questions, questionTitle)...)...)
+	b.WriteString(strings.Repeat("|---", len(v.Questions)+1) + "|\n")
+	for _, row := range v.Rows[:min(len(v.Rows), maxMarkdownRows)] {
+		markdownRow(b, append([]string{md(v.rowLabel(row))}, lists.Map(v.columnsOf(row), func(r scorecard.Result) string {
+			if r.Answer == scorecard.Safe || r.Answer == scorecard.NotApplicable {
+				return md(resultLabel(r))
+			}
+			return "**" + resultLabel(r) + "**"
+		})...)...)
+	}
+	if left := len(v.Rows) - maxMarkdownRows; left > 0 {
+		fmt.Fprintf(b, "\nThe HTML page has %s.\n", count(left, "more row"))
+	}
+}
+
+// questionTitle returns the heading of a question's column: "Bad release".
+func questionTitle(q scorecard.Question) string {
+	return strings.TrimSuffix(asSentence(strings.ReplaceAll(string(q), "-", " ")), ".")
+}
+
+func markdownFailure(b *strings.Builder, f failureView) {
+	// Each paragraph starts with fixed text, so that a user's text cannot start a list or a heading.
+	fmt.Fprintf(b, "\n## %s %d: %s\n\nAt %s: %s\n", answerLabel(f.Answer), f.Number, md(f.Subject), md(f.Source()), md(strings.Join(f.Sentences, " ")))
+	if f.Answer == scorecard.Unsafe {
+		for i, fix := range f.Fixes {
+			fmt.Fprintf(b, "\n%s\n", md(fixText(f.Fixes, i)))
+			markdownCode(b, "diff", changedLines(fix.Diff, f.Location.File, maxDiffLines))
+		}
+		if len(f.Command) > 0 {
+			b.WriteString("\nRepeat:\n")
+			markdownCode(b, "sh", []string{strings.Join(f.Command, " ")})
+		}
+	}
+	if len(f.Others) > 0 {
+		fmt.Fprintf(b, "\nAlso: %s\n", md(text.JoinFirst(f.Others, maxMarkdownPlaces, "; ")))
+	}
+}
+
+// markdownItems writes a list that refers to the HTML page if it is cut short. Each item must start with fixed text.
+func markdownItems(b *strings.Builder, title string, items []string) {
+	const limit = maxMarkdownItems
+	if left := len(items) - limit; left > 0 {
+		items = append(items[:limit-1:limit-1], fmt.Sprintf("%d more; the HTML page lists them", left+1))
+	}
+	markdownList(b, title, items)
+}
+
+// WriteScorecardJUnit writes one testsuite per workload and one testcase per question that applies.
+// Questions without a result are errors, because CI systems treat skipped tests as passed. Results that
+// neither fail the test nor are safe are skipped.
+func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard) error {
+	v, all := newScorecardView(s, 0), junitSuites{Name: "reckon test"}
+	add := func(suite junitSuite) {
+		suite.Time = seconds(0)
+		all.Tests, all.Failures, all.Errors = all.Tests+suite.Tests, all.Failures+suite.Failures, all.Errors+suite.Errors
+		all.Suites = append(all.Suites, suite)
+	}
+	add(v.coverageSuite())
+	for _, row := range v.Rows {
+		suite := junitSuite{Name: xmlLines(v.names[row.WorkloadRef]), Properties: []junitProperty{{"manifest", xmlLines(row.Manifest.String())}}}
+		for _, same := range row.Equivalent {
+			suite.Properties = append(suite.Properties, junitProperty{"equivalent", xmlLines(workloadLabel(same))})
+		}
+		for _, r := range row.Results {
+			if r.Answer != scorecard.NotApplicable {
+				c := v.junitCase(r)
+				c.Name, c.Class = string(r.Question)+": "+r.Question.Text(), suite.Name
+				suite.addCase(c)
+			}
+		}
+		add(suite)
+	}
+	return all.write(w)
+}
+
+// coverageSuite fails if the test misses inputs or answers nothing, because an empty report would pass.
+func (v scorecardView) coverageSuite() junitSuite {
+	suite := junitSuite{Name: "coverage"}
+	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(append([]string{v.scope()}, v.generalNotes(math.MaxInt)...)...)}}
+	if !v.HasAnswer() && (len(v.Rows) > 0 || v.Against == "") {
+		scope.Error = &junitMessage{Message: "no question got an answer", Type: string(scorecard.NotTested)}
+	}
+	suite.addCase(scope)
+	for i, f := range v.Unread {
+		suite.addCase(junitCase{Name: xmlLines("input " + strconv.Itoa(i+1) + ": " + subjectOf(f)), Class: suite.Name,
+			Failure: &junitMessage{Message: xmlLines(unreadText(f)), Type: "not-read"}})
+	}
+	return suite
+}
+
+func (v scorecardView) junitCase(r scorecard.Result) junitCase {
+	lines := append([]string{r.Detail}, r.Caveats...)
+	for _, number := range r.Failures {
+		f := v.failure(v.Failures[number-1])
+		lines = append(lines, f.Source(), f.Assumption, f.AcceptReason)
+		for i, fix := range f.Fixes {
+			lines = append(append(lines, fixText(f.Fixes, i)), changedLines(fix.Diff, f.Location.File, maxDiffLines)...)
+		}
+	}
+	if command := (findings.Finding{ReproduceArgs: r.Args}).Command(); command != "" {
+		lines = append(lines, "Repeat: "+command)
+	}
+	message := &junitMessage{Message: xmlLines(r.Detail), Type: string(r.Answer), Text: xmlLines(lines...)}
+	switch r.Answer {
+	case scorecard.Unsafe:
+		return junitCase{Failure: message}
+	case scorecard.Invalid, scorecard.Inconclusive:
+		return junitCase{Error: message}
+	case scorecard.Safe:
+		return junitCase{SystemOut: &junitText{message.Text}}
+	}
+	return junitCase{Skipped: &junitSkip{answerWords(r.Answer) + ": " + message.Message}, SystemOut: &junitText{message.Text}}
+}

@@ -1,0 +1,122 @@
+package report
+
+import (
+	"cmp"
+	"io"
+	"math"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// scorecardPage is the template data for a scorecard's page.
+type scorecardPage struct {
+	Lead                 lead
+	Columns              []scoreColumn
+	Rows                 []scoreRow
+	Failures             []failureCard
+	Notes                [][]scoreNote
+	Unread, GeneralNotes []string
+	Fidelity             string
+}
+
+type scoreColumn struct{ Title, Text string }
+
+type scoreRow struct {
+	scorecard.Workload
+	Results []scoreBox
+}
+
+// A scoreBox is one result in the table.
+type scoreBox struct {
+	scorecard.Result
+	Title string
+	Badge badge
+	// IsEmpty is set if the question does not apply.
+	IsEmpty bool
+}
+
+type failureCard struct {
+	failureView
+	Badge       badge
+	Advice      []fixView
+	CommandLine string
+	// Further lists the occurrences after the worst one.
+	Further []occurrenceView
+}
+
+type fixView struct {
+	Text  string
+	Lines []diffLine
+}
+
+type diffLine struct{ Class, Text string }
+
+type occurrenceView struct{ Place, Sentence, Report string }
+
+// WriteScorecardHTML writes the result of `reckon test` as a self-contained page without scripts. Each
+// answer links to the timeline of its run.
+func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error {
+	v := newScorecardView(s, exitCode)
+	p := scorecardPage{
+		Lead: v.lead(), Failures: lists.Map(v.failures(), v.failureCard),
+		Notes:  lists.GroupBy(v.notes(), func(n scoreNote) string { return n.Label }),
+		Unread: lists.Map(v.Unread, unreadText), GeneralNotes: v.Notes,
+		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), q.Text()} }),
+	}
+	p.Lead.Details = []string{v.scope() + " " + v.exit.Line(v.totals())}
+	if v.HasAnswer() {
+		p.Fidelity = scorecardFidelity
+	}
+	for _, row := range v.Rows {
+		p.Rows = append(p.Rows, scoreRow{row.Workload, lists.Map(v.columnsOf(row), newScoreBox)})
+	}
+	return writePage(w, "scorecard.html.tmpl", "scorecard", p)
+}
+
+func newScoreBox(r scorecard.Result) scoreBox {
+	out := scoreBox{Result: r, Title: questionTitle(r.Question), Badge: answerBadge(r.Answer), IsEmpty: r.Answer == scorecard.NotApplicable}
+	if hasStar(r) {
+		out.Badge.Label += labelStar
+	}
+	return out
+}
+
+func answerBadge(a scorecard.Answer) badge {
+	out := newBadge(answerLabel(a), answerTone(a))
+	switch a {
+	case scorecard.Known, scorecard.Accepted:
+		out.Glyph = "!"
+	case scorecard.NotTested:
+		out.Class = "untested"
+	}
+	return out
+}
+
+func (v scorecardView) failureCard(f failureView) failureCard {
+	out := failureCard{failureView: f, Badge: answerBadge(f.Answer), CommandLine: strings.Join(f.Command, " ")}
+	for i, fix := range f.Fixes {
+		out.Advice = append(out.Advice, fixView{fixText(f.Fixes, i), lists.Map(changedLines(fix.Diff, f.Location.File, math.MaxInt), newDiffLine)})
+	}
+	for _, o := range f.Occurrences[1:] {
+		out.Further = append(out.Further, occurrenceView{v.place(o.Workload, []scorecard.Question{o.Question}), o.Sentence, o.Report})
+	}
+	return out
+}
+
+func newDiffLine(line string) diffLine {
+	switch {
+	case strings.HasPrefix(line, "+"):
+		return diffLine{"added", line}
+	case strings.HasPrefix(line, "-"):
+		return diffLine{"removed", line}
+	}
+	return diffLine{"context", line}
+}
+
+// Heading returns the title of the page's section for the note's label.
+func (n scoreNote) Heading() string {
+	headings := map[string]string{labelStar: "* What a safe answer does not cover", string(scorecard.QuestionZone): "What a lost zone costs"}
+	return cmp.Or(headings[n.Label], strings.TrimSuffix(asSentence(n.Label), "."))
+}

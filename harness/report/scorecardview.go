@@ -1,0 +1,342 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
+)
+
+// scorecardView holds the facts that every output format of a scorecard shows.
+type scorecardView struct {
+	scorecard.Scorecard
+	exit CommandExit
+	// names holds the shortest label that tells each row from the others.
+	names map[findings.WorkloadRef]string
+}
+
+// exitCleanupFailed is the documented exit code for a resource that could not be removed.
+const exitCleanupFailed = 7
+
+// newScorecardView sorts the rows that need attention to the top.
+func newScorecardView(s scorecard.Scorecard, exitCode int) scorecardView {
+	s.Rows = slices.Clone(s.Rows)
+	slices.SortStableFunc(s.Rows, func(a, b scorecard.Scores) int { return compareAnswers(a.Worst(), b.Worst()) })
+	v := scorecardView{Scorecard: s, names: map[findings.WorkloadRef]string{},
+		exit: CommandExit{Code: exitCode, Interrupted: exitCode == exitAborted, CleanupFailed: exitCode == exitCleanupFailed}}
+	for _, same := range lists.GroupBy(s.Rows, func(r scorecard.Scores) string { return r.Name }) {
+		for _, r := range same {
+			v.names[r.WorkloadRef] = r.Name
+			if len(same) > 1 {
+				v.names[r.WorkloadRef] = fmt.Sprintf("%s (%s)", r.Name, cmp.Or(r.DeployedAs, r.Manifest.String()))
+			}
+		}
+	}
+	return v
+}
+
+func compareAnswers(a, b scorecard.Answer) int {
+	return cmp.Compare(slices.Index(scorecard.Answers, a), slices.Index(scorecard.Answers, b))
+}
+
+// answerWords returns an answer as it reads in a sentence.
+func answerWords(a scorecard.Answer) string { return strings.ReplaceAll(string(a), "-", " ") }
+
+// answerLabel returns an answer as it stands in the table. Those that fail the test are in capitals.
+func answerLabel(a scorecard.Answer) string {
+	switch a {
+	case scorecard.Unsafe:
+		return string(WordUnsafe)
+	case scorecard.Invalid:
+		return string(WordInvalid)
+	case scorecard.NotApplicable:
+		return "-"
+	}
+	return answerWords(a)
+}
+
+// answerTone returns the run result whose colour an answer takes.
+func answerTone(a scorecard.Answer) Word {
+	switch a {
+	case scorecard.Unsafe:
+		return WordUnsafe
+	case scorecard.Invalid:
+		return WordInvalid
+	case scorecard.Safe:
+		return WordSafe
+	}
+	return WordInconclusive
+}
+
+// resultLabel returns the answer with the numbers of its failures, or with a star if it is safe with a caveat.
+func resultLabel(r scorecard.Result) string {
+	if len(r.Failures) > 0 {
+		return answerLabel(r.Answer) + " " + strings.Join(lists.Map(r.Failures, strconv.Itoa), ",")
+	}
+	if hasStar(r) {
+		return answerLabel(r.Answer) + "*"
+	}
+	return answerLabel(r.Answer)
+}
+
+func hasStar(r scorecard.Result) bool { return r.Answer == scorecard.Safe && len(r.Caveats) > 0 }
+
+// columnsOf returns a row's result for each column.
+func (v scorecardView) columnsOf(row scorecard.Scores) []scorecard.Result {
+	return lists.Map(v.Questions, func(q scorecard.Question) scorecard.Result {
+		if i := slices.IndexFunc(row.Results, func(r scorecard.Result) bool { return r.Question == q }); i >= 0 {
+			return row.Results[i]
+		}
+		return scorecard.Result{Question: q, Answer: scorecard.NotApplicable}
+	})
+}
+
+// rowLabel returns a row's name, and how many further workloads it stands for.
+func (v scorecardView) rowLabel(row scorecard.Scores) string {
+	if len(row.Equivalent) > 0 {
+		return fmt.Sprintf("%s +%d", v.names[row.WorkloadRef], len(row.Equivalent))
+	}
+	return v.names[row.WorkloadRef]
+}
+
+// workloadsWith counts the workloads of the rows that match, including the equivalent ones.
+func (v scorecardView) workloadsWith(match func(scorecard.Result) bool) (n int) {
+	for _, row := range v.Rows {
+		if slices.ContainsFunc(row.Results, match) {
+			n += 1 + len(row.Equivalent)
+		}
+	}
+	return n
+}
+
+func (v scorecardView) workloads() int {
+	return v.workloadsWith(func(scorecard.Result) bool { return true })
+}
+
+// lead returns the overall result. It says SAFE only if every question that applies is safe.
+func (v scorecardView) lead() lead {
+	unsafe := lists.Count(v.Failures, func(f scorecard.Failure) bool { return f.Answer == scorecard.Unsafe })
+	problem, all := "problem", count(v.workloads(), "workload")
+	if v.baseline() != "" {
+		problem = "new problem"
+	}
+	out := lead{Tone: WordInconclusive}
+	switch invalid, open := v.Count(scorecard.Invalid), v.Count(scorecard.Inconclusive); {
+	case unsafe > 0:
+		harmed := v.workloadsWith(func(r scorecard.Result) bool { return r.Answer == scorecard.Unsafe })
+		out = lead{Label: string(WordUnsafe), Tone: WordUnsafe, Sentence: fmt.Sprintf("%s in %d of %s", count(unsafe, problem), harmed, all)}
+	case len(v.Unread) > 0:
+		out = lead{Label: "INCOMPLETE", Tone: WordUnsafe, Sentence: count(len(v.Unread), "input") + " could not be read, which fails the test"}
+	case v.exit.Interrupted:
+		out.Label, out.Sentence = string(WordStopped), "the test was interrupted; it found no "+problem+" until then"
+	case invalid > 0:
+		out = lead{Label: string(WordInvalid), Tone: WordInvalid, Sentence: "the test itself failed for " + count(invalid, "question")}
+	case open > 0:
+		out.Label, out.Sentence = string(WordInconclusive), "too little was observed to answer "+count(open, "question")
+	case len(v.Rows) == 0 && v.Against != "":
+		out = lead{Label: "UNCHANGED", Tone: WordSafe, Sentence: "no workload to test has changed since " + v.Against}
+	case !v.HasAnswer():
+		out.Label, out.Sentence = "NOT TESTED", "no question got an answer"
+	case len(v.reservations()) > 0:
+		out = lead{Label: "PASSED", Tone: WordCompleted, Sentence: fmt.Sprintf("no %s in %s, but %s", problem, all, joinWithAnd(v.reservations()))}
+	default:
+		out = lead{Label: string(WordSafe), Tone: WordSafe, Sentence: "no " + problem + " in " + all}
+	}
+	return out
+}
+
+// reservations counts the answers that neither fail the test nor are safe.
+func (v scorecardView) reservations() (out []string) {
+	for _, a := range []scorecard.Answer{scorecard.NotReproduced, scorecard.Known, scorecard.Accepted, scorecard.NotTested, scorecard.PartlyTested} {
+		if n := v.Count(a); n == 1 {
+			out = append(out, "1 result is "+answerWords(a))
+		} else if n > 1 {
+			out = append(out, count(n, "result")+" are "+answerWords(a))
+		}
+	}
+	return out
+}
+
+// baseline names the revision or version whose harm is known, or is empty.
+func (v scorecardView) baseline() string { return cmp.Or(v.Against, v.From) }
+
+// scope says what was tested, and on what.
+func (v scorecardView) scope() string {
+	tested, all := v.workloadsWith(func(r scorecard.Result) bool { return r.Answer.IsDecided() }), v.workloads()+v.NotSelected+v.Unchanged
+	out := fmt.Sprintf("Tested %d of %s", tested, count(all, "workload"))
+	switch {
+	case v.Version == "" || len(v.Rows) == 0:
+	case v.From != "":
+		out += fmt.Sprintf(" on Argo Rollouts %s and %s", v.From, v.Version)
+	case v.VersionSource == "":
+		out += fmt.Sprintf(" on Argo Rollouts %s (the default of --version)", v.Version)
+	default:
+		out += fmt.Sprintf(" on Argo Rollouts %s (from %s)", v.Version, v.VersionSource)
+	}
+	if v.Against != "" {
+		out += fmt.Sprintf("; %d unchanged since %s", v.Unchanged, v.Against)
+	}
+	if v.NotSelected > 0 {
+		out += fmt.Sprintf("; %d not selected (--all tests every workload)", v.NotSelected)
+	}
+	return out + "."
+}
+
+// totals counts the answers. It always has those that are unsafe and those that were not tested.
+func (v scorecardView) totals() string {
+	var out []string
+	for _, a := range []scorecard.Answer{scorecard.Unsafe, scorecard.Invalid, scorecard.Inconclusive, scorecard.Known, scorecard.Accepted,
+		scorecard.NotReproduced, scorecard.Safe, scorecard.PartlyTested, scorecard.NotTested} {
+		if n := v.Count(a); n > 0 || a == scorecard.Unsafe || a == scorecard.NotTested {
+			out = append(out, groupThousands(int64(n))+" "+answerWords(a))
+		}
+	}
+	if len(v.Unread) > 0 {
+		out = append(out, count(len(v.Unread), "input")+" not read")
+	}
+	return strings.Join(out, ", ")
+}
+
+// scorecardFidelity says what every scorecard rests on.
+const scorecardFidelity = "The controllers were real and the pods were simulated, so your application's code was not tested."
+
+// A scoreNote qualifies the same kind of result in several places.
+type scoreNote struct {
+	Label, Text string
+	// Places has one item for each workload, with its questions.
+	Places []string
+}
+
+// labelStar is the label of the notes on the answers that have a star.
+const labelStar = "*"
+
+// notes returns why results have no answer, and then what the answers do not cover. Each text appears once.
+func (v scorecardView) notes() []scoreNote {
+	type item struct {
+		label, text string
+		workload    findings.WorkloadRef
+		result      scorecard.Result
+	}
+	var all []item
+	for _, row := range v.Rows {
+		for _, r := range row.Results {
+			for _, n := range notesOn(r) {
+				all = append(all, item{n.Label, n.Text, row.WorkloadRef, r})
+			}
+		}
+	}
+	order := []string{answerWords(scorecard.Invalid), answerWords(scorecard.Inconclusive), answerWords(scorecard.NotReproduced),
+		answerWords(scorecard.NotTested), string(scorecard.QuestionZone), labelStar}
+	slices.SortStableFunc(all, func(a, b item) int { return cmp.Compare(slices.Index(order, a.label), slices.Index(order, b.label)) })
+	return lists.Map(lists.GroupBy(all, func(i item) [2]string { return [2]string{i.label, i.text} }), func(same []item) scoreNote {
+		places := lists.Map(lists.GroupBy(same, func(i item) findings.WorkloadRef { return i.workload }), func(row []item) string {
+			return v.place(row[0].workload, lists.Map(row, func(i item) scorecard.Question { return i.result.Question }))
+		})
+		return scoreNote{Label: same[0].label, Text: same[0].text, Places: places}
+	})
+}
+
+// notesOn returns the label and text of each note that one result needs.
+func notesOn(r scorecard.Result) (out []scoreNote) {
+	add := func(label string, texts ...string) {
+		for _, t := range texts {
+			out = append(out, scoreNote{Label: label, Text: strings.TrimSuffix(t, ".") + "."})
+		}
+	}
+	switch {
+	case r.Answer == scorecard.Invalid, r.Answer == scorecard.Inconclusive, r.Answer == scorecard.NotReproduced:
+		add(answerWords(r.Answer), r.Detail)
+	case r.Answer == scorecard.Safe && r.Question == scorecard.QuestionZone: // it asks for a cost
+		add(string(r.Question), r.Detail)
+	}
+	add(answerWords(scorecard.NotTested), r.Untested...)
+	if hasStar(r) {
+		add(labelStar, r.Caveats...)
+	}
+	return out
+}
+
+// place names a workload and some of its questions: "shop/cart (update, abort)".
+func (v scorecardView) place(w findings.WorkloadRef, questions []scorecard.Question) string {
+	return fmt.Sprintf("%s (%s)", v.names[w], strings.Join(lists.Map(questions, func(q scorecard.Question) string { return string(q) }), ", "))
+}
+
+// sentence returns the note without its label, with at most limit places.
+func (n scoreNote) sentence(limit int) string {
+	return text.JoinFirst(n.Places, limit, ", ") + ": " + n.Text
+}
+
+// generalNotes returns the sentences about the whole test, with at most limit names in each.
+func (v scorecardView) generalNotes(limit int) []string {
+	out := slices.Clone(v.Notes)
+	for _, row := range v.Rows {
+		if len(row.Equivalent) > 0 {
+			out = append(out, fmt.Sprintf("%s also stands for these equivalent workloads: %s.", v.names[row.WorkloadRef],
+				text.JoinFirst(lists.Map(row.Equivalent, workloadLabel), limit, ", ")))
+		}
+	}
+	return out
+}
+
+// A failureView is a failure, ready to print.
+type failureView struct {
+	scorecard.Failure
+	// Subject names the workload and the questions of the worst occurrence, which Sentences describe.
+	Subject   string
+	Sentences []string
+	Report    string
+	// Command holds the quoted words of the command that repeats the failure.
+	Command []string
+	// Others has one text for each further workload.
+	Others []string
+}
+
+func (v scorecardView) failures() []failureView { return lists.Map(v.Failures, v.failure) }
+
+func (v scorecardView) failure(f scorecard.Failure) failureView {
+	first := f.Occurrences[0]
+	out := failureView{Failure: f, Report: first.Report, Command: findings.Finding{ReproduceArgs: first.Args}.CommandWords()}
+	out.Sentences = []string{strings.TrimSpace(statementOf(findings.Finding{Summary: first.Sentence, FixedInVersion: f.FixedInVersion}) + " " + f.Assumption)}
+	switch f.Answer {
+	case scorecard.Accepted:
+		out.Sentences = append(out.Sentences, "Accepted: "+f.AcceptReason)
+	case scorecard.Known:
+		out.Sentences = append(out.Sentences, "This also happens with "+v.baseline()+".")
+	}
+	for i, same := range lists.GroupBy(f.Occurrences, func(o scorecard.Occurrence) findings.WorkloadRef { return o.Workload }) {
+		place := v.place(same[0].Workload, lists.Map(same, func(o scorecard.Occurrence) scorecard.Question { return o.Question }))
+		switch {
+		case i == 0:
+			out.Subject = place
+		case same[0].Sentence == first.Sentence:
+			out.Others = append(out.Others, place)
+		default:
+			out.Others = append(out.Others, place+": "+same[0].Sentence)
+		}
+	}
+	return out
+}
+
+// Source returns the manifest line, and the rule of check that explains the failure.
+func (f failureView) Source() string {
+	if f.Rule == "" {
+		return f.Location.String()
+	}
+	return fmt.Sprintf("%s (rule %s)", f.Location, f.Rule)
+}
+
+// unreadText describes an input that could not be read.
+func unreadText(f findings.Finding) string {
+	sentences := append([]string{statementOf(f)}, remarksOn(findings.Problem{Finding: f})...)
+	at := cmp.Or(f.FixLocation, f.Manifest)
+	if subject := subjectOf(f); subject != at.File {
+		return fmt.Sprintf("%s at %s: %s", subject, at, strings.Join(sentences, " "))
+	}
+	return fmt.Sprintf("%s: %s", at, strings.Join(sentences, " "))
+}
