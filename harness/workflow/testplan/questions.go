@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
@@ -18,7 +17,10 @@ import (
 	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
-const scriptParam = "script"
+const scriptParam, quietParam = "script", "quiet"
+
+// shortQuiet is the shortest quiet period of a Rollout. It still covers Traefik's delay and a request's timeout.
+const shortQuiet = "5s"
 
 // ask returns how a question about the workload is answered, and adds the runs that this needs.
 func (s *subject) ask(question scorecard.Question) (e entry) {
@@ -94,23 +96,31 @@ func (s *subject) newRun(name, topic string) *run {
 	return r
 }
 
-// scripted returns a run of a list of moves. Only its guards matter, so it needs no prediction.
+// scripted returns a run of a list of moves.
 func (s *subject) scripted(topic, moves string, replicas int) *run {
 	r := s.newRun(strings.ToLower(s.GetKind()), topic)
-	r.params[scriptParam], r.params[scenario.FastParam] = "["+moves+"]", "true"
-	r.params["replicas"] = strconv.Itoa(replicas)
+	r.params[scriptParam], r.params["replicas"] = "["+moves+"]", strconv.Itoa(replicas)
+	if s.isRollout() {
+		r.params[quietParam] = shortQuiet
+	} else { // with a prediction, the pods become ready one at a time
+		r.params[scenario.FastParam] = "true"
+	}
 	return r
 }
 
+// unrelatedGuards do not answer a question about a release: simulated pods have no latency of their own, and
+// their placement varies.
+var unrelatedGuards = []string{judge.LatencyGuard, outcome.GuardSpread}
+
 // release returns the trial of moves that change the workload's version. rules are those of check that predict
-// harm from these moves. The trial runs at the size of their worst finding.
+// harm from these moves. The trial runs at the size of their worst finding, or else at the smallest.
 func (s *subject) release(topic, moves string, rules ...string) trial {
-	predicted, replicas := s.findingsOf(rules...), s.MaxReplicas
+	predicted, replicas := s.findingsOf(rules...), s.MinReplicas
 	if len(predicted) > 0 && predicted[0].Replicas > 0 {
 		replicas = predicted[0].Replicas
 	}
 	t := trial{run: s.scripted(topic, moves, replicas)}
-	t.Findings, t.IgnoredGuards = slices.Concat(predicted, s.earlyStops()), []string{judge.LatencyGuard}
+	t.Findings, t.IgnoredGuards = slices.Concat(predicted, s.findingsOf("early-stop")), unrelatedGuards
 	s.addRequests(t.run)
 	if !slices.ContainsFunc(predicted, isError) {
 		s.allowUnavailable(t.run, replicas)
@@ -133,7 +143,6 @@ func (s *subject) rollback() trial {
 
 // abort aborts as late as possible. An update that never waits can only be aborted while its pods are not ready.
 func (s *subject) abort() trial {
-	canary, blueGreen := s.spec("strategy", "canary"), s.spec("strategy", "blueGreen")
 	switch {
 	case s.PartialUpdate != "":
 		t := s.release("abort", s.PartialUpdate+", abort", "abort", "update", "empty-service")
@@ -141,7 +150,7 @@ func (s *subject) abort() trial {
 			t.run.params["minPauseSeconds"] = fmt.Sprint(rolloutscript.MinStateSeconds)
 		}
 		return t
-	case s.FullUpdate != "update" && (canary != nil || blueGreen != nil):
+	case s.FullUpdate != "update": // it waits for a promotion
 		return s.release("abort", strings.TrimSuffix(s.FullUpdate, ", promote")+", abort", "abort", "update")
 	}
 	t := s.release("abort", "bad update, abort", "abort", "late")
@@ -195,13 +204,4 @@ func (s *subject) loseZone() trial {
 	delete(t.run.limits, workload.OutageGuard)
 	t.Caveat = "requests to the lost pods fail until Kubernetes notices, which takes up to 50 s"
 	return t
-}
-
-// earlyStops returns the findings that explain failed requests.
-func (s *subject) earlyStops() []findings.Finding {
-	out := s.findingsOf("early-stop")
-	for i := range out {
-		out[i].Violations = append(slices.Clone(out[i].Violations), findings.Violation{Guard: judge.ErrorsGuard})
-	}
-	return out
 }

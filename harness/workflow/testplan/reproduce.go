@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -56,7 +56,8 @@ var questionOfRule = map[string]scorecard.Question{
 // trialThatShows returns the trial of another question in which a finding must show, if there is one.
 func (s *subject) trialThatShows(f findings.Finding) (trial, bool) {
 	question, ok := questionOfRule[f.Rule]
-	if !ok || len(s.rejections()) > 0 {
+	needsOwnScript := question == scorecard.QuestionRollback && slices.ContainsFunc(f.Violations, func(v findings.Violation) bool { return v.Guard == "" })
+	if !ok || needsOwnScript || len(s.rejections()) > 0 {
 		return trial{}, false
 	}
 	e := s.ask(question)
@@ -65,7 +66,7 @@ func (s *subject) trialThatShows(f findings.Finding) (trial, bool) {
 	}
 	t := e.trials[0]
 	t.Findings = nil
-	t.IgnoredGuards = requestGuards // failed requests have causes of their own
+	t.IgnoredGuards = slices.Concat(t.IgnoredGuards, []string{judge.ErrorsGuard}) // failed requests have causes of their own
 	return t, true
 }
 
@@ -85,9 +86,6 @@ func (s *subject) reproduction(f findings.Finding) *run {
 		case "--guard":
 			r.limits[name], _ = strconv.ParseFloat(value, 64) // check wrote it
 		}
-	}
-	if _, isScript := r.params[scriptParam]; isScript {
-		r.params[scenario.FastParam] = "true"
 	}
 	return r
 }

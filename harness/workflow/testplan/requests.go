@@ -7,20 +7,19 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-const preStopParam = "preStop"
+const preStopParam, rateParam = "preStop", "rate"
+
+// requestsPerSecond is low to save CPU time. A gap of 100 ms still fails several requests.
+const requestsPerSecond = "50"
 
 // safePreStop is longer than Traefik takes to stop sending requests to a deleted pod.
 const safePreStop = 5 * time.Second
-
-// requestGuards are the guards that only runs with real requests have.
-var requestGuards = []string{judge.ErrorsGuard, judge.LatencyGuard}
 
 // routersWithoutRequests explains why Traefik cannot carry the routes of the most common other routers.
 // Planning finds the remaining ones.
@@ -38,7 +37,7 @@ func (s *subject) addRequests(r *run) {
 		r.dropRequests("no Service balances traffic over its pods")
 		return
 	}
-	r.params[scenario.RequestsParam] = "true"
+	r.params[scenario.RequestsParam], r.params[rateParam] = "true", requestsPerSecond
 	var pod corev1.PodSpec
 	_ = manifest.ConvertUnstructured(manifest.MapAt(s.manifests.PodTemplate(s.Object), "spec"), &pod) // planning reports an invalid one
 	switch delay, isKnown := prestop.Delay(&pod); {

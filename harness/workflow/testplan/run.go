@@ -48,6 +48,7 @@ func (r *run) sendsRequests() bool { return r.params[scenario.RequestsParam] == 
 // dropRequests makes it a run without real requests.
 func (r *run) dropRequests(reason string) {
 	delete(r.params, scenario.RequestsParam)
+	delete(r.params, rateParam)
 	delete(r.params, preStopParam)
 	r.caveat = "no real requests, because " + reason
 }
