@@ -57,8 +57,8 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 	if t.shortened {
 		t.print("Use -v to see omitted details.\n")
 	}
-	t.paragraph("", t.view.scope())
 	defer t.widenForLogs()()
+	t.paragraph("", t.view.scope())
 	t.paragraph("", t.view.exit.Line(t.view.totals()))
 	return t.err
 }
@@ -199,7 +199,7 @@ func (t *scorecardWriter) writeAdvice(f failureView) {
 		}
 	}
 	if len(f.Command) > 0 {
-		t.command(indent+"Repeat: ", f.Command)
+		t.command(indent+"Reproduce: ", f.Command)
 	}
 }
 

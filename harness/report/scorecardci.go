@@ -100,7 +100,7 @@ func markdownFailure(b *strings.Builder, f failureView) {
 			markdownCode(b, "diff", changedLines(fix.Diff, f.Location.File, maxDiffLines))
 		}
 		if len(f.Command) > 0 {
-			b.WriteString("\nRepeat:\n")
+			b.WriteString("\nReproduce:\n")
 			markdownCode(b, "sh", []string{strings.Join(f.Command, " ")})
 		}
 	}
@@ -171,7 +171,7 @@ func (v scorecardView) junitCase(r scorecard.Result) junitCase {
 		}
 	}
 	if command := (findings.Finding{ReproduceArgs: r.Args}).Command(); command != "" {
-		lines = append(lines, "Repeat: "+command)
+		lines = append(lines, "Reproduce: "+command)
 	}
 	message := &junitMessage{Message: xmlLines(r.Detail), Type: string(r.Answer), Text: xmlLines(lines...)}
 	switch r.Answer {

@@ -183,7 +183,7 @@ func (v scorecardView) scope() string {
 		out += fmt.Sprintf("; %d unchanged since %s", v.Unchanged, v.Against)
 	}
 	if v.NotSelected > 0 {
-		out += fmt.Sprintf("; %d not selected (--all tests every workload)", v.NotSelected)
+		out += fmt.Sprintf("; %d not selected (see --all)", v.NotSelected)
 	}
 	return out + "."
 }
@@ -267,9 +267,12 @@ func (v scorecardView) place(w findings.WorkloadRef, questions []scorecard.Quest
 	return fmt.Sprintf("%s (%s)", v.names[w], strings.Join(lists.Map(questions, func(q scorecard.Question) string { return string(q) }), ", "))
 }
 
-// sentence returns the note without its label, with at most limit places.
+// sentence returns the note without its label. Of more than limit places, it names only the first.
 func (n scoreNote) sentence(limit int) string {
-	return text.JoinFirst(n.Places, limit, ", ") + ": " + n.Text
+	if len(n.Places) > limit {
+		return fmt.Sprintf("%s Applies to %s and %s.", n.Text, n.Places[0], count(len(n.Places)-1, "more row"))
+	}
+	return fmt.Sprintf("%s Applies to %s.", n.Text, joinWithAnd(n.Places))
 }
 
 // generalNotes returns the sentences about the whole test, with at most limit names in each.
@@ -305,7 +308,7 @@ func (v scorecardView) failure(f scorecard.Failure) failureView {
 	out.Sentences = []string{strings.TrimSpace(statementOf(findings.Finding{Summary: first.Sentence, FixedInVersion: f.FixedInVersion}) + " " + f.Assumption)}
 	switch f.Answer {
 	case scorecard.Accepted:
-		out.Sentences = append(out.Sentences, "Accepted: "+f.AcceptReason)
+		out.Sentences = append(out.Sentences, "Accepted: "+strings.TrimSuffix(f.AcceptReason, ".")+".")
 	case scorecard.Known:
 		out.Sentences = append(out.Sentences, "This also happens with "+v.baseline()+".")
 	}

@@ -143,6 +143,8 @@ func (t trialRun) complete(h harm) harm {
 		}
 	case h.finding != nil:
 		h.cause = causeOf(*h.finding)
+	case slices.ContainsFunc(t.Verdict.Guards, stopsHealthyVersion): // so it cannot tell a bad version either
+		h.cause = cause{t.manifest, healthyStoppedGuard}
 	default:
 		h.cause = cause{t.manifest, h.guards[0].ID}
 	}
@@ -152,6 +154,12 @@ func (t trialRun) complete(h harm) harm {
 		h.Sentence += " The run before the change has no result, so this may not be new."
 	}
 	return h
+}
+
+const healthyStoppedGuard = "healthy-stopped"
+
+func stopsHealthyVersion(g judge.GuardResult) bool {
+	return g.ID == healthyStoppedGuard && g.Status == judge.StatusBroken
 }
 
 // isKnown reports whether the old side has the same harm, at least as large.

@@ -1,0 +1,213 @@
+package report
+
+import (
+	"bytes"
+	"encoding/json"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/testutil/golden"
+)
+
+var scorecardWriters = map[string]func(io.Writer, scorecard.Scorecard, int) error{
+	"txt": func(w io.Writer, s scorecard.Scorecard, code int) error {
+		return WriteScorecardText(w, s, code, TextOptions{})
+	},
+	"xml":  func(w io.Writer, s scorecard.Scorecard, _ int) error { return WriteScorecardJUnit(w, s) },
+	"md":   WriteScorecardMarkdown,
+	"json": WriteScorecardJSON,
+	"html": WriteScorecardHTML,
+}
+
+func renderScorecard(t *testing.T, format string, s scorecard.Scorecard, exitCode int) string {
+	t.Helper()
+	var b bytes.Buffer
+	if err := scorecardWriters[format](&b, s, exitCode); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+// scorecardRuns has one cell for each kind of outcome.
+func scorecardRuns() []scorecard.Run {
+	run := func(cell string, g judge.GuardResult) scorecard.Run {
+		return scorecard.Run{Cell: cell, Report: "runs/" + cell + "/report.html", Verdict: &judge.Verdict{Outcome: judge.Pass, Guards: []judge.GuardResult{g}}}
+	}
+	overload := func(pods int, worst float64) judge.GuardResult {
+		return judge.GuardResult{ID: "overload", Status: judge.StatusBroken, Unit: "x", Limit: 1.5, Worst: &worst,
+			Impact: fmt.Sprintf("sent 50 %% of traffic to as few as 1 of %d pods", pods)}
+	}
+	return []scorecard.Run{
+		run("safe", judge.GuardResult{ID: "stuck", Status: judge.StatusHeld}), run("large", overload(18, 9)), run("small", overload(4, 2)),
+		run("gap", judge.GuardResult{ID: "errors", Title: "Failed requests", Status: judge.Inconclusive, Why: "the machine was too busy"}),
+		{Cell: "error", Err: "etcd did not start"},
+	}
+}
+
+func asking(q scorecard.Question, t scorecard.Trial) scorecard.Entry {
+	t.Args = []string{"run", "rollout", "--rollout", ".#shop/cart", "--set", "script=[update, roll back]"}
+	return scorecard.Entry{Question: q, Trials: []scorecard.Trial{t}}
+}
+
+func sheetRow(name, file string, entries ...scorecard.Entry) scorecard.Row {
+	ref := findings.WorkloadRef{Name: name, Manifest: findings.Location{File: file, Line: 1}}
+	return scorecard.Row{Workload: scorecard.Workload{WorkloadRef: ref, Kind: "Rollout"}, Entries: entries}
+}
+
+// mixedScorecard has most kinds of answers. own is put wherever a user's text can appear.
+func mixedScorecard(own string) scorecard.Scorecard {
+	file := "base/rollout" + own + ".yaml"
+	f := findings.Finding{Rule: "rollback", Summary: "A rollback overloads it" + own + ".", FixLocation: findings.Location{File: file, Line: 55},
+		Violations: []findings.Violation{{Guard: "overload"}}, Fixes: []findings.Fix{{Description: "remove rollbackWindow" + own,
+			Cost: "a rollback walks all steps", Diff: "--- a/" + file + "\n+++ b/" + file + "\n@@ -4,2 +4,0 @@\n-  rollbackWindow:" + own + "\n-    revisions: 3\n"}}}
+	isAccepted := f
+	isAccepted.AcceptReason = "we roll forward" + own
+	update := asking(scorecard.QuestionUpdate, scorecard.Trial{Cell: "safe", Caveat: "no real requests, because Istio routes the traffic" + own})
+	rollback := func(cell string, f findings.Finding) scorecard.Entry {
+		return asking(scorecard.QuestionRollback, scorecard.Trial{Cell: cell, Findings: []findings.Finding{f}})
+	}
+	unread := findings.UnrenderedSource{Location: findings.Location{File: "charts/search" + own, Line: 1}, Name: "chart search", Cause: "it does not render"}
+	sheet := scorecard.Sheet{
+		Scope: scorecard.Scope{Version: "v1.8.2", VersionSource: "platform" + own + ".yaml:11", NotSelected: 3,
+			Unread: []findings.Finding{unread.Finding()}, Notes: []string{"The replica count is assumed" + own + "."}},
+		Rows: []scorecard.Row{
+			sheetRow("dev/cart"+own, file, update, rollback("small", isAccepted),
+				scorecard.Entry{Question: scorecard.QuestionBadRelease, NotApplicable: "it has no analysis" + own}),
+			sheetRow("staging/cart"+own, file, update, rollback("small", f), asking(scorecard.QuestionDrain, scorecard.Trial{Cell: "error"}),
+				asking(scorecard.QuestionFindings, scorecard.Trial{Cell: "safe", Predicted: &f})),
+			sheetRow("prod/cart"+own, file, asking(scorecard.QuestionUpdate, scorecard.Trial{Cell: "gap"}), rollback("large", f),
+				scorecard.Entry{Question: scorecard.QuestionBadRelease, NotTested: "its query reads no request metric" + own},
+				asking(scorecard.QuestionDrain, scorecard.Trial{Cell: "safe"})),
+		},
+	}
+	sheet.Rows[2].Equivalent = []findings.WorkloadRef{{Name: "prod-eu/cart" + own, DeployedAs: "overlay eu" + own}}
+	return scorecard.Fill(sheet, scorecardRuns())
+}
+
+func TestScorecardFormatsMatchTheirGoldenFiles(t *testing.T) {
+	jargon := regexp.MustCompile(`(?i)\b(cell|campaign|claim)s?\b`)
+	for format := range scorecardWriters {
+		got := renderScorecard(t, format, mixedScorecard(""), 1)
+		if format == "html" {
+			_, got, _ = strings.Cut(got, "</style>") // other tests cover the style sheets
+		}
+		golden.Check(t, "scorecard/mixed."+format, []byte(got))
+		if word := jargon.FindString(got); word != "" {
+			t.Errorf("%s: the output has the word %q", format, word)
+		}
+	}
+}
+
+func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
+	safe := asking(scorecard.QuestionUpdate, scorecard.Trial{Cell: "safe"})
+	untested := scorecard.Entry{Question: scorecard.QuestionDrain, NotTested: "no nodes"}
+	drain := func(cell string) scorecard.Entry { return asking(scorecard.QuestionDrain, scorecard.Trial{Cell: cell}) }
+	for want, c := range map[string]struct {
+		scope   scorecard.Scope
+		entries []scorecard.Entry
+		code    int
+	}{
+		"SAFE  no problem in 1 workload":                               {entries: []scorecard.Entry{safe}},
+		"PASSED  no problem in 1 workload, but 1 result is not tested": {entries: []scorecard.Entry{safe, untested}},
+		"UNSAFE  1 new problem in 1 of 1 workload":                     {scorecard.Scope{Against: "main"}, []scorecard.Entry{drain("large")}, 1},
+		"INCOMPLETE":   {scorecard.Scope{Unread: mixedScorecard("").Unread}, []scorecard.Entry{safe}, 1},
+		"INVALID":      {entries: []scorecard.Entry{safe, drain("error")}, code: 4},
+		"INCONCLUSIVE": {entries: []scorecard.Entry{safe, drain("missing")}, code: 3},
+		"STOPPED":      {entries: []scorecard.Entry{safe, untested}, code: 5},
+		"NOT TESTED":   {entries: []scorecard.Entry{untested}, code: 2},
+		"UNCHANGED":    {scope: scorecard.Scope{Against: "main", Unchanged: 4}},
+	} {
+		sheet := scorecard.Sheet{Scope: c.scope}
+		if len(c.entries) > 0 {
+			sheet.Rows = []scorecard.Row{sheetRow("shop/cart", "cart.yaml", c.entries...)}
+		}
+		card := scorecard.Fill(sheet, scorecardRuns())
+		lines := strings.Split(strings.TrimSpace(renderScorecard(t, "txt", card, c.code)), "\n")
+		if last := lines[len(lines)-1]; !strings.HasPrefix(lines[0], want) || !strings.Contains(last, "not tested") {
+			t.Errorf("got %q ... %q, want it to start with %q and count what was not tested", lines[0], last, want)
+		}
+		var suites junitSuites
+		if err := xml.Unmarshal([]byte(renderScorecard(t, "xml", card, c.code)), &suites); err != nil {
+			t.Fatal(err)
+		}
+		if isRed := suites.Failures+suites.Errors > 0; isRed != (c.code != 0) && c.code != exitAborted {
+			t.Errorf("%s: JUnit has %d failures and %d errors for exit code %d", want, suites.Failures, suites.Errors, c.code)
+		}
+		renderScorecard(t, "html", card, c.code)
+	}
+}
+
+func TestALargeScorecardFitsTheTerminal(t *testing.T) {
+	var sheet scorecard.Sheet
+	for i := range 50 {
+		row := sheetRow(fmt.Sprintf("%spayments/service-%02d", strings.Repeat("europe-", i%6), i), fmt.Sprintf("%d.yaml", i))
+		for k, q := range scorecard.Questions {
+			cell := "safe"
+			if i%7 == 6 && k < 2 {
+				cell = []string{"large", "gap"}[k]
+			}
+			row.Entries = append(row.Entries, asking(q, scorecard.Trial{Cell: cell, Caveat: "no real requests"}))
+		}
+		sheet.Rows = append(sheet.Rows, row)
+	}
+	card := scorecard.Fill(sheet, scorecardRuns())
+	render := func(o TextOptions) string {
+		var b strings.Builder
+		if err := WriteScorecardText(&b, card, 1, o); err != nil {
+			t.Fatal(err)
+		}
+		return b.String()
+	}
+	for _, width := range []int{60, 80, 100} {
+		got := render(TextOptions{Width: width})
+		for line := range strings.SplitSeq(got, "\n") {
+			if utf8.RuneCountInString(line) > width {
+				t.Errorf("width %d: this line is too long: %s", width, line)
+			}
+		}
+		if !strings.Contains(got, "payments/service-48") || !strings.Contains(got, "30 more rows") || !strings.Contains(got, "Use -v") {
+			t.Errorf("width %d: want every failing row, and a count of those left out:\n%s", width, got)
+		}
+		if colored := render(TextOptions{Width: width, Color: true}); strings.Join(strings.Fields(regexp.MustCompile("\x1b[^m]*m").ReplaceAllString(colored, "")), " ") !=
+			strings.Join(strings.Fields(got), " ") {
+			t.Errorf("width %d: colour changes the text", width)
+		}
+	}
+	golden.Check(t, "scorecard/large.txt", []byte(render(TextOptions{})))
+	if got := render(TextOptions{Verbose: true}); strings.Contains(got, " more") || strings.Contains(got, "Use -v") {
+		t.Errorf("-v leaves something out:\n%s", got)
+	}
+}
+
+func TestUsersTextStaysTextInAScorecard(t *testing.T) {
+	card := mixedScorecard("<script>x</script>|[a](b) @team\x1b[2J]]>\x00\r::error::x##[error]")
+	for format, forbidden := range map[string]string{
+		"txt":  `(?m)[\x00\x1b\r]|^\s*::error|##\[`,
+		"md":   `[\x00\x1b\r]|<script>|[^\\]\[a\]|@team|>\|`,
+		"html": `[\x00\x1b\r]|<script>`,
+		"xml":  `[\x00\x1b\r]`,
+	} {
+		got := renderScorecard(t, format, card, 1)
+		if format == "md" {
+			got = regexp.MustCompile("(?s)```.*?```").ReplaceAllString(got, "")
+		}
+		if found := regexp.MustCompile(forbidden).FindString(got); found != "" {
+			t.Errorf("%s: the output has %q:\n%s", format, found, got)
+		}
+	}
+	if err := xml.Unmarshal([]byte(renderScorecard(t, "xml", card, 1)), new(junitSuites)); err != nil {
+		t.Errorf("JUnit: %v", err)
+	}
+	var read scorecard.Scorecard
+	if err := json.Unmarshal([]byte(renderScorecard(t, "json", card, 1)), &read); err != nil || read.Rows[0].Name != card.Rows[0].Name {
+		t.Errorf("JSON changes a name: %v", err)
+	}
+}
