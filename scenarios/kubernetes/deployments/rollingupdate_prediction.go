@@ -139,7 +139,8 @@ func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step 
 		out = append(out, k.NewClaim(id+"-"+v, "Size of "+v+" when "+id,
 			fmt.Sprintf("the ReplicaSet of %s has this size after the update is %s with %s", v, id,
 				plural.Count(p.HoldAtReadyPods, "ready v2 pod")),
-			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), workload.StepWindow(step), size),
+			workload.AfterIdleSteps{Steps: []string{stepHoldUpdate, step}, Versions: p.versions(),
+				Check: workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), workload.StepWindow(step), size)},
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling))
 	}
 	return out

@@ -109,15 +109,15 @@ func (s *DeploymentScript) Restart(version string) Action {
 }
 
 // WaitIdle waits until the controllers are idle: the script's last write is observed, every
-// ReplicaSet has its desired pods, all ready pods are available, no pod is terminating, and nothing
-// has changed for IdleTime.
+// ReplicaSet has its desired pods, all ready pods are available, no pod is terminating, every status
+// is up to date, and nothing has changed for IdleTime.
 func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
 	begin := s.Clock.Now()
 	if err := s.waitObserved(ctx); err != nil {
 		return err
 	}
 	for {
-		if err := s.WaitUntilUnchanged(IdleTime)(ctx); err != nil || s.hasConverged() {
+		if err := s.WaitUntilUnchanged(IdleTime)(ctx); err != nil || s.hasConverged() && s.hasCurrentStatuses() {
 			return err
 		}
 		if s.Clock.Since(begin) > s.Timeout {

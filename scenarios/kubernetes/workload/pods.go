@@ -35,12 +35,15 @@ func (k ClaimBuilder) PodCountClaims(window series.Window) []judge.Claim {
 type podCountChecker struct {
 	versions []string
 	before   []float64 // previous size of each version
-	last     []series.Value
+	// mayOvershoot is true for a version whose pod count passes its latest size on the way to the previous one.
+	mayOvershoot map[string]bool
+	last         []series.Value
 }
 
 func (f *podCountChecker) next(state []series.Value) error {
 	defer func() { f.last = slices.Clone(state) }()
 	if f.last == nil {
+		f.mayOvershoot = map[string]bool{}
 		for i := range f.versions {
 			f.before = append(f.before, state[2*i].Num)
 		}
@@ -49,7 +52,7 @@ func (f *podCountChecker) next(state []series.Value) error {
 	for i, v := range f.versions {
 		size, pods := state[2*i].Num, state[2*i+1].Num
 		if was := f.last[2*i].Num; was != size {
-			f.before[i] = was
+			f.before[i], f.mayOvershoot[v] = was, (pods-size)*(was-size) < 0
 		}
 		lower, upper := min(size, f.before[i]), max(size, f.before[i])
 		switch was := f.last[2*i+1].Num; {
@@ -58,7 +61,10 @@ func (f *podCountChecker) next(state []series.Value) error {
 		case pods < was && pods < lower:
 			return fmt.Errorf("a pod of %s was deleted, leaving %g, fewer than its ReplicaSet's spec.replicas of %g", v, pods, size)
 		}
-		if pods == size {
+		if (pods-size)*(f.before[i]-size) > 0 {
+			f.mayOvershoot[v] = false
+		}
+		if pods == size && !f.mayOvershoot[v] {
 			f.before[i] = size
 		}
 	}
