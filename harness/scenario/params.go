@@ -103,13 +103,25 @@ func ChangedParams(defaults, params any) []string {
 // ManifestReader is implemented by parameters that can take their values from a user's manifest.
 type ManifestReader interface{ IsFromManifest(param string) bool }
 
-// ChosenParams is like ChangedParams, but omits the values that only repeat the user's manifest.
+// A MoveList is a script parameter. Reports show its moves instead of its JSON form.
+type MoveList interface{ Phrases() []string }
+
+// ChosenParams is like ChangedParams, but for reports: it shows a script as moves, and omits the values
+// that only repeat the user's manifest.
 func ChosenParams(defaults, params any) []string {
 	reader, ok := params.(ManifestReader)
-	return slices.DeleteFunc(ChangedParams(defaults, params), func(set string) bool {
+	value := reflect.Indirect(reflect.ValueOf(params))
+	var out []string
+	for _, set := range ChangedParams(defaults, params) {
 		name, _, _ := strings.Cut(set, "=")
-		return ok && reader.IsFromManifest(name)
-	})
+		if script, isScript := value.FieldByIndex(typeOf(value).byName[name].Index).Interface().(MoveList); isScript {
+			set = name + "=[" + strings.Join(script.Phrases(), ", ") + "]"
+		}
+		if !ok || !reader.IsFromManifest(name) {
+			out = append(out, set)
+		}
+	}
+	return out
 }
 
 // unquoteWord removes the quotes from a JSON string that is a single word. It returns other values

@@ -218,9 +218,9 @@ func (p *Params) liveCoverage() *judge.Coverage {
 func (f *LiveRollout) limitationNotes(guards []judge.Guard) []string {
 	var out []string
 	if f.NoPodsReason != "" && slices.ContainsFunc(guards, func(g judge.Guard) bool { return g.ID == routing.GuardNoReadyPodTraffic }) {
-		out = append(out, fmt.Sprintf("the safety check %s is based on the status of ReplicaSets, because %s. "+
+		out = append(out, fmt.Sprintf("the check for traffic with no ready pod is based on the status of ReplicaSets, because %s. "+
 			"The status lags behind deleted pods, so the check can miss a short time without any pod",
-			routing.GuardNoReadyPodTraffic, f.NoPodsReason))
+			f.NoPodsReason))
 	}
 	if f.StopReason != "" && f.Truncated {
 		out = append(out, "the result covers only the first part of the recording, because "+f.StopReason)
@@ -242,7 +242,7 @@ func partition[T any](items []T, matches func(T) bool) (matching, rest []T) {
 	return matching, rest
 }
 
-// skippedClaims lists the IDs of skipped claims by reason.
+// skippedClaims lists the titles of skipped claims by reason.
 type skippedClaims map[string][]string
 
 // filter returns the claims to which no exclusion applies. It lists each other claim under the first that does.
@@ -251,7 +251,7 @@ func (n skippedClaims) filter(claims []judge.Claim, exclusions []exclusion) []ju
 		var excluded []judge.Claim
 		excluded, claims = partition(claims, e.appliesTo)
 		for _, claim := range excluded {
-			n[e.reason] = append(n[e.reason], claim.ID)
+			n[e.reason] = append(n[e.reason], claim.Title)
 		}
 	}
 	return claims

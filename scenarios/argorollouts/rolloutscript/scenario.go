@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
@@ -74,6 +75,9 @@ func (p *Params) steps() rolloutspec.Steps {
 
 // Script is an ordered list of moves.
 type Script []ScriptMove
+
+// Phrases implements scenario.MoveList.
+func (s Script) Phrases() []string { return lists.Map(s, ScriptMove.String) }
 
 // endsAnalyses reports whether the script specifies how analyses end. If it does not, they succeed
 // immediately.

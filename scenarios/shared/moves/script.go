@@ -10,10 +10,14 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Script is an ordered list of moves. Its methods ignore moves that are not in Table.
 type Script []Move
+
+// Phrases implements scenario.MoveList.
+func (s Script) Phrases() []string { return lists.Map(s, Move.String) }
 
 // ValueHelp lists one example of each move, for the help of a parameter of this type.
 func (Script) ValueHelp() string { return Shared.Examples() }
