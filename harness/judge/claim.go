@@ -111,6 +111,13 @@ type Prediction struct {
 	// CoalescedSeries lists counts that a controller reports in batches. Which values they pass on the way
 	// down depends on the machine's load, so comparisons ignore those.
 	CoalescedSeries []string
+	// RacingSeries lists counts that change as single pods start and stop. Two runs of one version show
+	// different values on the way, in a different order, so only repeated runs can show a difference there.
+	// It may also list status conditions. Of those, only the order among other events is a matter of chance.
+	RacingSeries []string
+	// SteppedSeries lists sizes that a controller changes in steps as pods become ready. They are treated like
+	// RacingSeries, except for the first step, which depends on no pod.
+	SteppedSeries []string
 	// WaitingSteps lists the steps in which the script only waits. Their start causes nothing, so
 	// comparisons ignore its order among other events.
 	WaitingSteps []string
@@ -203,6 +210,8 @@ type Table struct {
 	Title string     `json:"title"`
 	Head  []string   `json:"head"`
 	Rows  [][]string `json:"rows"`
+	// Effects is set if the table describes what an upgrade did to objects. It includes the untouched ones.
+	Effects []ObjectEffect `json:"-"`
 }
 
 // Chart selects the series of the report's timeline.

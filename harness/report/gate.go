@@ -10,37 +10,40 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// WriteGateText writes the result of an upgrade gate for a terminal: the decision, one line per
-// cell, the differences, and the exit code.
+// WriteGateText writes the result of an upgrade gate for a terminal: the decision, what needs
+// attention, and the exit code. With o.Verbose it lists every cell, object and difference.
 func WriteGateText(w io.Writer, g GateResult, o TextOptions) error {
 	t, lead := newTextWriter(w, o), g.lead()
-	t.printLead(lead)
-	if !g.NothingNewer {
-		t.rows(g.cellTable())
-	}
-	for _, c := range g.Cells {
-		for _, detail := range c.Details {
-			t.printDetail(c.Cell, detail)
-		}
-	}
-	for _, c := range g.changedCells() {
-		t.compared(g.comparer(), g.pair(c), strings.ToUpper(g.label(c)))
+	if o.Verbose || g.NothingNewer || onlyMesh(g.Comparison) != nil {
+		t.printFullGate(g)
+	} else {
+		t.printBriefGate(g)
 	}
 	t.print("\n%s\n", lead.ExitLine)
 	return t.err
 }
 
-// detailRows is the maximum number of rows of a detail table shown in a terminal.
-const detailRows = 25
+func (t *textWriter) printFullGate(g GateResult) {
+	t.printLead(g.lead())
+	t.rows(g.cellTable())
+	for _, c := range g.Cells {
+		for _, detail := range c.Details {
+			t.printDetail(c.Cell, detail, len(detail.Rows))
+		}
+	}
+	for _, c := range g.changedCells() {
+		t.compared(g.comparer(), g.pair(c), strings.ToUpper(g.label(c)))
+	}
+}
 
 // printDetail prints the first rows of a table as one paragraph each, because the table is too wide
 // for a terminal.
-func (t *textWriter) printDetail(cell string, of judge.Table) {
+func (t *textWriter) printDetail(cell string, of judge.Table, maxRows int) {
 	t.print("\n")
 	t.paragraph("", cell+": "+of.Title)
 	for i, row := range of.Rows {
-		if i == detailRows {
-			t.paragraph(indent, fmt.Sprintf("%s not shown; -o markdown lists all", count(len(of.Rows)-i, "more row")))
+		if i == maxRows {
+			t.paragraph(indent, fmt.Sprintf("%s not shown; -v lists all", count(len(of.Rows)-i, "more row")))
 			return
 		}
 		var parts []string

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // GateResult is the decision of an upgrade gate with the command's exit code.
@@ -29,10 +30,26 @@ type lead struct {
 	ExitLine string
 }
 
+// labelUnconfirmed is the result of a cell whose differences may be chance.
+const labelUnconfirmed = "no confirmed change"
+
 func (g GateResult) lead() lead {
 	if m := onlyMesh(g.Comparison); m != nil {
 		return g.meshLead(m)
 	}
+	out := g.decision()
+	out.Details = slices.Concat(out.Details, g.causeSentences(), g.background())
+	return out
+}
+
+// background returns what does not affect the decision: existing problems, counts and notes.
+func (g GateResult) background() []string {
+	return slices.Concat(g.resultCounts(), g.existingProblems(), readinessNote(g.verdicts()),
+		lists.Map(g.Notes, func(note string) string { return "Note: " + note }))
+}
+
+// decision returns the lead without causes and background.
+func (g GateResult) decision() lead {
 	if g.NothingNewer {
 		return lead{Label: "UP TO DATE", Tone: WordSafe, ExitLine: g.Exit.Line("there is no upgrade to test, so nothing ran"),
 			Sentence: fmt.Sprintf("%s %s: there is no newer release (the newest found is %s)", g.Component, g.OldVersion, g.NewVersion)}
@@ -52,6 +69,9 @@ func (g GateResult) lead() lead {
 		}
 		out.Label, out.Tone, why = "FAILED", WordUnsafe, "the new version "+strings.Join(parts, " and ")
 		out.Details = g.firstFinding(gate.GuardRegression, gate.UnpredictedChange)
+		if harmed := g.disrupted(); len(harmed) > 0 {
+			out.Details = []string{fmt.Sprintf("The upgrade disrupted %s: %s.", gate.CountObjects(harmed), objectNames(harmed))}
+		}
 		exitReason = "the gate failed, because " + why
 	case len(g.Cells) == 0:
 		why = "no test case ran on both versions"
@@ -70,8 +90,6 @@ func (g GateResult) lead() lead {
 		exitReason = "the gate passed, because the upgrade made nothing worse"
 	}
 	out.Sentence = fmt.Sprintf("%s %s → %s: %s", g.Component, g.OldVersion, g.NewVersion, why)
-	out.Details = slices.Concat(out.Details, g.existingProblems(), g.resultCounts(), readinessNote(g.verdicts()),
-		lists.Map(g.Notes, func(note string) string { return "Note: " + note }))
 	out.ExitLine = g.Exit.Line(cmp.Or(exitReason, "the gate is undecided, because "+why))
 	return out
 }
@@ -157,7 +175,7 @@ func (g GateResult) pair(c gate.CellResult) compare.CellPair {
 // label returns the result of a cell. A cell with a possible difference is not called unchanged.
 func (g GateResult) label(c gate.CellResult) string {
 	if c.Class == gate.Unchanged && len(nonNumeric(g.pair(c).UnconfirmedDifferences)) > 0 {
-		return "no confirmed change"
+		return labelUnconfirmed
 	}
 	return c.Class.Title()
 }
@@ -166,7 +184,7 @@ func (g GateResult) label(c gate.CellResult) string {
 // else what differs.
 func (g GateResult) finding(c gate.CellResult) string {
 	names := func(ds []compare.Difference) string {
-		return strings.Join(lists.Unique(lists.Map(ds, compare.Difference.Name)), ", ")
+		return text.JoinFirst(lists.Unique(lists.Map(ds, compare.Difference.Name)), briefNames, ", ")
 	}
 	var out string
 	switch pair := g.pair(c); {

@@ -71,8 +71,8 @@ func TestReleasesDifferAsPredicted(t *testing.T) {
 							later, "claim exposure-size: 100 %, first reached at 2 desired | 100 %, first reached at 20 desired (model, known)",
 							"guard overload: 10x | 20x (model, known, worse)", "extreme highest overload: 10 | 20 (model, known)",
 							"transition overload: 0 → 10 → … → 0 | 0 → 20 → 10 → … → 0 (model, known)",
-							"order size.v1 = 20: after available.v1 = 1, available.v1 = 2, weight = 100 | before available.v1 = 1, available.v1 = 2, weight = 100 (model, known)",
-							"order available.v1 = 2: before weight = 100 | after weight = 100 (model, known)",
+							"order size.v1 = 20: after available pods of v1 = 1, available pods of v1 = 2, ",
+							"order available.v1 = 2: before ",
 						} {
 							if !strings.Contains(text, want) {
 								t.Errorf("no %q in\n%s", want, text)

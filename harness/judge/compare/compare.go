@@ -7,7 +7,7 @@
 //   - differences, supported either by the models (the predictions differ, or only one side met its
 //     prediction) or by an exact statistical test on the runs;
 //   - possible differences that need more runs to confirm;
-//   - variation between the repetitions of one side, which is not a difference.
+//   - variation between the repetitions of one side, and races between pods, which are not differences.
 package compare
 
 import (
@@ -175,7 +175,13 @@ type Difference struct {
 	// the candidate runs do not overlap.
 	p         float64
 	separated bool
+	// isRace is true if two runs of one version also show such a difference. It then counts only if it is
+	// statistically significant.
+	isRace bool
 }
+
+// isPossible reports whether more runs are likely to confirm the difference.
+func (d Difference) isPossible() bool { return d.separated && !d.isRace }
 
 // Describe returns the difference as a clause.
 func (d Difference) Describe() string {
@@ -295,7 +301,7 @@ func (c Comparison) Complete() bool {
 
 // testSignificance decides which of the possible differences are statistically significant, with a
 // correction for multiple comparisons. One that is not significant is kept as unconfirmed if the
-// baseline and candidate values do not overlap.
+// baseline and candidate values do not overlap, and no race explains that.
 func (c *Comparison) testSignificance() {
 	var tested []*Difference
 	parted := 0
@@ -303,7 +309,7 @@ func (c *Comparison) testSignificance() {
 		for j := range c.Cells[i].Differences {
 			if d := &c.Cells[i].Differences[j]; d.Evidence == "" {
 				tested = append(tested, d)
-				if d.separated {
+				if d.isPossible() {
 					parted++
 				}
 			}
@@ -314,7 +320,7 @@ func (c *Comparison) testSignificance() {
 		switch {
 		case found:
 			tested[i].Evidence = EvidenceFromRuns
-		case tested[i].separated:
+		case tested[i].isPossible():
 			tested[i].Evidence = EvidenceTooFewRuns
 		}
 	}

@@ -20,8 +20,21 @@ const raceWindow = 150 * time.Millisecond
 // order in all candidate runs.
 func (h *trajectoryComparer) order() {
 	o := h.findSwaps()
-	// Report the transition with the most swaps first, and each swapped pair only once.
-	for left := maps.Clone(o.swapped); len(left) > 0; {
+	for _, isRace := range []bool{false, true} {
+		left := maps.Clone(o.swapped)
+		maps.DeleteFunc(left, func(pair [2]int, _ bool) bool {
+			return isRace != (h.a[0].isRacing(o.all[pair[0]]) || h.a[0].isRacing(o.all[pair[1]]))
+		})
+		h.recordSwaps(o, left, isRace)
+	}
+	if len(o.swapped) == 0 && o.uneven > 0 { // count the comparison in the correction for multiple tests
+		h.add(Difference{Kind: KindOrder, p: 1})
+	}
+}
+
+// recordSwaps records each pair in left once, starting with the transition that has the most swaps.
+func (h *trajectoryComparer) recordSwaps(o orderSwaps, left map[[2]int]bool, isRace bool) {
+	for len(left) > 0 {
 		counts := make([]int, len(o.all))
 		for pair := range left {
 			counts[pair[0]]++
@@ -35,10 +48,7 @@ func (h *trajectoryComparer) order() {
 				delete(left, pair)
 			}
 		}
-		h.recordSwap(o, i, others)
-	}
-	if len(o.swapped) == 0 && o.uneven > 0 { // count the comparison in the correction for multiple tests
-		h.add(Difference{Kind: KindOrder, p: 1})
+		h.recordSwap(o, i, others, isRace)
 	}
 }
 
@@ -127,21 +137,24 @@ func between(x, y moment) (sign int, apart time.Duration) {
 
 // recordSwap records that event i changed its order relative to the events with the indexes in
 // others.
-func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others []int) {
+func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others []int, isRace bool) {
 	var before, after []string // relative to transition i in A; reversed in B
 	about := []string{o.all[i].series}
 	for _, j := range others {
 		if orderIn(h.a, o.all[i], o.all[j]).sign < 0 {
-			after = append(after, o.all[j].String())
+			after = append(after, h.describe(o.all[j]))
 		} else {
-			before = append(before, o.all[j].String())
+			before = append(before, h.describe(o.all[j]))
 		}
 		about = append(about, o.all[j].series)
 	}
-	d := Difference{Kind: KindOrder, SubjectID: o.all[i].String(), series: lists.Unique(about), separated: true}
+	d := Difference{Kind: KindOrder, SubjectID: o.all[i].String(), Title: namePrefixes[KindOrder] + h.describe(o.all[i]),
+		series: lists.Unique(about), separated: true, isRace: isRace}
 	d.A.Observed, d.B.Observed = neighbours(before, after), neighbours(after, before)
 	d.p = min(1, float64(max(o.uneven, 1))*stats.MinPValue(len(h.a), len(h.b)))
-	h.attributeOrderToModel(&d)
+	if !isRace {
+		h.attributeOrderToModel(&d)
+	}
 	h.add(d)
 }
 

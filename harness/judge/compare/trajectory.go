@@ -19,8 +19,11 @@ type transition struct {
 // stepSeries is the series name used for script steps.
 const stepSeries = "step"
 
-func (t transition) String() string {
-	text := t.series + " = " + t.value
+func (t transition) String() string { return t.format(t.series) }
+
+// format describes the transition, with label in place of the name of its series.
+func (t transition) format(label string) string {
+	text := label + " = " + t.value
 	if t.series == stepSeries {
 		text = "step " + t.value
 	}
@@ -54,6 +57,11 @@ type trajectory struct {
 	// computed lists the series that are derived from others. Their changes only repeat the order of
 	// their inputs.
 	computed []string
+	// racing holds the result of racingSeries, and stepped is Prediction.SteppedSeries.
+	racing  map[string]bool
+	stepped []string
+	// labels holds the name of each series for people.
+	labels map[string]string
 }
 
 // maxEvents is the maximum number of events in a series that is compared event by event. Larger
@@ -62,7 +70,8 @@ const maxEvents = 40
 
 func trajectoryOf(r JudgedRun) trajectory {
 	t := trajectory{values: map[string][]string{}, at: map[transition]moment{}, highest: map[string]float64{},
-		lowest: map[string]float64{}, steps: map[string]float64{}}
+		lowest: map[string]float64{}, steps: map[string]float64{}, labels: map[string]string{},
+		racing: racingSeries(r.Prediction), stepped: r.Prediction.SteppedSeries}
 	in, reached := r.SeriesSet.ResolveWindow(r.Prediction.Chart.Window)
 	if !reached {
 		in = series.Interval{To: r.SeriesSet.End}
@@ -72,6 +81,7 @@ func trajectoryOf(r JudgedRun) trajectory {
 		if err != nil {
 			continue
 		}
+		t.labels[name] = seriesLabel(s, r.Prediction)
 		t.add(s, in, slices.Contains(r.Prediction.CoalescedSeries, name))
 		if slices.ContainsFunc(r.SeriesSet.GapsOf(s.Resources, in), func(g series.Gap) bool { return !g.Lossless }) {
 			t.gapped = append(t.gapped, name)

@@ -43,7 +43,8 @@ func (h *trajectoryComparer) names() []string {
 		}
 		if slices.ContainsFunc(h.both(), func(t trajectory) bool { return slices.Contains(t.gapped, name) }) {
 			h.Variations = append(h.Variations,
-				Variation{Side: h.cutSide(name), Kind: KindTransition, SubjectID: name, Description: "not compared, because its watch was interrupted"})
+				Variation{Side: h.cutSide(name), Kind: KindTransition, SubjectID: name, Title: h.valuesTitle(name),
+					Description: "not compared, because its watch was interrupted"})
 			continue
 		}
 		out = append(out, name)
@@ -83,14 +84,17 @@ func (h *trajectoryComparer) values(name string) {
 		return
 	}
 	h.varying(name)
-	d := Difference{Kind: KindTransition, SubjectID: name, series: []string{name}, separated: len(parted) > 0, p: 1}
+	d := Difference{Kind: KindTransition, SubjectID: name, Title: h.valuesTitle(name), series: []string{name},
+		separated: len(parted) > 0, isRace: h.differsOnlyByRace(name), p: 1}
 	a, b := commonSequence(h.a, name), commonSequence(h.b, name)
 	matter := withNeighbours(parted, a, b, name)
 	d.A.Observed, d.B.Observed = abridged(a, name, matter), abridged(b, name, matter)
 	if d.separated {
 		d.p = min(1, float64(uneven)*stats.MinPValue(len(h.a), len(h.b)))
 	}
-	h.attributeToModel(&d)
+	if !d.isRace {
+		h.attributeToModel(&d)
+	}
 	h.add(d)
 }
 
@@ -100,7 +104,7 @@ func (h *trajectoryComparer) varying(name string) {
 	for i, ts := range [][]trajectory{h.a, h.b} {
 		sequences := lists.Unique(lists.Map(ts, func(t trajectory) string { return strings.Join(t.values[name], arrow) }))
 		if len(sequences) > 1 {
-			h.Variations = append(h.Variations, Variation{Side: sideNames[i], Kind: KindTransition, SubjectID: name,
+			h.Variations = append(h.Variations, Variation{Side: sideNames[i], Kind: KindTransition, SubjectID: name, Title: h.valuesTitle(name),
 				Description: fmt.Sprintf("%d different sequences in %d runs", len(sequences), len(ts))})
 		}
 	}
@@ -180,7 +184,7 @@ func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) map
 		slices.Min(a) == slices.Max(a) && slices.Equal(slices.Compact(slices.Sorted(slices.Values(b))), a[:1]) {
 		return
 	}
-	d := Difference{Kind: KindExtreme, SubjectID: which + " " + name, Title: "Series " + name + ", " + which + " value",
+	d := Difference{Kind: KindExtreme, SubjectID: which + " " + name, Title: "The " + which + " value of " + h.label(name),
 		A: RunSetResult{Observed: formatRange(a, "")},
 		B: RunSetResult{Observed: formatRange(b, "")}, series: []string{name}, p: 1}
 	h.attributeToModel(&d)

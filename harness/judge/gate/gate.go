@@ -69,6 +69,8 @@ type CellResult struct {
 	// Details holds the detailed result tables of a run that upgraded the component in place, such as
 	// the outcome for each object.
 	Details []judge.Table `json:"details,omitempty"`
+	// Objects lists what such a run did to each object, worst first.
+	Objects []judge.ObjectEffect `json:"objects,omitempty"`
 	// PairIndex is the index of the matching entry in Decision.Comparison.Cells, or -1 if old and new
 	// runs were not compared.
 	PairIndex int `json:"pair"`
@@ -163,21 +165,36 @@ func classifyUpgrade(v judge.Verdict) CellResult {
 		if c.Detail == nil {
 			continue
 		}
-		found = append(found, c.Name()+": "+c.Observed)
+		out.Objects = append(out.Objects, c.Detail.Effects...)
+		if len(c.Detail.Effects) == 0 {
+			found = append(found, c.Name()+": "+c.Observed)
+		}
 		if len(c.Detail.Rows) > 0 {
 			out.Details = append(out.Details, *c.Detail)
 		}
 	}
+	if len(out.Objects) > 0 {
+		out.Objects = mergeEffects(out.Objects)
+		found = append(found, summarizeEffects(out.Objects))
+	}
 	for _, g := range v.Guards {
 		if g.Status == judge.StatusBroken {
 			out.Class = GuardRegression
-			out.Reasons = append(out.Reasons, g.Name()+": "+g.Why)
+			out.Reasons = append(out.Reasons, describeBrokenGuard(g))
 		}
 	}
 	out.Reasons = mergeSummaries(out.Reasons, found)
 	// Put per-object tables before plain lists, such as the list of unreadable objects.
 	slices.SortStableFunc(out.Details, func(a, b judge.Table) int { return len(b.Head) - len(a.Head) })
 	return out
+}
+
+// describeBrokenGuard returns why a guard is broken, and names the guard once.
+func describeBrokenGuard(g judge.GuardResult) string {
+	if strings.HasPrefix(g.Why, g.Name()) {
+		return g.Why
+	}
+	return g.Name() + ": " + g.Why
 }
 
 // mergeSummaries appends the summaries in found to the first reason, because the report's table
@@ -224,6 +241,9 @@ func (d Decision) classifyPair(i int, c compare.CellPair) CellResult {
 		}
 		out.Reasons = append(out.Reasons, note)
 	}
+	if c.Unreliable() {
+		out.Reasons = slices.Concat(out.Reasons, flaws(d.OldVersion, c.A), flaws(d.NewVersion, c.B))
+	}
 	for _, v := range c.Variations {
 		if v.Unreliable {
 			out.escalate(Inconclusive)
@@ -232,6 +252,22 @@ func (d Decision) classifyPair(i int, c compare.CellPair) CellResult {
 		}
 	}
 	return out
+}
+
+// flaws returns why the first invalid or inconclusive run of a version has no result, if there is one.
+func flaws(version string, side compare.RunSetSummary) []string {
+	for _, v := range side.Verdicts {
+		if v.Outcome != judge.Invalid && v.Outcome != judge.OutcomeInconclusive || len(v.Reasons) == 0 {
+			continue
+		}
+		why := v.Reasons[0]
+		isUnclear := func(c judge.ClaimResult) bool { return c.Status == judge.Inconclusive }
+		if i := slices.IndexFunc(v.Claims, isUnclear); i >= 0 && v.Outcome == judge.OutcomeInconclusive {
+			why = v.Claims[i].Why // without the claim's ID
+		}
+		return []string{fmt.Sprintf("a run on %s was %s: %s", version, v.Outcome, why)}
+	}
+	return nil
 }
 
 // classifyMesh returns the class of a cell whose proxy configurations were compared, and the reasons.

@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/upgrades"
@@ -243,6 +244,7 @@ func (c upgradeEffects) judgeSummary(set *series.Set, in series.Interval) (judge
 	for _, m := range c.predictions {
 		found, observed := c.judge(set, r, m, in, t)
 		n[found]++
+		detail.Effects = append(detail.Effects, c.objectEffect(m, found, observed))
 		row := []string{m.Key(), strings.Join(m.Features, ", "), m.predicted(c.upgradeIndex), observed,
 			cmp.Or(m.UntestableReason, m.effects[c.upgradeIndex].Reason), m.advice(c.upgradeIndex)}
 		switch found {
@@ -259,6 +261,23 @@ func (c upgradeEffects) judgeSummary(set *series.Set, in series.Interval) (judge
 	detail.Title = fmt.Sprintf("Effect of %s on the Rollouts: %s", c.upgrades[c.upgradeIndex].step("the change to"), f.Observed)
 	f.Detail = detail
 	return f, nil
+}
+
+// objectEffect returns the results of judge for one Rollout in the form that a gate reports.
+func (c upgradeEffects) objectEffect(m rolloutPrediction, found, observed string) judge.ObjectEffect {
+	out := judge.ObjectEffect{Kind: string(recording.KindRollout), Name: m.Key(), Severity: judge.SeverityDisrupted,
+		Effect: m.predicted(c.upgradeIndex), Cause: m.effects[c.upgradeIndex].Reason, Remedy: m.advice(c.upgradeIndex)}
+	switch found {
+	case untested:
+		return out.NotTested(cmp.Or(m.UntestableReason, "the Rollout was missing from the cluster, or its watch was interrupted"))
+	case unexpectedEffect:
+		return out.Unpredicted(observed)
+	case string(rollouts.EffectUntouched):
+		out.Severity, out.Cause = judge.SeverityUntouched, ""
+	case string(rollouts.EffectTemplateRewritten), string(rollouts.EffectSpecValidAgain):
+		out.Severity = judge.SeverityChanged
+	}
+	return out
 }
 
 // writeCountCheck checks that the controller does not repeatedly write unaffected Rollouts.

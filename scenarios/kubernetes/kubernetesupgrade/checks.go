@@ -44,6 +44,19 @@ func (c upgradeEffects) check() judge.Custom {
 	}
 }
 
+// predictedEffect returns the predicted outcome for an object in the form that a gate reports.
+func predictedEffect(m InventoryObject, want k8supgrade.Outcome) judge.ObjectEffect {
+	out := judge.ObjectEffect{Kind: m.Kind, Name: m.Key(), Severity: judge.SeverityChanged, Effect: string(want.Effect),
+		Cause: want.Reason, Remedy: want.Advice}
+	switch want.Effect {
+	case k8supgrade.Untouched:
+		out.Severity = judge.SeverityUntouched
+	case k8supgrade.PodsRestarted:
+		out.Severity = judge.SeverityDisrupted
+	}
+	return out
+}
+
 func (c upgradeEffects) judge(set *series.Set, in series.Interval) (judge.Finding, error) {
 	if after, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepWatch), LastStep: c.step(stepWatch)}); ok {
 		if why := judge.LivenessProblem(set, after, c.minWatchTime, ""); why != "" {
@@ -62,18 +75,19 @@ func (c upgradeEffects) judge(set *series.Set, in series.Interval) (judge.Findin
 	var broken, missing []string
 	for _, m := range c.members {
 		want, got := c.predictEffect(m), r.observe(m, in)
-		found := string(got.effect())
+		found, effect := string(got.effect()), predictedEffect(m, want)
 		switch {
 		case !got.known:
-			found = effectUnknown
+			found, effect = effectUnknown, effect.NotTested("the object is missing from the recording")
 			missing = append(missing, fmt.Sprintf("%s (%s) is missing from the recording", m.Key(), m.Location))
 		case got.effect() != want.Effect || got.podsGone != want.ReplacedPods:
-			found = effectUnexpected
+			found, effect = effectUnexpected, effect.Unpredicted(got.String())
 			broken = append(broken,
 				fmt.Sprintf("%s (%s) was predicted to be %s, but the run showed: %s", m.Key(), m.Location, formatOutcome(want), got))
 			f.EvidenceRefs = append(f.EvidenceRefs, got.refs...)
 		}
 		n[found]++
+		detail.Effects = append(detail.Effects, effect)
 		if found != string(k8supgrade.Untouched) {
 			detail.Rows = append(detail.Rows, []string{m.String(), formatOutcome(want), got.String(), want.Reason, want.Advice})
 		}

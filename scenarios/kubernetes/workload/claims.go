@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
 )
 
@@ -41,6 +42,8 @@ func (k ClaimBuilder) BasePrediction() judge.Prediction {
 		Workload:          k.Deployment.Origin.WorkloadName("Deployment", k.Deployment.Replicas),
 		Model:             "deployment " + string(k.Rules.Group),
 		SeriesDefinitions: DeploymentSeriesDefinitions(k.TemplateVersions...),
+		RacingSeries:      append(podCountSeries(k.TemplateVersions), SeriesProgressingCondition),
+		SteppedSeries:     lists.Map(k.TemplateVersions, DesiredReplicasSeries),
 		Chart:             k.chart(),
 		Notes:             k.Deployment.Origin.PredictionNotes(),
 		Substitutions:     k.Deployment.Origin.Substitutions(k.on),

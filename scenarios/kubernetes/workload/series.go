@@ -64,6 +64,17 @@ func ReplicaSetCountSeries(version string) string    { return "sets." + version 
 func routablePodsSeries(version string) string       { return "routable." + version }
 func unfinishedOf(version string) string             { return "unfinished." + version }
 
+// podCountSeries returns the series of a Deployment that count pods, directly or through a status.
+func podCountSeries(versions []string) []string {
+	out := []string{seriesTerminatingPods, SeriesExistingPods, seriesUnfinishedPods, SeriesReadyPods, seriesRoutablePods,
+		SeriesCurrentHealthy, SeriesDisruptionsAllowed}
+	for _, v := range versions {
+		out = append(out, StatusReplicasSeries(v), AvailablePodsSeries(v), NonTerminatingPodsSeries(v), ReadyPodsSeries(v),
+			routablePodsSeries(v), unfinishedOf(v))
+	}
+	return out
+}
+
 // PDBSeriesDefinitions defines the series of the drill's PodDisruptionBudget.
 func PDBSeriesDefinitions() []series.Definition {
 	budget := func(name, doc string, value func(*series.ObjectView) int) series.Definition {
@@ -209,6 +220,9 @@ func annotation(name string) func(*series.ObjectView) float64 {
 // DefinePodCount defines a series that counts the matching pods of a version, or of all versions if version
 // is empty. It ignores Reckon's helper pods.
 func DefinePodCount(name, version, doc string, counts func(*series.ObjectView) bool) series.Definition {
+	if version != "" {
+		doc += " (" + version + ")"
+	}
 	return series.Definition{Name: name, Unit: "pods", Description: doc, Sum: &series.SumOfObjects{
 		Resource: recording.ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
 			labels := v.Metadata.Labels

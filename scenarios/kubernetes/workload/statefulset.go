@@ -82,6 +82,8 @@ func (p StatefulSetParams) BasePrediction(versions map[string]string) judge.Pred
 		Workload: p.Origin.WorkloadName("StatefulSet", p.Replicas),
 		Model:    "statefulset " + string(rules.Group), Notes: p.Origin.PredictionNotes(),
 		Substitutions: p.Origin.Substitutions(nil),
+		// The name of a revision is a hash, which differs between releases that behave the same.
+		UncomparedSeries: []string{SeriesCurrentRevision, SeriesUpdateRevision},
 	}
 	out.Notes = append(out.Notes, p.featureGateNotes(rules, versions)...)
 	return out
