@@ -16,25 +16,43 @@ const (
 	starvedWithin = 3 * time.Second
 )
 
+// A stall is a period in which a sampler's ticks were late for a total of lost.
+type stall struct {
+	series.Interval
+	lost time.Duration
+}
+
+func (s stall) String() string {
+	return fmt.Sprintf("stalled for %s of %s", FormatSeconds(s.lost), FormatSeconds(s.To-s.From))
+}
+
+// firstStall returns the first period after from in which a sampler was starved.
+func firstStall(set *series.Set, sampler string, from time.Duration) (stall, bool) {
+	late := set.SamplerDelaysIn(sampler, series.Interval{From: from, To: set.End})
+	first, lost := 0, time.Duration(0)
+	for i, l := range late {
+		for lost += l.Duration(); first < i && late[first].From < l.To-starvedWithin; first++ {
+			lost -= late[first].Duration()
+		}
+		if lost >= starvedFor {
+			return stall{series.Interval{From: late[first].From, To: l.To}, lost}, true
+		}
+	}
+	return stall{}, false
+}
+
 // starvationReason describes when the pod that hosted the run was CPU-starved during the script. It
 // returns "" if that never happened or the run was not in a pod.
 func starvationReason(set *series.Set) string {
 	if len(set.Steps) == 0 {
 		return ""
 	}
-	late := set.SamplerDelaysIn(recording.RunnerPodSampler, series.Interval{From: set.Steps[0].Begin, To: set.End})
-	first, stood := 0, time.Duration(0)
-	for i, l := range late {
-		for stood += l.Duration(); first < i && late[first].From < l.To-starvedWithin; first++ {
-			stood -= late[first].Duration()
-		}
-		if from := late[first].From; stood >= starvedFor {
-			return fmt.Sprintf("the Job's pod was throttled or starved of CPU: starting at %s, it stalled for %s of %s, "+
-				"which may have caused the failure; raise --cpu",
-				FormatSeconds(from), FormatSeconds(stood), FormatSeconds(l.To-from))
-		}
+	s, ok := firstStall(set, recording.RunnerPodSampler, set.Steps[0].Begin)
+	if !ok {
+		return ""
 	}
-	return ""
+	return fmt.Sprintf("the Job's pod was throttled or starved of CPU: starting at %s, it %s, which may have caused the failure; raise --cpu",
+		FormatSeconds(s.From), s)
 }
 
 // acceptLimit is far longer than an istiod replica needs to accept a connection on a healthy host.

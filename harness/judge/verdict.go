@@ -60,6 +60,11 @@ type Verdict struct {
 	NodeLosses []NodeLoss `json:"nodeLosses,omitempty"`
 	// StoppedDeliberately reports that the outcome is invalid only because the run was stopped deliberately.
 	StoppedDeliberately bool `json:"stopped,omitempty"`
+	// NeedsRepeat reports that the outcome is invalid because other runs may have disturbed this one. The first
+	// reason says how.
+	NeedsRepeat bool `json:"needsRepeat,omitempty"`
+	// RepeatReason is set if this run is the repeat of such a run, and holds that reason.
+	RepeatReason string `json:"repeatReason,omitempty"`
 	// Disagreements lists when and why traffic weights and responses did not match.
 	Disagreements []Disagreement         `json:"disagreements,omitempty"`
 	Measures      []TrafficMeasureResult `json:"measures,omitempty"`
@@ -203,6 +208,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		v.Summary = p.Summarize(set, v.Guards)
 	}
 	v.decide(set)
+	v.weighAttempt(h.Attempt, set)
 	return v, nil
 }
 
@@ -251,9 +257,6 @@ func (v *Verdict) decide(set *series.Set) {
 		v.StoppedDeliberately = !slices.ContainsFunc(set.Faults, func(f series.RunFailure) bool { return f.FailedPart != recording.FaultStop })
 	case len(broken) > 0:
 		v.Outcome, v.Reasons = Fail, broken
-		if why := starvationReason(set); why != "" {
-			v.Outcome, v.Reasons = Invalid, append([]string{why}, broken...)
-		}
 	case len(v.Claims) == 0 && (v.Coverage == nil || len(v.Guards) == 0):
 		v.Outcome, v.Reasons = OutcomeInconclusive, []string{"the model makes no prediction for this run"}
 	case len(unclear) > 0:

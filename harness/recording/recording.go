@@ -36,6 +36,15 @@ type Header struct {
 	// StartTime is the wall-clock time at t = 0. Records carry monotonic offsets from it.
 	StartTime     time.Time `json:"base"`
 	ReckonVersion string    `json:"reckon"`
+	Attempt       Attempt   `json:"attempt,omitzero"`
+}
+
+// An Attempt describes how a run that is sensitive to load was scheduled.
+type Attempt struct {
+	// Overlaps is set if other runs could execute at the same time.
+	Overlaps bool `json:"overlaps,omitempty"`
+	// RepeatReason is set if the run replaces an overlapping one, and says why that did not count.
+	RepeatReason string `json:"repeatReason,omitempty"`
 }
 
 // ModelVersions returns, by component, the release that the models should simulate. For a build
@@ -81,9 +90,13 @@ const (
 	// executed.
 	RunLocationKey = "ran in"
 	// RunnerPodSampler names the periodic sampler in the pod that runs Reckon. Delays of its ticks
-	// show that the pod was starved of CPU.
+	// show that the pod was starved of CPU. Attempts that overlap have it outside a pod, too.
 	RunnerPodSampler = "pod"
 )
+
+// LivenessSampler names the sampler that writes to the API server to probe kube-controller-manager. Delays
+// of its ticks show that writes were slow.
+const LivenessSampler = "kube-controller-manager"
 
 // Record is one observation. Exactly one of the pointers is set.
 type Record struct {

@@ -104,7 +104,8 @@ func suiteForRuns(left []campaign.PendingRun, parallel int, run scheduler.RunFun
 			return numbers
 		},
 		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
-			return run(ctx, runs[c.Name][0].Cell, repetition) // plan.json needs the cell's original Repetitions
+			c.Repetitions = runs[c.Name][0].Cell.Repetitions // plan.json needs the original number
+			return run(ctx, c, repetition)
 		},
 	}
 }

@@ -81,6 +81,9 @@ func (s *attempt) run(ctx context.Context, c plan.Cell, repetition int) (*engine
 	if out != nil {
 		defer os.RemoveAll(string(out.Dir))
 	}
+	if err == nil && out.NeedsRepeat() && ctx.Err() == nil { // the scheduler repeats it
+		return out, nil
+	}
 	if evicted := errors.Is(ctx.Err(), context.Canceled); evicted || !s.last && (err != nil || out.Run.Verdict.Outcome == judge.Invalid) {
 		return nil, errRetry
 	}

@@ -95,6 +95,11 @@ type RunResult struct {
 	CleanupErr error
 }
 
+// NeedsRepeat reports whether the run overlapped with others, and has to be repeated alone. r may be nil.
+func (r *RunResult) NeedsRepeat() bool {
+	return r != nil && r.Run.Verdict.NeedsRepeat && r.CleanupErr == nil
+}
+
 // Run runs one repetition of a cell. If the environment fails, the fault is recorded and the
 // verdict is invalid. Run returns an error if there is no verdict at all, as after a bad plan, a
 // failed build or an abort.
@@ -123,6 +128,10 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 	}
 	if out.Run, err = Judge(dir, PredictFromHeader); err != nil {
 		return out, r.markUnreadable(out, err)
+	}
+	if out.NeedsRepeat() {
+		cell.Repetitions = 1
+		e.clusters.expect([]plan.Cell{cell})
 	}
 	if err := WriteReports(dir, out.Run); err != nil {
 		r.progressf("%s; writing the report failed: %v", report.HeadlineOf(out.Run.Verdict).Label(), err)
@@ -377,7 +386,7 @@ func (r *run) header() recording.Header {
 		Scenario: r.cell.Scenario, Params: r.cell.Params, Guards: r.cell.GuardLimits,
 		GateModes:  map[string]string{"claims": r.cell.Gate.Claims, "guards": r.cell.Gate.Guards},
 		Components: r.parts.DescribeForRecording(r.cell), StartTime: r.base, ReckonVersion: r.engine.ReckonVersion,
-		Cluster: recording.Cluster{Provider: r.cell.Provider},
+		Cluster: recording.Cluster{Provider: r.cell.Provider}, Attempt: r.cell.Attempt,
 	}
 	if r.cluster != nil {
 		h.Cluster = recording.Cluster{Provider: r.cluster.Provider(), Fidelity: r.cluster.Fidelity(), Properties: r.cluster.Metadata()}

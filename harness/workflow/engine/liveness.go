@@ -28,7 +28,7 @@ const (
 	livenessInterval = 500 * time.Millisecond
 )
 
-// podPauseSampler detects when Reckon's own pod is CPU-throttled or paused. It produces no samples:
+// podPauseSampler detects when Reckon's own process is CPU-throttled or paused. It produces no samples:
 // the recorder notices when its ticks are late. The interval is well below the kernel's 100 ms CFS
 // period.
 var podPauseSampler = recorder.Sampler{
@@ -45,7 +45,7 @@ func newManagerLivenessSampler(config *rest.Config, namespace string) (recorder.
 		return recorder.Sampler{}, err
 	}
 	q := &livenessProbe{of: kube.CoreV1().ReplicationControllers(namespace)}
-	return recorder.Sampler{Name: cluster.ControllerManager, Interval: livenessInterval, Sample: q.probe}, nil
+	return recorder.Sampler{Name: recording.LivenessSampler, Interval: livenessInterval, Sample: q.probe}, nil
 }
 
 // livenessProbe checks that kube-controller-manager is working. It repeatedly changes a

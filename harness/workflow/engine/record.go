@@ -203,7 +203,7 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 		alive.Interval = sampleInterval // each probe costs two writes, and many such runs share the API server
 	}
 	rec.AddSampler(alive)
-	if r.engine.HostPodName != "" {
+	if r.engine.HostPodName != "" || r.cell.Attempt.Overlaps {
 		rec.AddSampler(podPauseSampler)
 	}
 	if err := rec.Start(ctx); err != nil {

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/scenarios"
@@ -54,6 +55,8 @@ type Cell struct {
 	ExpectedDurationSec float64 `json:"expectedSeconds"`
 	// PluginPaths locates the programs of the traffic router plugins, by name. Params has their checksums.
 	PluginPaths map[string]string `json:"plugins,omitempty"`
+	// Attempt is set by the scheduler for one run. It is not part of the plan.
+	Attempt recording.Attempt `json:"-"`
 }
 
 // ExpectedDuration returns the estimated duration of one run, including starting a dedicated

@@ -4,7 +4,11 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
 )
+
+// perRunServers are the components that each run starts for itself, and that leave nothing in the cluster.
+var perRunServers = []string{scenario.Traefik, scenario.Prometheus}
 
 // CanShareClusterWith reports whether other can run on the cluster that was started for c. The
 // cluster settings and other's component versions must match. Extra components are allowed if they
@@ -14,12 +18,20 @@ func (c Cell) CanShareClusterWith(other Cell) bool {
 		c.Nodes != other.Nodes {
 		return false
 	}
+	if cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) {
+		return c.hasVersionsOf(other)
+	}
+	return c.hasVersionsOf(other, perRunServers...) && other.hasVersionsOf(c, perRunServers...)
+}
+
+// hasVersionsOf reports whether c has each component of other, apart from the ignored ones, in the same version.
+func (c Cell) hasVersionsOf(other Cell, ignored ...string) bool {
 	for component, version := range other.Versions {
-		if c.Versions[component] != version {
+		if c.Versions[component] != version && !slices.Contains(ignored, component) {
 			return false
 		}
 	}
-	return len(c.Versions) == len(other.Versions) || cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet)
+	return true
 }
 
 // GroupByCluster reorders cells so that those that can share a cluster are adjacent, and only one

@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/machine"
 )
 
@@ -16,15 +17,43 @@ import (
 const (
 	runMilliCPU, runMemory         = 125, 150 << 20
 	clusterMilliCPU, clusterMemory = 250, 1 << 30
+	// serverMemory is what a run's Traefik or Prometheus adds.
+	serverMemory = 100 << 20
 )
 
 // thisMachine is read once, so that the memory of running clusters does not change the answer.
 var thisMachine = sync.OnceValue(machine.Current)
 
-// A Batch is cells that run side by side, in the order in which they start.
-type Batch struct {
+// A Queue is cells that run side by side, in the order in which they start.
+type Queue struct {
 	Cells          []Cell
 	ConcurrentRuns int
+}
+
+// A Batch is queues that are worked off at the same time.
+type Batch struct {
+	Queues []Queue
+	// IsPaced is set if runs wait for idle CPU time before they start, because some are sensitive to load.
+	IsPaced bool
+}
+
+// ConcurrentRuns returns the largest number of the batch's runs that execute at once.
+func (b Batch) ConcurrentRuns() (n int) {
+	for _, q := range b.Queues {
+		n += q.ConcurrentRuns
+	}
+	return n
+}
+
+// HasOverlap reports whether two runs of the batch can execute at the same time.
+func (b Batch) HasOverlap() bool {
+	runs := 0
+	for _, q := range b.Queues {
+		for _, c := range q.Cells {
+			runs += c.Repetitions
+		}
+	}
+	return min(runs, b.ConcurrentRuns()) > 1
 }
 
 // Batches returns the plan's cells in batches that run one after another. Unless Parallel is set, the cells
@@ -33,7 +62,7 @@ func (p *Plan) Batches() []Batch { return p.batchesOn(thisMachine()) }
 
 func (p *Plan) batchesOn(m machine.Resources) []Batch {
 	if p.Parallel > 0 {
-		return []Batch{{GroupByCluster(p.Cells), p.Parallel}}
+		return []Batch{batchOf(p.Cells, p.Parallel)}
 	}
 	var together, alone []Cell
 	for _, c := range p.Cells {
@@ -45,11 +74,34 @@ func (p *Plan) batchesOn(m machine.Resources) []Batch {
 	}
 	// Long runs start first, so that the last ones end at about the same time.
 	slices.SortStableFunc(together, func(a, b Cell) int { return cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec) })
-	return []Batch{{GroupByCluster(together), runsThatFit(together, m)}, {GroupByCluster(alone), 1}}
+	if slices.ContainsFunc(together, Cell.IsSensitiveToLoad) {
+		return []Batch{{Queues: pacedQueues(together, m), IsPaced: true}, batchOf(alone, 1)}
+	}
+	return []Batch{batchOf(together, runsThatFit(together, m)), batchOf(alone, 1)}
+}
+
+func batchOf(cells []Cell, concurrentRuns int) Batch {
+	return Batch{Queues: []Queue{{GroupByCluster(cells), concurrentRuns}}}
+}
+
+// pacedQueues gives the runs that need their own cluster a short queue of their own. In one queue, the limit
+// would have to allow for a cluster for every run.
+func pacedQueues(cells []Cell, m machine.Resources) []Queue {
+	shared := lists.Filter(cells, func(c Cell) bool { return c.SharesCluster })
+	dedicated := lists.Filter(cells, func(c Cell) bool { return !c.SharesCluster })
+	half := machine.Resources{CPUs: m.CPUs, MemoryBytes: m.MemoryBytes / 2}
+	if len(shared) == 0 || len(dedicated) == 0 || m.MemoryBytes > 0 && half.MemoryBytes < clusterMemory+runMemory+serverMemory {
+		return batchOf(cells, runsThatFit(cells, m)).Queues
+	}
+	const maxEach = drills.MaxParallel / 2
+	return []Queue{
+		{GroupByCluster(shared), min(runsThatFit(shared, half), maxEach)},
+		{dedicated, min(runsThatFit(dedicated, half), m.CPUs+1, maxEach)},
+	}
 }
 
 // ConcurrentRuns returns the largest number of runs that execute at once.
-func (p *Plan) ConcurrentRuns() int { return p.Batches()[0].ConcurrentRuns }
+func (p *Plan) ConcurrentRuns() int { return p.Batches()[0].ConcurrentRuns() }
 
 // runsThatFit returns the largest number of concurrent runs that fit on m, in whichever order they start.
 func runsThatFit(cells []Cell, m machine.Resources) int {
@@ -64,10 +116,14 @@ func runsThatFit(cells []Cell, m machine.Resources) int {
 			shared, clusters = append(shared, c), clusters+1
 		}
 	}
+	memory := int64(runMemory)
+	if slices.ContainsFunc(cells, Cell.IsSensitiveToLoad) {
+		memory += serverMemory
+	}
 	fits := func(n int) bool {
 		up := min(n, clusters)
 		return n*runMilliCPU+up*clusterMilliCPU <= 1000*m.CPUs &&
-			(m.MemoryBytes == 0 || int64(n)*runMemory+int64(up)*clusterMemory <= m.MemoryBytes)
+			(m.MemoryBytes == 0 || int64(n)*memory+int64(up)*clusterMemory <= m.MemoryBytes)
 	}
 	n := 1
 	for n < min(runs, drills.MaxParallel) && fits(n+1) {
@@ -76,10 +132,16 @@ func runsThatFit(cells []Cell, m machine.Resources) int {
 	return n
 }
 
-// needsIdleMachine reports whether a run measures what other load would change, such as latencies and
-// istiod's CPU time, or is itself heavy enough to disturb other runs.
+// needsIdleMachine reports whether a run measures what any other load would change, such as the latency of
+// real pods and istiod's CPU time, or is itself heavy enough to disturb other runs.
 func (c Cell) needsIdleMachine() bool {
 	s, params, err := c.LoadScenario()
 	return err != nil || s.IsHeavy(params) || cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) ||
-		c.Versions[scenario.Istiod] != "" || c.Versions[scenario.Prometheus] != "" || c.Versions[scenario.Traefik] != ""
+		c.Versions[scenario.Istiod] != ""
+}
+
+// IsSensitiveToLoad reports whether a stall of the machine could change a run's result, because requests or
+// a simulated clock do not wait for it. Such a run may overlap with others while the machine keeps up.
+func (c Cell) IsSensitiveToLoad() bool {
+	return slices.ContainsFunc(perRunServers, func(server string) bool { return c.Versions[server] != "" })
 }

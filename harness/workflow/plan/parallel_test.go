@@ -37,7 +37,7 @@ func TestRunsThatFit(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := p.batchesOn(c.on)[0].ConcurrentRuns; got != c.want {
+			if got := p.batchesOn(c.on)[0].ConcurrentRuns(); got != c.want {
 				t.Errorf("got %d concurrent runs, want %d", got, c.want)
 			}
 		})
@@ -57,9 +57,42 @@ func TestHeavyCellsRunLastAndAlone(t *testing.T) {
 	}
 	var got string
 	for _, b := range p.batchesOn(machine.Resources{CPUs: 2}) {
-		got += fmt.Sprintln(b.ConcurrentRuns, CellNames(b.Cells))
+		got += fmt.Sprintln(b.ConcurrentRuns(), CellNames(b.Queues[0].Cells))
 	}
 	if want := "2 [rolling-update[replicas=50] rolling-update[replicas=1]]\n1 [rolling-update[replicas=500]]\n"; got != want {
 		t.Errorf("got the batches\n%swant\n%s", got, want)
+	}
+}
+
+func TestRunsWithRequestsOverlapAndShareACluster(t *testing.T) {
+	t.Parallel()
+	d, err := drills.Load("d.yaml", []byte("apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  scenarios:\n"+
+		"  - {name: rollout, params: {script: [update]}, matrix: {requests: [true, false]}}\n"+
+		"  - {name: analysis, params: {case: basic}}\n"+
+		"  - {name: rollout, params: {requests: true, script: [drain node]}}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := New(d, Overrides{Repetitions: 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range p.Cells[1:3] {
+		if !p.Cells[0].CanShareClusterWith(c) || !c.CanShareClusterWith(p.Cells[0]) {
+			t.Errorf("%s and %s do not share a cluster", p.Cells[0].Name, c.Name)
+		}
+	}
+	for memory, want := range map[int64]string{
+		16 << 30: "3 cells, 14 at once; 1 cells, 3 at once; ",
+		6 << 30:  "3 cells, 8 at once; 1 cells, 2 at once; ",
+		2 << 30:  "4 cells, 1 at once; ",
+	} {
+		b, got := p.batchesOn(machine.Resources{CPUs: 2, MemoryBytes: memory})[0], ""
+		for _, q := range b.Queues {
+			got += fmt.Sprintf("%d cells, %d at once; ", len(q.Cells), q.ConcurrentRuns)
+		}
+		if got != want || !b.IsPaced {
+			t.Errorf("%d GiB: got %q, paced: %t; want %q, paced", memory>>30, got, b.IsPaced, want)
+		}
 	}
 }

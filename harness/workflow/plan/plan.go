@@ -124,12 +124,16 @@ func (p *Plan) Hash() string {
 func (p *Plan) ExpectedDuration() time.Duration {
 	var expected time.Duration
 	for _, b := range p.Batches() {
-		var total, longest time.Duration
-		for _, c := range b.Cells {
-			total += c.ExpectedDuration() * time.Duration(c.Repetitions)
-			longest = max(longest, c.ExpectedDuration())
+		var longest time.Duration
+		for _, q := range b.Queues {
+			var total time.Duration
+			for _, c := range q.Cells {
+				total += c.ExpectedDuration() * time.Duration(c.Repetitions)
+				longest = max(longest, c.ExpectedDuration())
+			}
+			longest = max(longest, total/time.Duration(q.ConcurrentRuns))
 		}
-		expected += max(longest, total/time.Duration(b.ConcurrentRuns))
+		expected += longest
 	}
 	if i := slices.IndexFunc(p.Cells, func(c Cell) bool { return c.SharesCluster }); i >= 0 {
 		expected += clusterOverhead(p.Cells[i].Provider)

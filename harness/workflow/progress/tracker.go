@@ -107,11 +107,15 @@ const interrupted = "INTERRUPTED"
 
 func passed(out *engine.RunResult) bool { return out != nil && out.Run.Verdict.Outcome == judge.Pass }
 
-// countRun counts a finished run and returns the label for its outcome. An interrupted run is not
-// counted.
+// countRun counts a finished run and returns the label for its outcome. A run that was interrupted or
+// will be repeated is not counted.
 func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResult, err error) string {
 	if _, aborted := errors.AsType[*engine.AbortError](err); aborted {
 		return interrupted
+	}
+	if err == nil && out.NeedsRepeat() {
+		p.waiting = append(p.waiting, c)
+		return "TO BE REPEATED ALONE"
 	}
 	p.done++
 	if out == nil || out.Run.Verdict.Outcome == "" {

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 
 	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/ginkgo/v2/types"
-	"golang.org/x/sync/errgroup"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -23,11 +22,14 @@ type Scheduler struct {
 	// otherShards holds the names of the cells that match the filters but that Suite.SelectCells left
 	// to other machines.
 	otherShards map[string]bool
+	pacer       *pacer
 
 	mu    sync.Mutex
 	tasks map[string]*task
 	order []*task
-	done  sync.WaitGroup
+	// deferred holds the results of the runs that have yet to be repeated alone.
+	deferred []Result
+	done     sync.WaitGroup
 }
 
 // task tracks the runs of one cell. Its context is canceled when Ginkgo ends the cell's spec.
@@ -41,7 +43,7 @@ type task struct {
 }
 
 func newScheduler(ctx context.Context, s *Suite) *Scheduler {
-	return &Scheduler{suite: s, ctx: ctx, otherShards: map[string]bool{}, tasks: map[string]*task{}}
+	return &Scheduler{suite: s, ctx: ctx, pacer: newPacer(), otherShards: map[string]bool{}, tasks: map[string]*task{}}
 }
 
 // choose queues the cells that pass Ginkgo's filters and Suite.SelectCells. preview comes from
@@ -84,22 +86,64 @@ func (r *Scheduler) chosen() []plan.Cell {
 // startWorkers runs the queued cells in the background.
 func (r *Scheduler) startWorkers() {
 	chosen := plan.Plan{Parallel: r.suite.Plan.Parallel, Cells: r.chosen()}
-	tasks := maps.Clone(r.tasks)
 	r.done.Go(func() {
 		for _, batch := range chosen.Batches() {
-			var workers errgroup.Group
-			workers.SetLimit(batch.ConcurrentRuns)
-			for _, c := range batch.Cells {
-				for _, n := range r.suite.repetitions(c) {
-					workers.Go(func() error {
-						r.finish(tasks[c.Name], r.run(tasks[c.Name], n))
-						return nil
-					})
-				}
+			var queues sync.WaitGroup
+			for _, q := range batch.Queues {
+				queues.Go(func() { r.runQueue(batch, q) })
 			}
-			_ = workers.Wait() // errors are in the results
+			queues.Wait()
+			r.repeatAlone()
 		}
 	})
+}
+
+// runQueue runs the cells of one queue of a batch.
+func (r *Scheduler) runQueue(batch plan.Batch, q plan.Queue) {
+	slots := make(chan struct{}, q.ConcurrentRuns)
+	var workers sync.WaitGroup
+	for _, c := range q.Cells {
+		t := r.taskOf(c)
+		for _, n := range r.suite.repetitions(c) {
+			slots <- struct{}{}
+			isAlone, done := !batch.HasOverlap(), func() {}
+			if batch.IsPaced && !isAlone {
+				isAlone, done = r.pacer.admit(t.ctx, c)
+			}
+			workers.Go(func() {
+				r.finishOrDefer(t, r.run(t, n, recording.Attempt{Overlaps: !isAlone && c.IsSensitiveToLoad()}))
+				done()
+				<-slots
+			})
+		}
+	}
+	workers.Wait()
+}
+
+// finishOrDefer stores a result, unless the run has to be repeated alone.
+func (r *Scheduler) finishOrDefer(t *task, result Result) {
+	if result.Err != nil || !result.Outcome.NeedsRepeat() {
+		r.finish(t, result)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.deferred = append(r.deferred, result)
+}
+
+// repeatAlone repeats the deferred runs one at a time. Their results are final. No run may be in progress.
+func (r *Scheduler) repeatAlone() {
+	for _, first := range r.deferred {
+		t := r.taskOf(first.Cell)
+		r.finish(t, r.run(t, first.Repetition, recording.Attempt{RepeatReason: first.Outcome.Run.Verdict.Reasons[0]}))
+	}
+	r.deferred = nil
+}
+
+func (r *Scheduler) taskOf(c plan.Cell) *task {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.tasks[c.Name]
 }
 
 func (r *Scheduler) add(c plan.Cell) {
@@ -110,7 +154,7 @@ func (r *Scheduler) add(c plan.Cell) {
 	r.tasks[c.Name], r.order = t, append(r.order, t)
 }
 
-func (r *Scheduler) run(t *task, repetition int) Result {
+func (r *Scheduler) run(t *task, repetition int, attempt recording.Attempt) Result {
 	result := Result{Cell: t.cell, Repetition: repetition}
 	if cause := context.Cause(t.ctx); cause != nil {
 		result.Err = &engine.AbortError{Cause: cause}
@@ -119,7 +163,9 @@ func (r *Scheduler) run(t *task, repetition int) Result {
 	limit := r.suite.runTimeout(t.cell)
 	ctx, cancel := context.WithTimeoutCause(t.ctx, limit, fmt.Errorf("the run took longer than its limit of %s", limit))
 	defer cancel()
-	result.Outcome, result.Err = r.suite.RunCell(ctx, t.cell, repetition)
+	cell := t.cell
+	cell.Attempt = attempt
+	result.Outcome, result.Err = r.suite.RunCell(ctx, cell, repetition)
 	return result
 }
 
@@ -138,9 +184,7 @@ func (r *Scheduler) finish(t *task, result Result) {
 // wait returns the results of all repetitions of a cell. If Ginkgo ends the spec on a timeout or
 // interrupt, it cancels the cell's runs and waits for their teardown. Other cells continue.
 func (r *Scheduler) wait(ctx context.Context, c plan.Cell) []Result {
-	r.mu.Lock()
-	t := r.tasks[c.Name]
-	r.mu.Unlock()
+	t := r.taskOf(c)
 	select {
 	case <-t.done:
 	case <-ctx.Done():

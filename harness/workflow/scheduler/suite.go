@@ -25,7 +25,8 @@ type Suite struct {
 	Prepare func(ctx context.Context, cells []plan.Cell) error
 	// SelectCells, if set, selects a subset of the cells that match the filters.
 	SelectCells func(cells []plan.Cell) ([]plan.Cell, error)
-	// RunCell runs one repetition of a cell.
+	// RunCell runs one repetition of a cell. It is called once more, with no other run in progress, if its
+	// result needs a repeat.
 	RunCell RunFunc
 	// RepetitionNumbers, if set, returns the repetition numbers to run for a cell. It must return
 	// Cell.Repetitions numbers. By default, they count up from 1.
@@ -103,7 +104,7 @@ func (s *Suite) repetitions(c plan.Cell) []int {
 func (s *Suite) specTimeout() time.Duration {
 	total := time.Minute
 	for _, c := range s.Plan.Cells {
-		total += time.Duration(c.Repetitions) * (s.runTimeout(c) + time.Minute)
+		total += 2 * time.Duration(c.Repetitions) * (s.runTimeout(c) + time.Minute) // each may be repeated alone
 	}
 	return total
 }

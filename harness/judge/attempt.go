@@ -1,0 +1,52 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// weighAttempt makes the outcome invalid if load may have caused it. For a run that overlapped with others,
+// that includes a pass, because a stall can also hide lost requests.
+func (v *Verdict) weighAttempt(a recording.Attempt, set *series.Set) {
+	if a.RepeatReason != "" {
+		v.RepeatReason = a.RepeatReason
+		v.Notes = append(slices.Clip(v.Notes), "this run was repeated alone, because "+a.RepeatReason)
+	}
+	var why string
+	switch {
+	case a.Overlaps && !v.StoppedDeliberately:
+		why = v.overlapDoubt(set)
+		v.NeedsRepeat = why != ""
+	case v.Outcome == Fail && len(set.Faults) == 0:
+		why = starvationReason(set)
+	}
+	if why != "" {
+		v.Outcome, v.Reasons = Invalid, append([]string{why}, v.Reasons...)
+	}
+}
+
+// overlapDoubt returns why the result of a run that overlapped with others does not count, or "".
+func (v *Verdict) overlapDoubt(set *series.Set) string {
+	// The first step sets the workload up. A stall in it matters only if the run broke off.
+	var from time.Duration
+	if len(set.Steps) > 1 && v.Outcome != Invalid {
+		from = set.Steps[1].Begin
+	}
+	if s, ok := firstStall(set, recording.RunnerPodSampler, from); ok {
+		return fmt.Sprintf("the machine was too busy for several runs at once: starting at %s, Reckon %s", FormatSeconds(s.From), s)
+	}
+	if s, ok := firstStall(set, recording.LivenessSampler, from); ok {
+		return fmt.Sprintf("the machine was too busy for several runs at once: starting at %s, the API server %s", FormatSeconds(s.From), s)
+	}
+	if v.Outcome != OutcomeInconclusive || slices.ContainsFunc(v.Guards, func(g GuardResult) bool { return g.IsLasting }) {
+		return ""
+	}
+	if i := slices.IndexFunc(v.Guards, func(g GuardResult) bool { return g.Status == Inconclusive }); i >= 0 {
+		return "the result was inconclusive beside other runs: " + v.Guards[i].Why
+	}
+	return ""
+}
