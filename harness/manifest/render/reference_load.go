@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // A LoadedWorkload is the workload that a WorkloadReference names.
@@ -76,7 +77,7 @@ func (l *Loader) LoadWorkload(kind, reference, dir string) (*LoadedWorkload, err
 }
 
 func (r WorkloadReference) loadRendered(set *manifest.Set, kind string) (*LoadedWorkload, error) {
-	o, err := r.SelectRendered(set, kind)
+	o, err := r.selectByLocation(set, kind)
 	if err != nil {
 		return nil, err
 	}
@@ -128,5 +129,20 @@ func (s *Result) FullReferenceTo(o manifest.Object) WorkloadReference {
 	if o.RenderingID == "" || len(s.namesakes()[o.String()]) > 1 {
 		whole.Source = SourceOf(o)
 	}
+	if lists.Count(s.namesakes()[o.String()], func(source string) bool { return source == whole.Source }) > 1 {
+		whole.Source = sourceWithLocation(o)
+	}
 	return whole
+}
+
+// sourceWithLocation tells apart workloads with the same name in one source.
+func sourceWithLocation(o manifest.Object) string { return SourceOf(o) + "@" + o.Location() }
+
+// selectByLocation is like SelectRendered, and also accepts a result of sourceWithLocation as the source.
+func (r WorkloadReference) selectByLocation(set *manifest.Set, kind string) (manifest.Object, error) {
+	if here := lists.Filter(workloadsOf(set), func(o manifest.Object) bool { return sourceWithLocation(o) == r.Source }); len(here) > 0 {
+		r.Source = ""
+		return r.Select(here, kind)
+	}
+	return r.SelectRendered(set, kind)
 }

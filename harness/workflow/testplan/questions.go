@@ -11,10 +11,11 @@ import (
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 const scriptParam, quietParam = "script", "quiet"
@@ -29,8 +30,8 @@ func (s *subject) ask(question scorecard.Question) (e entry) {
 		e = s.askFindings()
 	case reason != "":
 		e.NotApplicable = reason
-	case len(s.rejections()) > 0:
-		e.Defects = s.rejections()
+	case len(s.rejections) > 0:
+		e.Defects = s.rejections
 	case s.Problem != "":
 		e.NotTested = s.Problem
 	case s.MaxReplicas == 0:
@@ -125,6 +126,9 @@ func (s *subject) release(topic, moves string, rules ...string) trial {
 	if !slices.ContainsFunc(predicted, isError) {
 		s.allowUnavailable(t.run, replicas)
 	}
+	if s.isRollout() && s.manifests.TrafficEntersStableService(s.Object) { // its canary pods get no traffic by design
+		t.run.limits[routing.GuardMissingPods] = float64(replicas)
+	}
 	return t
 }
 
@@ -138,7 +142,35 @@ func (s *subject) rollback() trial {
 	if revisions, _ := s.spec("rollbackWindow")["revisions"].(int64); revisions > 0 { // it skips the pauses
 		back = "roll back"
 	}
-	return s.release("rollback", s.FullUpdate+", "+back, "rollback", "blue-green-rollback", "update", "restart", "lost-label", "empty-service")
+	rules := []string{"rollback", "blue-green-rollback", "update", "restart", "lost-label", "empty-service"}
+	weight := s.shortcutWeight()
+	if weight == 0 || len(s.findingsOf(rules...))+len(s.findingsOf("promote-full")) > 0 {
+		return s.release("rollback", s.FullUpdate+", "+back, rules...)
+	}
+	t := s.release("rollback", fmt.Sprintf("update, until %d, promote full, %s", weight, back), rules...)
+	s.lengthenPauses(t.run)
+	return t
+}
+
+// shortcutWeight returns the weight at which an update that only prepares a test can skip its remaining steps.
+// It returns 0 if that saves little time, or could do harm of its own.
+func (s *subject) shortcutWeight() int64 {
+	const minPauses = 3
+	canary := s.spec("strategy", "canary")
+	steps := manifest.MapsIn(canary, "steps")
+	isTimedPause := func(step map[string]any) bool { return manifest.MapAt(step, "pause")["duration"] != nil }
+	if canary["dynamicStableScale"] == true || lists.Count(steps, isTimedPause) < minPauses || !isTimedPause(steps[1]) {
+		return 0
+	}
+	weight, _ := steps[0]["setWeight"].(int64)
+	return weight % 100
+}
+
+// lengthenPauses gives a script the time to make a move during a pause.
+func (s *subject) lengthenPauses(r *run) {
+	if s.HasShortPause {
+		r.params["minPauseSeconds"] = strconv.Itoa(rolloutscript.MinStateSeconds)
+	}
 }
 
 // abort aborts as late as possible. An update that never waits can only be aborted while its pods are not ready.
@@ -146,9 +178,7 @@ func (s *subject) abort() trial {
 	switch {
 	case s.PartialUpdate != "":
 		t := s.release("abort", s.PartialUpdate+", abort", "abort", "update", "empty-service")
-		if s.HasShortPause {
-			t.run.params["minPauseSeconds"] = fmt.Sprint(rolloutscript.MinStateSeconds)
-		}
+		s.lengthenPauses(t.run)
 		return t
 	case s.FullUpdate != "update": // it waits for a promotion
 		return s.release("abort", strings.TrimSuffix(s.FullUpdate, ", promote")+", abort", "abort", "update")
@@ -174,7 +204,7 @@ func (s *subject) badRelease() trial {
 }
 
 func (s *subject) goodRelease() trial {
-	return trial{run: s.analysisRun(), Trial: scorecard.Trial{Guards: []string{healthyStoppedGuard},
+	return trial{run: s.analysisRun(), Trial: scorecard.Trial{Guards: []string{healthyStoppedGuard, "other-providers"},
 		Findings: s.findingsOf("analysis-query", "analysis-condition", "analysis-window")}}
 }
 
@@ -200,8 +230,10 @@ func (s *subject) drain() trial {
 // their load.
 func (s *subject) loseZone() trial {
 	t := trial{run: s.scripted("zone", "lose zone", s.MinReplicas)}
-	t.run.limits = s.limitsWithout(s.MinReplicas-1, s.MinReplicas)
-	delete(t.run.limits, workload.OutageGuard)
+	t.run.limits, t.IgnoredGuards = s.limitsWithout(max(1, s.MinReplicas-1), s.MinReplicas), unrelatedGuards
 	t.Caveat = "requests to the lost pods fail until Kubernetes notices, which takes up to 50 s"
+	if s.MinReplicas == 1 {
+		t.Caveat = "it has one pod, so it is down until that is replaced, which takes about 6 min by default"
+	}
 	return t
 }

@@ -12,15 +12,6 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// rejectionRules are the rules whose errors mean that no version of a workload can be deployed. A run
-// would hide some of them, because it generates missing objects.
-var rejectionRules = []string{"invalid-spec", "broken-reference", "controller-panic", "dropped-containers"}
-
-// rejections returns the errors that keep the workload from being deployed.
-func (s *subject) rejections() []findings.Finding {
-	return lists.Filter(s.findingsOf(rejectionRules...), isError)
-}
-
 // askFindings reproduces each error that check predicts, once for each cause.
 func (s *subject) askFindings() (e entry) {
 	for _, p := range findings.MergeByCause(lists.Filter(s.findings, isError)) {
@@ -30,7 +21,10 @@ func (s *subject) askFindings() (e entry) {
 			e.NotTested = joinPhrases(e.NotTested, "check could not evaluate it: "+strings.TrimSuffix(f.Summary, "."))
 		case slices.Contains(rejectionRules, f.Rule):
 			e.Defects = append(e.Defects, f)
-		case len(s.rejections()) > 0: // nothing else can happen before that is fixed
+		case len(s.rejections) > 0:
+			e.NotTested = joinPhrases(e.NotTested, "its other errors cannot happen while it is rejected")
+		case s.Problem != "":
+			e.NotTested = s.Problem
 		case isReused:
 			t.Predicted = &f
 			e.trials = append(e.trials, t)
@@ -57,7 +51,7 @@ var questionOfRule = map[string]scorecard.Question{
 func (s *subject) trialThatShows(f findings.Finding) (trial, bool) {
 	question, ok := questionOfRule[f.Rule]
 	needsOwnScript := question == scorecard.QuestionRollback && slices.ContainsFunc(f.Violations, func(v findings.Violation) bool { return v.Guard == "" })
-	if !ok || needsOwnScript || len(s.rejections()) > 0 {
+	if !ok || needsOwnScript || len(s.rejections) > 0 {
 		return trial{}, false
 	}
 	e := s.ask(question)

@@ -23,6 +23,8 @@ type subject struct {
 	version string
 	// findings includes the accepted ones, and has the most severe first.
 	findings []findings.Finding
+	// rejections are the errors that keep the workload from being deployed.
+	rejections []findings.Finding
 	// hasNamesake is set if another workload has the same namespace and name.
 	hasNamesake bool
 	runs        []*run

@@ -103,6 +103,7 @@ func build(q Request, in *check.Inspection, keep func(findings.WorkloadRef) bool
 	d.scope.Unchanged = len(all) - d.scope.NotSelected - len(selected)
 	for _, same := range lists.GroupBy(selected, (*subject).fingerprint) {
 		s := same[0]
+		s.findRejections()
 		row := draftRow{Workload: scorecard.Workload{WorkloadRef: s.Ref, Kind: s.GetKind()}}
 		for _, other := range same[1:] {
 			row.Equivalent = append(row.Equivalent, other.Ref)

@@ -1,0 +1,74 @@
+package testplan
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+const brokenReferenceRule = "broken-reference"
+
+// rejectionRules are the rules whose errors mean that no version of a workload can be deployed. A run
+// would hide some of them, because it generates missing objects.
+var rejectionRules = []string{"invalid-spec", brokenReferenceRule, "controller-panic", "dropped-containers"}
+
+// findRejections sets s.rejections, or s.Problem if a run would be rejected although the workload may not be.
+func (s *subject) findRejections() {
+	s.rejections = lists.Filter(s.findingsOf(rejectionRules...), isError)
+	switch {
+	case len(s.rejections) > 0 || s.Problem != "":
+	case len(validation.IsDNS1123Subdomain(s.GetName())) > 0:
+		s.Problem = fmt.Sprintf("%q is not a valid name, so the manifest looks like a template", s.GetName())
+	case s.isRollout():
+		s.validateCompanions()
+	}
+}
+
+// validateCompanions validates the Services and routes that a run applies. A check validates only those that
+// are certainly deployed with the Rollout, but a run also takes them from elsewhere in the repository.
+func (s *subject) validateCompanions() {
+	for _, o := range s.manifests.ObjectsDeployedWith(s.Object) {
+		problem := s.rejectionOf(o)
+		if problem == "" {
+			continue
+		}
+		if slices.ContainsFunc(s.manifests.Named(o.GetKind(), o.GetName()), func(other manifest.Object) bool { return s.rejectionOf(other) == "" }) {
+			s.Problem = fmt.Sprintf("Argo Rollouts rejects it with the %s at %s (%s), but the files have another one of that name; "+
+				"pass only the paths that are deployed together", o.GetKind(), o.Location(), problem)
+			return
+		}
+		f := findings.Finding{Rule: brokenReferenceRule, Severity: findings.SeverityError, WorkloadName: s.Ref.Name,
+			Manifest: s.Ref.Manifest, DeployedAs: s.Ref.DeployedAs, FixLocation: findings.Location{File: o.File, Line: o.Line},
+			Summary: fmt.Sprintf("Argo Rollouts rejects this Rollout if it is deployed with the %s at %s: %s.", o.GetKind(), o.Location(), problem)}
+		for rule, reason := range findings.Acceptances(s.GetAnnotations()[findings.AcceptAnnotation]) {
+			if rule == brokenReferenceRule {
+				f.AcceptReason = reason
+			}
+		}
+		s.rejections = append(s.rejections, f)
+	}
+}
+
+// rejectionOf returns why the controller rejects the Rollout together with an object, or "".
+func (s *subject) rejectionOf(o manifest.Object) string {
+	if !slices.Contains([]string{"Service", "Ingress", "VirtualService"}, o.GetKind()) {
+		return ""
+	}
+	both := []*unstructured.Unstructured{o.DeepCopy(), s.DeepCopy()}
+	both[0].SetNamespace(s.GetNamespace())
+	set, err := manifest.NewSet(both, "")
+	if err != nil || len(set.Rollouts) == 0 {
+		return ""
+	}
+	if problems := rolloutvalidation.Certain(rolloutvalidation.ValidateTrafficObjects(set, set.Rollouts[0])); len(problems) > 0 {
+		return problems[0].Message
+	}
+	return ""
+}
