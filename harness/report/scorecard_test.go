@@ -45,8 +45,10 @@ func scorecardRuns() []scorecard.Run {
 		return judge.GuardResult{ID: "overload", Status: judge.StatusBroken, Unit: "x", Limit: 1.5, Worst: &worst,
 			Impact: fmt.Sprintf("sent 50 %% of traffic to as few as 1 of %d pods", pods)}
 	}
+	repeated := run("large", overload(18, 9))
+	repeated.Verdict.RepeatReason = "the API server stalled for 2 s"
 	return []scorecard.Run{
-		run("safe", judge.GuardResult{ID: "stuck", Status: judge.StatusHeld}), run("large", overload(18, 9)), run("small", overload(4, 2)),
+		run("safe", judge.GuardResult{ID: "stuck", Status: judge.StatusHeld}), repeated, run("small", overload(4, 2)),
 		run("gap", judge.GuardResult{ID: "errors", Title: "Failed requests", Status: judge.Inconclusive, Why: "the machine was too busy"}),
 		{Cell: "error", Err: "etcd did not start"},
 	}

@@ -33,7 +33,7 @@ type scoreBox struct {
 	scorecard.Result
 	Title string
 	Badge badge
-	// IsEmpty is set if the question does not apply.
+	// IsEmpty is set if the question does not apply, or was not asked.
 	IsEmpty bool
 }
 
@@ -65,7 +65,7 @@ func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 		Unread: lists.Map(v.Unread, unreadText), GeneralNotes: v.Notes,
 		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), q.Text()} }),
 	}
-	p.Lead.Details = []string{v.scope() + " " + v.exit.Line(v.totals())}
+	p.Lead.Details = []string{v.scope(), v.exit.Line(v.totals())}
 	if v.HasAnswer() {
 		p.Fidelity = scorecardFidelity
 	}

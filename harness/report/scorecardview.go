@@ -213,8 +213,11 @@ type scoreNote struct {
 	Places []string
 }
 
-// labelStar is the label of the notes on the answers that have a star.
-const labelStar = "*"
+// Labels of the notes on answers that have a star, and on those whose first run was discarded.
+const (
+	labelStar     = "*"
+	labelRepeated = "repeated alone"
+)
 
 // notes returns why results have no answer, and then what the answers do not cover. Each text appears once.
 func (v scorecardView) notes() []scoreNote {
@@ -232,7 +235,7 @@ func (v scorecardView) notes() []scoreNote {
 		}
 	}
 	order := []string{answerWords(scorecard.Invalid), answerWords(scorecard.Inconclusive), answerWords(scorecard.NotReproduced),
-		answerWords(scorecard.NotTested), string(scorecard.QuestionZone), labelStar}
+		answerWords(scorecard.NotTested), string(scorecard.QuestionZone), labelStar, labelRepeated}
 	slices.SortStableFunc(all, func(a, b item) int { return cmp.Compare(slices.Index(order, a.label), slices.Index(order, b.label)) })
 	return lists.Map(lists.GroupBy(all, func(i item) [2]string { return [2]string{i.label, i.text} }), func(same []item) scoreNote {
 		places := lists.Map(lists.GroupBy(same, func(i item) findings.WorkloadRef { return i.workload }), func(row []item) string {
@@ -258,6 +261,9 @@ func notesOn(r scorecard.Result) (out []scoreNote) {
 	add(answerWords(scorecard.NotTested), r.Untested...)
 	if hasStar(r) {
 		add(labelStar, r.Caveats...)
+	}
+	if r.RepeatReason != "" {
+		add(labelRepeated, r.RepeatReason)
 	}
 	return out
 }

@@ -85,6 +85,8 @@ type Result struct {
 	Failures []int `json:"failures,omitempty"`
 	// Untested holds the reasons why all or part of the question was not tested, whatever the answer.
 	Untested []string `json:"untested,omitempty"`
+	// RepeatReason says why the run that decided the answer was repeated alone, if it was.
+	RepeatReason string `json:"repeatReason,omitempty"`
 	// Report and Args belong to the run that decided the answer.
 	Report string   `json:"report,omitempty"`
 	Args   []string `json:"args,omitempty"`

@@ -35,6 +35,9 @@ func (t trialRun) outcome() (out outcome) {
 		out = t.observedOutcome()
 	}
 	out.Report, out.Args = t.Report, t.Args
+	if t.Verdict != nil {
+		out.RepeatReason = t.Verdict.RepeatReason
+	}
 	return out
 }
 
