@@ -121,14 +121,18 @@ func TestOneReleaseAgainstItselfGivesNoAlarm(t *testing.T) {
 	if testing.Short() {
 		t.Skip("judges many baselines")
 	}
-	var pairs atomic.Int32
-	t.Run("cells", func(t *testing.T) { oneReleaseAgainstItself(t, &pairs) })
+	var pairs, noisy atomic.Int32
+	t.Run("cells", func(t *testing.T) { oneReleaseAgainstItself(t, &pairs, &noisy) })
 	if n := pairs.Load(); n < 20 {
 		t.Errorf("%d pairs, expected 20 at least", n)
 	}
+	t.Logf("%d of %d pairs have an unconfirmed change", noisy.Load(), pairs.Load())
+	if noisy.Load()*100 > 5*pairs.Load() {
+		t.Error("more than 5 % of the pairs have an unconfirmed change")
+	}
 }
 
-func oneReleaseAgainstItself(t *testing.T, pairs *atomic.Int32) {
+func oneReleaseAgainstItself(t *testing.T, pairs, noisy *atomic.Int32) {
 	for cell, dirs := range repeated(t) {
 		t.Run(cell, func(t *testing.T) {
 			t.Parallel()
@@ -142,6 +146,10 @@ func oneReleaseAgainstItself(t *testing.T, pairs *atomic.Int32) {
 						continue
 					}
 					pairs.Add(1)
+					if len(eventDifferences(sides.Cells[0])) > 0 {
+						noisy.Add(1)
+						t.Logf("%s against %s:\n%s", a, b, brief(sides.Cells[0]))
+					}
 					decision := gate.Decide(scenario.ArgoRollouts, "A", "B", sides, nil)
 					if len(decision.Cells) != 1 || decision.Outcome != judge.Pass || decision.Cells[0].Class != gate.Unchanged {
 						t.Errorf("%s against %s: %s: %v", a, b, decision.Outcome, decision.Cells[0].Reasons)

@@ -181,10 +181,10 @@ func TestSides(t *testing.T) {
 			a: times(t, 4, "pods 20@0 8@1 9@2 0@3\nignore descent pods"), b: times(t, 4, "pods 20@0 0@3\nignore descent pods"),
 			want: "? transition pods: 20 → 8 → 9 → 0 | 20 → 0", enough: 4,
 		},
-		"a step's place, of which no model speaks": {
+		"a step's place in one run is chance": {
 			a:    times(t, 1, "weight 0@0 100@2\nstep abort 3..4\nclaim weights 1 1 held about weight"),
 			b:    times(t, 1, "weight 0@0 100@5\nstep abort 3..4\nclaim weights 2 2 held about weight"),
-			want: "claim weights: 1 | 2 (model, known)\n? order weight = 100: before step abort | after step abort", enough: 4,
+			want: "claim weights: 1 | 2 (model, known)",
 		},
 		"one run each, where both models say it": {
 			a:    times(t, 1, "weight 0@0 100@2\npods 0@0 1@1 2@3\nclaim exposure 1 1 held about weight,pods"),

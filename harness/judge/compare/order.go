@@ -155,6 +155,10 @@ func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others []int, isRac
 	if !isRace {
 		h.attributeOrderToModel(&d)
 	}
+	isPunctual := func(j int) bool { return h.a[0].isPunctual(o.all[j]) }
+	if d.Evidence == "" && !(isPunctual(i) && slices.ContainsFunc(others, isPunctual)) {
+		d.isRace = true
+	}
 	h.add(d)
 }
 

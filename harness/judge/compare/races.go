@@ -46,3 +46,9 @@ func (t trajectory) isRacing(tr transition) bool {
 	isFirstStep := slices.Contains(t.stepped, tr.series) && len(values) > 1 && tr == transition{tr.series, values[1], 1}
 	return t.racing[tr.series] && !isFirstStep
 }
+
+// isPunctual reports whether a transition is recorded when its cause happens. A script starts a step some time
+// after it has seen a state, while the controller goes on, and a batched status follows its pods late.
+func (t trajectory) isPunctual(tr transition) bool {
+	return tr.series != stepSeries && !t.at[tr].isBatched
+}

@@ -39,6 +39,8 @@ type moment struct {
 	rv uint64 // 0 if the value is not from an API object
 	// begin is true if the series already had the value when the compared period began.
 	begin bool
+	// isBatched is true for a fall of a count that its controller reports in batches.
+	isBatched bool
 }
 
 // trajectory holds the sequence of values of each time series in one run, and when each value
@@ -128,6 +130,11 @@ func seriesList(r JudgedRun) []string {
 	for _, name := range r.Prediction.UncomparedSeries {
 		delete(referenced, name)
 	}
+	for _, d := range r.Prediction.SeriesDefinitions {
+		if d.VariesByRun {
+			delete(referenced, d.Name)
+		}
+	}
 	var out []string
 	for _, name := range r.SeriesSet.Names() {
 		s, err := r.SeriesSet.Get(name)
@@ -149,7 +156,8 @@ func (t *trajectory) add(s *series.Series, in series.Interval, isCoalesced bool)
 			continue
 		}
 		text := p.Value.String()
-		t.at[t.next(s.Name, text)] = moment{t: p.Time, rv: p.ResourceVersion, begin: s.Kind == series.KindState && p.Time <= in.From}
+		t.at[t.next(s.Name, text)] = moment{t: p.Time, rv: p.ResourceVersion, begin: s.Kind == series.KindState && p.Time <= in.From,
+			isBatched: isCoalesced && i > 0 && p.Value.Num < points[i-1].Value.Num}
 		t.values[s.Name] = append(t.values[s.Name], text)
 		if p.Value.Text != "" || s.Kind != series.KindState {
 			continue

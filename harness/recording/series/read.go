@@ -22,6 +22,8 @@ type Definition struct {
 	Name        string
 	Unit        string
 	Description string
+	// VariesByRun is true if no two runs have the same values, so that comparisons leave the series out.
+	VariesByRun bool
 
 	Object    *FromObject
 	PerObject *EachObject

@@ -111,15 +111,15 @@ func (p *RolloutPlan) definitions() []series.Definition {
 			`"msg":"Rollout completed update to revision \d+ \([^)]*\): (`+rollouts.ReasonRollbackWithinDelay+`|[^"]+)[^"]*"`),
 		defineLogSeries(SeriesAbortEvents, "RolloutAborted events", `"event_reason":"RolloutAborted"`),
 		defineLogSeries(SeriesEvents, "messages of the events that the controller emitted", `"event_reason":"[^"]*","level":"[^"]*","msg":"([^"]*)"`),
-		defineLogSeries(SeriesWrites, "API writes that the controller logged", WriteLogPattern),
-		defineLogSeries(SeriesReconciles, "completed reconciles", `"msg":"(Reconciliation completed)"`),
+		varyingByRun(defineLogSeries(SeriesWrites, "API writes that the controller logged", WriteLogPattern)),
+		varyingByRun(defineLogSeries(SeriesReconciles, "completed reconciles", `"msg":"(Reconciliation completed)"`)),
 		defineLogSeries(SeriesSelectorSwitches, "Service selector changes by the controller", `"event_reason":"SwitchService"`),
 		defineLogSeries(SeriesRestartedPods, "pods that the controller evicted for a restart", `restarting Pod that's older`),
 		{Name: SeriesRunningAnalyses, Description: "number of running AnalysisRuns",
 			Sum: &series.SumOfObjects{Resource: recording.ResourceAnalysisRuns, Value: func(v *series.ObjectView) (float64, bool) {
 				return BoolToSeriesValue(isAnalysisRunning(v)).Num, true
 			}}},
-		defineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`),
+		varyingByRun(defineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`)),
 		{Name: SeriesControllerCPU, Unit: "s", Description: "CPU time used by the controller",
 			Sample: &series.FromSample{MetricName: "process_cpu_seconds_total", Component: scenario.ArgoRollouts}},
 	}
@@ -275,6 +275,12 @@ func DefineRolloutFlag(name, doc string, holds func(*series.ObjectView) bool) se
 func defineLogSeries(name, doc, expression string) series.Definition {
 	return series.Definition{Name: name, Description: doc,
 		Log: &series.FromLog{Component: argorollouts.ComponentName, Match: regexp.MustCompile(expression)}}
+}
+
+// varyingByRun marks a series that depends on how often the controller happens to reconcile.
+func varyingByRun(d series.Definition) series.Definition {
+	d.VariesByRun = true
+	return d
 }
 
 // DefineDerivedSeries defines a series computed from other series.

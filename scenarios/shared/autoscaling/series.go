@@ -36,12 +36,14 @@ const validMetricFound = "True/ValidMetricFound"
 // controller writes the status only when it changes, so without a heartbeat most syncs would be
 // invisible.
 func HPASeriesDefinitions(pulse func(series.CurrentMetric) (text string, ok bool)) []series.Definition {
+	heartbeat := DefineHPASeries(seriesHeartbeat, "heartbeat counter that the HPA last read", MetricValueReader(pulse))
+	heartbeat.VariesByRun = true
 	return []series.Definition{
 		DefineHPASeries(SeriesDesiredReplicas, "status.desiredReplicas of the HPA", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredReplicas)), len(v.Status.Conditions) > 0
 		}),
 		DefineHPASeries(seriesScalingActive, "status and reason of the HPA's ScalingActive condition", readScalingActive),
-		DefineHPASeries(seriesHeartbeat, "heartbeat counter that the HPA last read", MetricValueReader(pulse)),
+		heartbeat,
 	}
 }
 
