@@ -45,12 +45,16 @@ func (s *subject) addRequests(r *run) {
 		r.params[preStopParam] = safePreStop.String()
 		r.caveat = fmt.Sprintf("assumes that the preStop hook takes at least %g s", safePreStop.Seconds())
 	case delay == 0:
-		r.assumption = fmt.Sprintf("This assumes that the application stops listening at SIGTERM, because the pod has no preStop hook. "+
-			"A preStop sleep of %g s lets the proxy catch up first.", safePreStop.Seconds())
+		r.assumption = lossAssumption("at SIGTERM, because the pod has no preStop hook")
 	case delay < safePreStop:
-		r.assumption = fmt.Sprintf("This assumes that the application stops listening when its preStop hook ends, after %g s. "+
-			"A preStop sleep of %g s lets the proxy catch up first.", delay.Seconds(), safePreStop.Seconds())
+		r.assumption = lossAssumption(fmt.Sprintf("when its preStop hook ends, after %g s", delay.Seconds()))
 	}
+}
+
+// lossAssumption returns what a loss of requests to deleted pods assumes, and the remedy.
+func lossAssumption(when string) string {
+	return fmt.Sprintf("This assumes that the application stops listening %s, and that your proxy takes up to 2 s to notice, as Traefik does. "+
+		"A preStop sleep of %g s prevents it.", when, safePreStop.Seconds())
 }
 
 // receivesRequests reports whether clients reach the pods through a proxy. They choose a pod of a headless

@@ -104,5 +104,8 @@ func (s *subject) label(topic string) string {
 	digest := "~" + manifest.DigestOf(s.String(), render.SourceOf(s.Object), topic)[:5]
 	topic = topic[max(0, len(topic)-(maxLabelLength-len(digest)-1)):]
 	room = maxLabelLength - len(topic) - len(digest) - 1
-	return strings.TrimLeft(name[max(0, len(name)-room):], "/-") + digest + " " + topic
+	if len(name) > room {
+		name = name[strings.LastIndexByte(name, '/')+1:]
+	}
+	return name[:min(len(name), room)] + digest + " " + topic
 }
