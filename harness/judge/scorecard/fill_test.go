@@ -214,7 +214,7 @@ func TestFillReportsOneCauseOnce(t *testing.T) {
 	want := []string{
 		"1 unsafe early-stop base/rollout.yaml:34 [staging/cart:update prod/cart:update prod/cart:rollback] Requests can fail; a preStop sleep prevents it.",
 		"2 unsafe rollback base/rollout.yaml:55 [prod/cart:rollback staging/cart:rollback prod/cart:findings] ",
-		"3 unsafe  base/rollout.yaml:1 [prod/cart:bad-release prod/cart:good-release] ",
+		"3 unsafe  base/rollout.yaml:1 [prod/cart:good-release prod/cart:bad-release] ",
 		"4 accepted rollback base/rollout.yaml:55 [dev/cart:rollback] ",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -241,6 +241,22 @@ func TestASafeAnswerKeepsItsCaveats(t *testing.T) {
 	for _, want := range []string{"no real requests", "a preStop sleep", "predicted to exceed"} {
 		if !strings.Contains(strings.Join(got.Caveats, "\n"), want) {
 			t.Errorf("the caveats %q do not mention %q", got.Caveats, want)
+		}
+	}
+}
+
+func TestASentenceNamesTheEventAndTheLoadOnce(t *testing.T) {
+	predicted := overloadFinding
+	predicted.TriggerEvent = "it is applied"
+	for impact, want := range map[string]string{
+		"sent all traffic to 1 pod":            "A run in which it is applied sent all traffic to 1 pod (3x the normal load).",
+		"raised the load to 3x the HPA target": "A run in which it is applied raised the load to 3x the HPA target.",
+	} {
+		g := broken("overload", 3)
+		g.Unit, g.Impact = "x", impact
+		row := rowOf("shop/cart", Entry{Question: QuestionFindings, Trials: []Trial{{Cell: "new", Predicted: &predicted}}})
+		if got := Fill(Sheet{Rows: []Row{row}}, []Run{runOf(g)}).Failures[0].Occurrences[0].Sentence; got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package scorecard
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"unicode"
@@ -132,6 +133,9 @@ func (t trialRun) complete(h harm) harm {
 	if len(h.guards) > 0 && h.guards[0].Worst != nil {
 		h.magnitude = *h.guards[0].Worst / max(h.guards[0].Limit, 1)
 	}
+	if slices.ContainsFunc(h.guards, stopsHealthyVersion) { // it explains any other harm of the analysis
+		h.magnitude = math.Inf(1)
+	}
 	switch {
 	case h.isOnlyRequests():
 		h.cause = cause{t.manifest, h.guards[0].ID}
@@ -197,7 +201,7 @@ func hasSameHarm(old *judge.Verdict, g judge.GuardResult) bool {
 	})
 }
 
-// events name what happens to the workload. The other questions use the words of their scenario.
+// events name what happens to the workload. The other questions use the words of their finding or scenario.
 var events = map[Question]string{
 	QuestionUpdate: "an update", QuestionRollback: "a rollback", QuestionAbort: "an abort",
 	QuestionDrain: "a node drain", QuestionZone: "a lost zone",
@@ -215,7 +219,11 @@ func (t trialRun) describe(h harm) string {
 			impacts = append(impacts, t.describeImpact(g))
 		}
 	}
-	out := cmp.Or(events[t.question], t.Verdict.Event, "the run") + " " + strings.Join(lists.Unique(impacts), ", and ")
+	event := cmp.Or(t.Verdict.Event, "the run")
+	if t.Predicted != nil && t.Predicted.TriggerEvent != "" { // the scenario may only quote its moves
+		event = "a run in which " + t.Predicted.TriggerEvent
+	}
+	out := cmp.Or(events[t.question], event) + " " + strings.Join(lists.Unique(impacts), ", and ")
 	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard }) {
 		out += "; " + describeRequests(t.Verdict.Requests)
 	}
@@ -226,7 +234,7 @@ func (t trialRun) describeImpact(g judge.GuardResult) string {
 	switch r := t.Verdict.Requests; {
 	case g.ID == judge.ErrorsGuard && r != nil:
 		return fmt.Sprintf("lost %d of %d requests", r.Failed, r.Sent)
-	case g.Impact != "" && g.Unit == "x" && g.Worst != nil:
+	case g.Impact != "" && g.Unit == "x" && g.Worst != nil && !strings.Contains(g.Impact, judge.FormatValue(*g.Worst, g.Unit)):
 		return fmt.Sprintf("%s (%s the normal load)", g.Impact, judge.FormatValue(*g.Worst, g.Unit))
 	case g.Impact != "":
 		return g.Impact
