@@ -132,7 +132,7 @@ func newGatePlan(a *app) *cobra.Command {
 			return a.printUpToDate(f)
 		}
 		joined, _ := p.Combined(&f.Gate)
-		return a.outputPlan(joined, f.output)
+		return a.outputGatePlan(&f.Gate, joined, f.output)
 	}
 	addOutputFlag(cmd, &f.output, "text", "json")
 	return cmd

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/upgradegate"
 )
 
 // envOutput is the output format that prints the resolved version queries as an environment variable.
@@ -88,21 +89,43 @@ This needs only read access. -o role prints the RBAC objects for the run.
 	return cmd
 }
 
-func (a *app) outputPlan(p *plan.Plan, output string) error {
-	return a.printJSONOrText(output, struct {
-		*plan.Plan
-		Hash  string   `json:"hash"`
-		Notes []string `json:"notes,omitempty"`
-	}{p, p.Hash(), slices.Concat(planVersionNotes(p), p.ScenarioNotes())}, func(page *report.Printer) { printPlan(page, p) })
+// planView is a plan as `reckon plan` prints it.
+type planView struct {
+	*plan.Plan
+	Hash  string   `json:"hash"`
+	Notes []string `json:"notes,omitempty"`
+	// UserManifests maps the cells that use the user's manifests to their path, and manifestsSummary
+	// counts them. Only a gate's plan has them.
+	UserManifests    map[string]string `json:"userManifests,omitzero"`
+	manifestsSummary string
 }
 
-func printPlan(page *report.Printer, p *plan.Plan) {
+func newPlanView(p *plan.Plan) planView {
+	return planView{Plan: p, Hash: p.Hash(), Notes: slices.Concat(planVersionNotes(p), p.ScenarioNotes())}
+}
+
+func (a *app) outputPlan(p *plan.Plan, output string) error {
+	view := newPlanView(p)
+	return a.printJSONOrText(output, view, view.print)
+}
+
+func (a *app) outputGatePlan(g *upgradegate.Gate, p *plan.Plan, output string) error {
+	view := newPlanView(p)
+	view.UserManifests, view.manifestsSummary = upgradegate.UserManifests(p), g.DescribeManifests(p)
+	return a.printJSONOrText(output, view, view.print)
+}
+
+func (v planView) print(page *report.Printer) {
+	p := v.Plan
 	cells := fmt.Sprintf("%d cells", len(p.Cells))
 	if len(p.Cells) == 1 {
 		cells = "1 cell"
 	}
 	page.PrintParagraph("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells,
-		p.ExpectedDuration().Round(time.Second), p.ConcurrentRuns(), p.Hash()))
+		p.ExpectedDuration().Round(time.Second), p.ConcurrentRuns(), v.Hash))
+	if v.UserManifests != nil {
+		page.PrintParagraph("", v.manifestsSummary)
+	}
 	page.PrintParagraph("", "")
 	var rows [][]string
 	for _, c := range p.Cells {
@@ -110,14 +133,28 @@ func printPlan(page *report.Printer, p *plan.Plan) {
 			strconv.Itoa(c.Repetitions),
 			c.ExpectedDuration().Round(time.Second).String(), fmt.Sprintf("claims %s, guards %s", c.Gate.Claims, c.Gate.Guards)})
 	}
-	page.PrintTable([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "DURATION", "GATE"}, rows...)
+	head := []string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "DURATION", "GATE"}
+	if v.UserManifests != nil {
+		head = slices.Insert(head, 1, "MANIFESTS")
+		for i, c := range p.Cells {
+			rows[i] = slices.Insert(rows[i], 1, v.manifestsOf(c))
+		}
+	}
+	page.PrintTable(head, rows...)
 	page.PrintParagraph("", "")
-	for _, note := range slices.Concat(planVersionNotes(p), p.ScenarioNotes(), p.ShorteningNotes()) {
+	for _, note := range slices.Concat(v.Notes, p.ShorteningNotes()) {
 		page.PrintParagraph("note: ", note)
 	}
 	for _, line := range resourceNotes(p) {
 		page.PrintParagraph("", line)
 	}
+}
+
+func (v planView) manifestsOf(c plan.Cell) string {
+	if v.UserManifests[c.Name] != "" {
+		return "yours"
+	}
+	return "sample"
 }
 
 func clusterOf(c plan.Cell) string {

@@ -150,7 +150,7 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard) error {
 func (v scorecardView) coverageSuite() junitSuite {
 	suite := junitSuite{Name: "coverage"}
 	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(append([]string{v.scope()}, v.generalNotes(math.MaxInt)...)...)}}
-	if !v.HasAnswer() && (len(v.Rows) > 0 || v.Against == "") {
+	if !v.HasAnswer() && (len(v.Rows) > 0 || v.baseline() == "") {
 		scope.Error = &junitMessage{Message: "no question got an answer", Type: string(scorecard.NotTested)}
 	}
 	suite.addCase(scope)

@@ -139,6 +139,8 @@ func (v scorecardView) lead() lead {
 		out = lead{Label: string(WordInvalid), Tone: WordInvalid, Sentence: "the test itself failed for " + count(invalid, "question")}
 	case open > 0:
 		out.Label, out.Sentence = string(WordInconclusive), "too little was observed to answer "+count(open, "question")
+	case len(v.Rows) == 0 && v.Against == "" && v.From != "":
+		out = lead{Label: "UP TO DATE", Tone: WordSafe, Sentence: "the old and the new version of Argo Rollouts are both " + v.From}
 	case len(v.Rows) == 0 && v.Against != "":
 		out = lead{Label: "UNCHANGED", Tone: WordSafe, Sentence: "no workload to test has changed since " + v.Against}
 	case !v.HasAnswer():

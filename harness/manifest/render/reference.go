@@ -29,8 +29,8 @@ type WorkloadReference struct {
 }
 
 // referenceOptions are the options of a WorkloadReference. Each has the name of a flag of check, except
-// "path", which adds a path.
-var referenceOptions = []string{"path", "values", "release", "namespace", "repo", "allow-dir"}
+// "path", which adds a path, and "at", which is Options.At.
+var referenceOptions = []string{"path", "values", "release", "namespace", "repo", "allow-dir", "at"}
 
 // SourceOf returns the overlay, Application or release that deploys an object, or else its file.
 func SourceOf(o manifest.Object) string { return cmp.Or(o.DeployedAs, o.File) }
@@ -58,6 +58,8 @@ func ParseWorkloadReference(text, dir string) (WorkloadReference, error) {
 			r.Options.ReleaseName = value
 		case "namespace":
 			r.Options.Namespace = value
+		case "at":
+			r.Options.At = value
 		case "allow-dir":
 			r.Options.AllowDirs = append(r.Options.AllowDirs, resolve(value))
 		case "repo":
@@ -71,6 +73,11 @@ func ParseWorkloadReference(text, dir string) (WorkloadReference, error) {
 			return r, fmt.Errorf("unknown option %q%s; expected one of %s", name, suggest.DidYouMean(name, referenceOptions),
 				strings.Join(referenceOptions, ", "))
 		}
+	}
+	if r.Options.At != "" && dir != "" { // the paths are relative to the other state of dir
+		other, err := ParseWorkloadReference(text, "")
+		other.Options.BaseDir = dir
+		return other, err
 	}
 	return r, nil
 }
@@ -105,6 +112,7 @@ func (r WorkloadReference) query() string {
 	add("namespace", r.Options.Namespace)
 	add("repo", lists.Map(r.Options.RepoMap, RepoMapping.String)...)
 	add("allow-dir", r.Options.AllowDirs...)
+	add("at", r.Options.At)
 	return strings.Join(out, "&")
 }
 

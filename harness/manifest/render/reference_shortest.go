@@ -17,11 +17,11 @@ func (s *Result) ReferenceTo(o manifest.Object) WorkloadReference {
 			if o.File == manifest.StdinName {
 				o.File = manifest.StdinPath
 			}
-			return WorkloadReference{Paths: []string{o.File}, Name: whole.Name}
+			return WorkloadReference{Paths: []string{o.File}, Name: whole.Name, Options: Options{At: whole.Options.At}}
 		}
 		if s.isOnlyOneInOverlay(o) {
 			return WorkloadReference{Paths: []string{o.DeployedAs}, Name: whole.Name,
-				Options: Options{RepoMap: whole.Options.RepoMap, AllowDirs: whole.Options.AllowDirs}}
+				Options: Options{RepoMap: whole.Options.RepoMap, AllowDirs: whole.Options.AllowDirs, At: whole.Options.At}}
 		}
 	}
 	if o.RenderingID == "" || len(s.namesakes()[o.String()]) > 1 {

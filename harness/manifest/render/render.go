@@ -22,6 +22,8 @@ package render
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -43,6 +45,9 @@ type Options struct {
 	// BaseDir is the base of relative paths and of reported locations. Empty means the working
 	// directory.
 	BaseDir string
+	// At, if set, is a Git revision to read in place of the working tree, or a directory that holds
+	// another state of BaseDir.
+	At string
 	// ValuesFiles lists values files in increasing precedence. A pattern creates one release for each
 	// matching file: * matches a name, ** matches directories, and {name} matches a name that other
 	// patterns share. Files with the same matches are rendered together, on top of the plain files
@@ -77,6 +82,9 @@ type Result struct {
 	input     WorkloadReference
 	namesakes func() map[string][]string
 
+	// snapshot holds the files of Options.At, if that is a Git revision.
+	snapshot *Snapshot
+
 	// mesh is nil except in ReadMesh.
 	mesh *Mesh
 
@@ -105,10 +113,26 @@ type objectRef struct {
 // The error is for invalid arguments, and for paths without a workload. The caller must close the
 // source, or cancel ctx, to end its child processes.
 func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
+	var snapshot *Snapshot
+	dir := manifest.ResolveRelativePath(o.BaseDir, o.At)
+	switch info, err := os.Stat(dir); {
+	case o.At == "":
+	case slices.ContainsFunc(paths, filepath.IsAbs):
+		return nil, fmt.Errorf("cannot read an absolute path at %s; use a relative one", o.At)
+	case err == nil && info.IsDir():
+		o.BaseDir = dir
+	default:
+		if snapshot, err = Checkout(ctx, o.BaseDir, o.At); err != nil {
+			return nil, err
+		}
+		o.BaseDir = snapshot.Dir
+	}
 	s, err := newResult(ctx, paths, o)
 	if err != nil {
+		snapshot.discard()
 		return nil, err
 	}
+	s.snapshot = snapshot
 	if s.Objects, err = s.read(ctx, paths, o); err != nil {
 		s.Close()
 		return nil, err
@@ -147,6 +171,14 @@ func (s *Result) Close() {
 	s.builds.Close()
 	s.appsets.Close()
 	s.charts.repo.Close()
+	s.snapshot.discard()
+}
+
+// NameState sets Options.At in the references to the result's workloads, if they were read below dir.
+func (s *Result) NameState(dir, at string) {
+	if s.input.Options.BaseDir == dir {
+		s.input.Options.At = at
+	}
 }
 
 // FileContent returns the content of a file that objects or values came from. It is empty for input that

@@ -22,11 +22,20 @@ import (
 type Snapshot struct {
 	// Dir corresponds to the directory that was passed to Checkout. Use it as Options.BaseDir.
 	Dir string
-	top string
+	// Commit is the ID of the commit.
+	Commit string
+	top    string
 }
 
 // Remove deletes the files.
 func (s *Snapshot) Remove() error { return os.RemoveAll(s.top) }
+
+// discard removes a snapshot, which may be nil.
+func (s *Snapshot) discard() {
+	if s != nil {
+		_ = s.Remove() // what is left is in the temporary directory
+	}
+}
 
 // Has reports whether the commit has a file or directory at path, which is relative to Dir.
 func (s *Snapshot) Has(path string) bool {
@@ -59,8 +68,8 @@ func Checkout(ctx context.Context, dir, commit string) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Snapshot{Dir: filepath.Join(top, filepath.FromSlash(where[1])), top: top}
-	if err := errors.Join(g.copyCommit(strings.TrimSpace(string(id)), top),
+	s := &Snapshot{Dir: filepath.Join(top, filepath.FromSlash(where[1])), Commit: strings.TrimSpace(string(id)), top: top}
+	if err := errors.Join(g.copyCommit(s.Commit, top),
 		os.WriteFile(filepath.Join(top, ".git"), []byte("gitdir: "+where[2]+"\n"), 0o600)); err != nil {
 		return nil, errors.Join(err, s.Remove())
 	}

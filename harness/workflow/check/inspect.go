@@ -13,7 +13,9 @@ type Inspection struct {
 	Report *findings.Report
 	// Manifests holds the rendered objects.
 	Manifests *manifest.Set
-	source    *render.Result
+	// Old is the older state or version that Report is compared with, or nil. Its findings have no fixes.
+	Old    *Inspection
+	source *render.Result
 }
 
 // A Workload is a Rollout, Deployment or StatefulSet, with what a check has derived about it.

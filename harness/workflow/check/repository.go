@@ -48,7 +48,7 @@ func Repository(ctx context.Context, q Request) (*findings.Report, error) {
 
 // Inspect is like Repository, and also returns what was checked.
 func Inspect(ctx context.Context, q Request) (*Inspection, error) {
-	oldDir := q.Against
+	oldDir, oldName := q.Against, q.Against
 	if info, err := os.Stat(oldDir); oldDir != "" && (err != nil || !info.IsDir() && !isManifestFile(oldDir)) {
 		state, err := render.Checkout(ctx, q.Render.BaseDir, q.Against)
 		if ctx.Err() != nil && err != nil {
@@ -57,10 +57,10 @@ func Inspect(ctx context.Context, q Request) (*Inspection, error) {
 			return nil, exit.UsageError(fmt.Errorf("--against %s: %w", q.Against, err))
 		}
 		defer state.Remove() // outside of the call below, which an interrupt abandons
-		oldDir = state.Dir
+		oldDir, oldName = state.Dir, state.Commit
 	}
 	return exit.CallInterruptibly(ctx, func() (*Inspection, error) {
-		r, err := q.run(ctx, oldDir)
+		r, err := q.run(ctx, oldDir, oldName)
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
@@ -68,7 +68,8 @@ func Inspect(ctx context.Context, q Request) (*Inspection, error) {
 	})
 }
 
-func (q Request) run(ctx context.Context, oldDir string) (*Inspection, error) {
+// run checks the files. oldDir holds their older state, if any, and oldName is its lasting name.
+func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, error) {
 	baseline, err := readBaseline(q.BaselineFile, cmp.Or(q.BaselineFlag, "--known-findings"))
 	if err != nil {
 		return nil, err
@@ -84,6 +85,9 @@ func (q Request) run(ctx context.Context, oldDir string) (*Inspection, error) {
 			return nil, fmt.Errorf("--against %s: %w", q.Against, err)
 		}
 		defer old.close()
+		if old.source != nil {
+			old.source.NameState(oldDir, oldName)
+		}
 	}
 	if now.emptyErr != nil && (old == nil || old.source == nil) { // a change may remove the last workload
 		return nil, now.emptyErr
@@ -103,21 +107,24 @@ func (q Request) run(ctx context.Context, oldDir string) (*Inspection, error) {
 	if baseline != nil {
 		r.AcceptKnown(baseline, "it is in "+q.BaselineFile)
 	}
+	out := &Inspection{Report: r, Manifests: now.objects, source: now.source}
 	switch {
 	case q.FromVersion != "":
 		was = now.check(q, q.FromVersion, nil)
+		out.Old = &Inspection{Report: was, Manifests: now.objects, source: now.source}
 		r.Compare(was, q.FromVersion, q.Version)
 		for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
 			r.AddCaveats(c.Location, c.Text)
 		}
 		r.Diff.UpgradeEffects = predictUpgradeEffects(now.objects, q.FromVersion, q.Version)
 	case old != nil:
+		out.Old = &Inspection{Report: was, Manifests: old.objects, source: old.source}
 		r.Compare(was, q.Against, "here")
 		r.Diff.EditedRollouts = diffRollouts(old.objects, now.objects, was, r)
 		r.Notes = append(r.Notes, old.notes...)
 		r.AddCaveats(findings.Location{}, q.nestedStateCaveats(oldDir)...)
 	}
-	return &Inspection{Report: r, Manifests: now.objects, source: now.source}, nil
+	return out, nil
 }
 
 // revision is one rendered state of the files.

@@ -45,7 +45,7 @@ func Generate(ctx context.Context, q Request) (*Generated, error) {
 		return nil, err
 	}
 	return exit.CallInterruptibly(ctx, func() (*Generated, error) {
-		d, err := build(q, in, func(findings.WorkloadRef) bool { return true }, "")
+		d, err := build(q, in)
 		if err != nil {
 			return nil, err
 		}
@@ -87,11 +87,15 @@ type entry struct {
 type trial struct {
 	scorecard.Trial
 	run *run
+	// oldRun asks the same of the old revision or version. It may be nil, or run itself.
+	oldRun *run
 }
 
-// build drafts the test of the selected workloads for which keep returns true. labelSuffix ends the label
-// of each run.
-func build(q Request, in *check.Inspection, keep func(findings.WorkloadRef) bool, labelSuffix string) (*draft, error) {
+// build drafts the test of the selected workloads.
+func build(q Request, in *check.Inspection) (*draft, error) {
+	if in.Old != nil {
+		return buildComparison(q, in)
+	}
 	all := subjectsOf(in)
 	selected, err := q.selectFrom(all)
 	if err != nil {
@@ -99,27 +103,31 @@ func build(q Request, in *check.Inspection, keep func(findings.WorkloadRef) bool
 	}
 	d := &draft{scope: scopeOf(in.Report)}
 	d.scope.NotSelected = len(all) - len(selected)
-	selected = lists.Filter(selected, func(s *subject) bool { return keep(s.Ref) })
-	d.scope.Unchanged = len(all) - d.scope.NotSelected - len(selected)
 	for _, same := range lists.GroupBy(selected, (*subject).fingerprint) {
-		s := same[0]
-		s.findRejections()
-		row := draftRow{Workload: scorecard.Workload{WorkloadRef: s.Ref, Kind: s.GetKind()}}
-		for _, other := range same[1:] {
-			row.Equivalent = append(row.Equivalent, other.Ref)
-		}
-		for _, question := range lists.Filter(scorecard.Questions, q.asks) {
-			row.entries = append(row.entries, s.ask(question))
-		}
-		for _, r := range s.runs {
-			r.label = s.label(r.topic + labelSuffix)
-		}
-		if s.isRollout() {
-			d.scope.Version, d.scope.VersionSource = in.Report.ArgoRolloutsVersion, in.Report.VersionSource
-		}
-		d.rows, d.runs = append(d.rows, row), append(d.runs, s.runs...)
+		d.addRow(q, in.Report, same)
 	}
 	return d, nil
+}
+
+// addRow adds the row and the runs of equivalent workloads. The result is valid until the next call.
+func (d *draft) addRow(q Request, checked *findings.Report, same []*subject) *draftRow {
+	s := same[0]
+	s.findRejections()
+	row := draftRow{Workload: scorecard.Workload{WorkloadRef: s.Ref, Kind: s.GetKind()}}
+	for _, other := range same[1:] {
+		row.Equivalent = append(row.Equivalent, other.Ref)
+	}
+	for _, question := range lists.Filter(scorecard.Questions, q.asks) {
+		row.entries = append(row.entries, s.ask(question))
+	}
+	for _, r := range s.runs {
+		r.label = s.label(r.topic)
+	}
+	if s.isRollout() {
+		d.scope.Version, d.scope.VersionSource = checked.ArgoRolloutsVersion, checked.VersionSource
+	}
+	d.rows, d.runs = append(d.rows, row), append(d.runs, s.runs...)
+	return &d.rows[len(d.rows)-1]
 }
 
 func scopeOf(r *findings.Report) scorecard.Scope {
@@ -152,6 +160,9 @@ func (e entry) planned() scorecard.Entry {
 			continue
 		}
 		t.Cell, t.Args, t.Caveat = t.run.cell, t.run.args(), joinPhrases(t.Caveat, t.run.caveat)
+		if t.oldRun != nil {
+			t.OldCell = t.oldRun.cell
+		}
 		if t.run.sendsRequests() {
 			t.Assumption = t.run.assumption
 		}

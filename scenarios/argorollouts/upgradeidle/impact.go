@@ -27,3 +27,33 @@ func PredictImpacts(f *manifest.Set, from, to string) []UpgradeImpact {
 
 // IsDisruptive reports whether the impact replaces pods or moves traffic.
 func (t UpgradeImpact) IsDisruptive() bool { return t.Effect != rollouts.EffectTemplateRewritten }
+
+// GuardDisrupted is the ID of the guard on the Rollouts that the upgrade disrupts.
+const GuardDisrupted = guardDisruptedByUpgrade
+
+// An Outlook is what is known about a run with one Rollout before it starts.
+type Outlook struct {
+	// UntestableReason explains why the run would give no answer, or is "".
+	UntestableReason string
+	// Reason and Advice are set if the upgrade is predicted to disrupt the Rollout.
+	Reason, Advice string
+}
+
+// PredictOutlook returns the outlook for one Rollout of f.
+func PredictOutlook(f *manifest.Set, ro manifest.Object, from, to string) Outlook {
+	alone, err := f.Only(ro)
+	if err != nil {
+		return Outlook{UntestableReason: err.Error()}
+	}
+	p := &Params{FromVersion: from, ToVersion: to}
+	p.Inventory = p.inventory(alone)
+	all := newPredictor(p).predictions
+	if len(all) == 0 {
+		return Outlook{UntestableReason: "it is not a valid Rollout"}
+	}
+	c := all[0]
+	if effect := c.effects[0].Effect; c.isUntestable() || effect == rollouts.EffectUntouched || effect == rollouts.EffectTemplateRewritten {
+		return Outlook{UntestableReason: c.UntestableReason}
+	}
+	return Outlook{Reason: c.effects[0].Reason, Advice: c.advice(0)}
+}

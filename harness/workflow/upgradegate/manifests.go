@@ -1,0 +1,50 @@
+package upgradegate
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/plan"
+)
+
+// UserManifests returns the path of the user's manifests for each cell that reads some, by cell name.
+// The other cells use Reckon's samples.
+func UserManifests(p *plan.Plan) map[string]string {
+	out := map[string]string{}
+	for _, c := range p.Cells {
+		var paths struct{ Rollout, Deployment, StatefulSet, Fleet string }
+		_ = json.Unmarshal(c.Params, &paths) // a parameter of another type is not a path
+		if path := cmp.Or(paths.Rollout, paths.Deployment, paths.StatefulSet, paths.Fleet); path != "" {
+			out[c.Name] = path
+		}
+	}
+	return out
+}
+
+// DescribeManifests returns how many cells of a gate's plan use the user's manifests, and how to test
+// more of them.
+func (f *Gate) DescribeManifests(p *plan.Plan) string {
+	own, all := len(UserManifests(p)), len(p.Cells)
+	if own == all {
+		return "Every cell uses your manifests."
+	}
+	out := fmt.Sprintf("Your manifests are used in %d of %d cells; the others use Reckon's samples.", own, all)
+	if own == 0 {
+		out = "No cell uses your manifests; all use Reckon's samples."
+	}
+	switch {
+	case f.Component == scenario.ArgoRollouts:
+		path := "."
+		if f.ManifestsPath != "" && !strings.ContainsAny(f.ManifestsPath, "?#") {
+			path = f.ManifestsPath
+		}
+		out += fmt.Sprintf(" To compare both versions on your own Rollouts, run: reckon test %s --from %s --to %s",
+			path, f.OldVersion, f.NewVersion)
+	case own == 0 && (upgradeScenarios[f.Component] != "" || f.ComparesProxyConfig()):
+		out += " Pass yours with --manifests."
+	}
+	return out
+}
