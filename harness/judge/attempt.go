@@ -9,6 +9,10 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
+// harmlessDelay is a wait for the CPU that is normal while another run starts. A request that is this late
+// still counts as on time (series.IsOnTime).
+const harmlessDelay = 50 * time.Millisecond
+
 // weighAttempt makes the outcome invalid if load may have caused it. For a run that overlapped with others,
 // that includes a pass, because a stall can also hide lost requests.
 func (v *Verdict) weighAttempt(a recording.Attempt, set *series.Set) {
@@ -36,10 +40,14 @@ func (v *Verdict) overlapDoubt(set *series.Set) string {
 	if len(set.Steps) > 1 && v.Outcome != Invalid {
 		from = set.Steps[1].Begin
 	}
-	if s, ok := firstStall(set, recording.RunnerPodSampler, from); ok {
+	delaysOf := func(sampler string) []series.SamplerDelay {
+		return slices.DeleteFunc(set.SamplerDelaysIn(sampler, series.Interval{From: from, To: set.End}),
+			func(d series.SamplerDelay) bool { return d.Duration() <= harmlessDelay })
+	}
+	if s, ok := firstStall(delaysOf(recording.RunnerPodSampler)); ok {
 		return fmt.Sprintf("the machine was too busy for several runs at once: starting at %s, Reckon %s", FormatSeconds(s.From), s)
 	}
-	if s, ok := firstStall(set, recording.LivenessSampler, from); ok {
+	if s, ok := firstStall(delaysOf(recording.LivenessSampler)); ok {
 		return fmt.Sprintf("the machine was too busy for several runs at once: starting at %s, the API server %s", FormatSeconds(s.From), s)
 	}
 	if v.Outcome != OutcomeInconclusive || slices.ContainsFunc(v.Guards, func(g GuardResult) bool { return g.IsLasting }) {

@@ -46,6 +46,10 @@ func TestOverlappingRunsCountOnlyIfTheMachineKeptUp(t *testing.T) {
 		}
 		records = append(records, recording.Record{ReceivedNS: int64(c.at * time.Second),
 			LateTick: &recording.LateSamplerTick{Sampler: c.sampler, DelayNS: int64(1500 * time.Millisecond)}})
+		for at := 11 * time.Second; at < 14*time.Second; at += 50 * time.Millisecond { // short delays never count
+			records = append(records, recording.Record{ReceivedNS: int64(at),
+				LateTick: &recording.LateSamplerTick{Sampler: reckon, DelayNS: int64(40 * time.Millisecond)}})
+		}
 		slices.SortStableFunc(records, func(a, b recording.Record) int { return cmp.Compare(a.ReceivedNS, b.ReceivedNS) })
 		set, err := series.Read(recordingtest.NewReader(t, 21*time.Second, records...), nil)
 		if err != nil {

@@ -26,9 +26,8 @@ func (s stall) String() string {
 	return fmt.Sprintf("stalled for %s of %s", FormatSeconds(s.lost), FormatSeconds(s.To-s.From))
 }
 
-// firstStall returns the first period after from in which a sampler was starved.
-func firstStall(set *series.Set, sampler string, from time.Duration) (stall, bool) {
-	late := set.SamplerDelaysIn(sampler, series.Interval{From: from, To: set.End})
+// firstStall returns the first period in which the delays of a sampler add up to starvation.
+func firstStall(late []series.SamplerDelay) (stall, bool) {
 	first, lost := 0, time.Duration(0)
 	for i, l := range late {
 		for lost += l.Duration(); first < i && late[first].From < l.To-starvedWithin; first++ {
@@ -47,7 +46,7 @@ func starvationReason(set *series.Set) string {
 	if len(set.Steps) == 0 {
 		return ""
 	}
-	s, ok := firstStall(set, recording.RunnerPodSampler, set.Steps[0].Begin)
+	s, ok := firstStall(set.SamplerDelaysIn(recording.RunnerPodSampler, series.Interval{From: set.Steps[0].Begin, To: set.End}))
 	if !ok {
 		return ""
 	}
