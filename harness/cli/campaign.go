@@ -63,12 +63,17 @@ func (a *app) newExecutor(f *runFlags) (*campaignrun.Executor, error) {
 		ResultsDir: f.results, KeepAfterRun: f.keep, Parallel: f.Parallel, FailOn: f.FailOn,
 		JUnitPath: f.junit, PrintGinkgoOutput: f.ginkgo,
 		LabelFilter: f.label, SemVerFilter: f.versions, Shard: f.shard,
-		Job: f.pods.JobSpec, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,
+		Job: f.pods.JobSpec, JobNamespaceFlag: f.pods.namespaceFlag, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,
 	}
 	return campaignrun.New(e, progress.NewTracker(st, a.verbose), a.Err, o, campaignrun.Hooks{
-		BeforeBuild: func(cells []plan.Cell) { a.previewPredictions(e.Builder, st, cells) },
+		BeforeBuild: func(cells []plan.Cell, showsPredictions bool) {
+			a.announceBuild(e.Builder, st, cells, showsPredictions)
+		},
 		PrintResults: func(results []scheduler.Result, page, resumeHint string, codes ...int) error {
 			return a.printResults(results, f.output, page, resumeHint, codes...)
+		},
+		PrintTest: func(t *campaignrun.TestResult, page, resumeHint string) error {
+			return a.printTest(t, f.scorecardOutputs, page, resumeHint)
 		},
 		OpenCluster: func(ctx context.Context, w trust.AccessRequest) (*trust.Access, error) {
 			return a.openTrusted(ctx, f.cluster, w)

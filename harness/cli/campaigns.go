@@ -17,8 +17,8 @@ func newCampaigns(a *app) *cobra.Command {
 		Use:   "campaigns",
 		Short: "List past and running campaigns with their results",
 		Long: `List the campaigns in the results directory. A campaign holds all runs of one
-reckon run, gate or chaos command. Pass its name to --resume to finish it, or to
-reckon compare.
+reckon run, test, gate or chaos command. Pass its name to --resume to finish it,
+or to reckon compare.
 
 ` + exitCodes{exit.CodePass: "the campaigns were listed", exit.CodeUsage: "invalid arguments, or a campaign cannot be read"}.help(),
 		Args: cobra.NoArgs,

@@ -24,6 +24,7 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // checkFlags are the flags of `reckon check`.
@@ -71,11 +72,26 @@ The last two lines of the report tell how much of that was checked.
 			if cmd.Flags().Changed("explain") {
 				return a.explainRule(f.explain)
 			}
-			f.versionGiven = cmd.Flags().Changed("version")
-			f.baselineFlag = flagAsTyped(cmd, "known-findings")
+			f.noteGivenFlags(cmd)
 			return a.check(cmd, args, f)
 		},
 	}
+	f.addInputFlags(cmd)
+	flags := cmd.Flags()
+	addOutputsFlag(cmd, &f.outputs, checkFormats())
+	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
+	flags.Lookup("deep").NoOptDefVal = "30s"
+	flags.StringVar(&f.failOn, "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
+	flags.StringVar(&f.explain, "explain", "", "describe the rule with this ID, or all rules, and exit")
+	complete(cmd, "fail-on", failingSeverities)
+	complete(cmd, "explain", append(findings.RuleIDs(), allRules))
+	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two time-limited searches may reach different depths
+	return cmd
+}
+
+// addInputFlags registers the flags that check and test share: how to render the files, and what to
+// compare them with.
+func (f *checkFlags) addInputFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.ValuesFiles, "values", nil,
 		"Helm values file (repeatable); a pattern with * or {name} creates one release per matching file")
@@ -95,18 +111,32 @@ The last two lines of the report tell how much of that was checked.
 	flags.StringVar(&f.against, "against", "",
 		"fail only on findings that are new since this Git revision or directory")
 	addKnownFindingsFlag(cmd, &f.baseline)
-	addOutputsFlag(cmd, &f.outputs, checkFormats())
-	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
-	flags.Lookup("deep").NoOptDefVal = "30s"
-	flags.StringVar(&f.failOn, "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
 	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
-	flags.StringVar(&f.explain, "explain", "", "describe the rule with this ID, or all rules, and exit")
-	complete(cmd, "fail-on", failingSeverities)
-	complete(cmd, "explain", append(findings.RuleIDs(), allRules))
 	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
-	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two time-limited searches may reach different depths
-	return cmd
+}
+
+// noteGivenFlags records what the values of the input flags alone do not tell.
+func (f *checkFlags) noteGivenFlags(cmd *cobra.Command) {
+	f.versionGiven = cmd.Flags().Changed("version")
+	f.baselineFlag = flagAsTyped(cmd, "known-findings")
+}
+
+// request validates the input flags, and resolves their version queries.
+func (f *checkFlags) request(paths []string, resolver plan.Resolver) (check.Request, error) {
+	if f.RenderCPULimit < 0 {
+		return check.Request{}, fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.RenderCPULimit)
+	}
+	if err := cmp.Or(f.validateVersions(), f.validatePaths(paths)); err != nil {
+		return check.Request{}, err
+	}
+	if err := resolver.Replace(scenario.ArgoRollouts, &f.from, &f.version); err != nil {
+		return check.Request{}, err
+	}
+	f.Progress = &parallel.Progress{}
+	return check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from, Against: f.against,
+		BaselineFile: f.baseline, BaselineFlag: f.baselineFlag, FaultSearchDuration: f.deep, FailOn: findings.Severity(f.failOn),
+		Strict: f.strict}, nil
 }
 
 // gcPercent is the GOGC value for commands that run many controller simulations. They allocate a
@@ -118,25 +148,20 @@ func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	outputs, err := parseOutputs(f.outputs, checkFormats(), slices.Concat(paths, f.ValuesFiles))
 	if err == nil {
-		err = cmp.Or(f.validateVersions(), f.validatePaths(paths), checkOneOf("--fail-on value", f.failOn, failingSeverities))
+		err = checkOneOf("--fail-on value", f.failOn, failingSeverities)
 	}
 	if f.deep < 0 {
 		err = fmt.Errorf("--deep: %s is negative, expected a duration such as --deep=5m", f.deep)
 	}
-	if f.RenderCPULimit < 0 {
-		err = fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.RenderCPULimit)
-	}
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	if err := a.newResolver(ctx, false).Replace(scenario.ArgoRollouts, &f.from, &f.version); err != nil {
+	request, err := f.request(paths, a.newResolver(ctx, false))
+	if err != nil {
 		return exit.UsageError(err)
 	}
-	f.Progress = &parallel.Progress{}
 	stopWatching := a.newStatus().Watch(f.Progress)
-	r, err := check.Repository(ctx, check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from,
-		Against: f.against, BaselineFile: f.baseline, BaselineFlag: f.baselineFlag, FaultSearchDuration: f.deep,
-		FailOn: findings.Severity(f.failOn), Strict: f.strict})
+	r, err := check.Repository(ctx, request)
 	stopWatching()
 	if err != nil {
 		return err

@@ -116,7 +116,7 @@ test and gate start their own temporary cluster on this machine.`,
 	root.PersistentFlags().StringVar(&a.cache, "cache", "",
 		"directory for components and clusters (default: reckon in the user cache directory)")
 	root.PersistentFlags().StringVar(&a.clusters, "clusters", "", "directory for clusters (default: clusters in the cache directory)")
-	addCommandGroup(root, "Start here", newCheck(a), newGate(a))
+	addCommandGroup(root, "Start here", newCheck(a), newTest(a), newGate(a))
 	addCommandGroup(root, "Run one test (a scenario) or a file of tests (a drill)", newRun(a), interruptible(newPredict(a)),
 		interruptible(newScenarios(a)), interruptible(newDrills(a)), interruptible(newPlan(a)), interruptible(newSchema(a)))
 	addCommandGroup(root, "Investigate a problem", newSearch(a), newChaos(a), newBisect(a), interruptible(newImport(a)))

@@ -45,12 +45,16 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 // addSourceFlag registers --source, and its hidden alias --from, on a command that downloads or builds
 // components.
 func (a *app) addSourceFlag(cmd *cobra.Command) {
+	a.addSourceFlagWithoutAlias(cmd)
 	flags := cmd.Flags()
-	flags.StringVar(&a.sources, "source", "", "where to get components, in order of preference (default "+
-		strings.Join(toolchain.SelectableSources(), ",")+")")
 	flags.StringVar(&a.sources, "from", "", "alias of --source")
 	flags.Lookup("from").Hidden = true
 	cmd.MarkFlagsMutuallyExclusive("source", "from")
+}
+
+func (a *app) addSourceFlagWithoutAlias(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&a.sources, "source", "", "where to get components, in order of preference (default "+
+		strings.Join(toolchain.SelectableSources(), ",")+")")
 	complete(cmd, "source", toolchain.SelectableSources())
 }
 

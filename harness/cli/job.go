@@ -17,14 +17,17 @@ import (
 type jobFlags struct {
 	campaign.JobSpec
 	cpu string
+	// namespaceFlag is the name of the flag that sets Namespace.
+	namespaceFlag string
 }
 
-// jobOnlyFlags are the flags that require --on.
-var jobOnlyFlags = []string{"namespace", "image", "shards", "cpu", "arch"}
+func (f *jobFlags) add(cmd *cobra.Command) { f.addWithNamespaceFlag(cmd, "namespace", "n") }
 
-func (f *jobFlags) add(cmd *cobra.Command) {
+// addWithNamespaceFlag is like add, for a command in which --namespace has another meaning.
+func (f *jobFlags) addWithNamespaceFlag(cmd *cobra.Command, name, shorthand string) {
+	f.namespaceFlag = name
 	cmd.Flags().StringVar(&f.KubeContext, "on", "", "run the drill as a Kubernetes Job on the cluster of this kubeconfig context")
-	cmd.Flags().StringVarP(&f.Namespace, "namespace", "n", "", "with --on: the Job's namespace (default: the one trusted for jobs)")
+	cmd.Flags().StringVarP(&f.Namespace, name, shorthand, "", "with --on: the Job's namespace (default: the one trusted for jobs)")
 	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: reference of the image from reckon build --image")
 	cmd.Flags().IntVar(&f.Shards, "shards", 0, "with --on: number of pods")
 	cmd.Flags().StringVar(&f.cpu, "cpu", "1", "with --on: CPU request and limit per parallel run")
@@ -51,6 +54,7 @@ func nodeArch(flag string) (string, error) {
 
 func (f *jobFlags) check(given func(flag string) bool) error {
 	if !given("on") {
+		jobOnlyFlags := []string{f.namespaceFlag, "image", "shards", "cpu", "arch"}
 		if i := slices.IndexFunc(jobOnlyFlags, given); i >= 0 {
 			return fmt.Errorf("--%s requires --on CONTEXT", jobOnlyFlags[i])
 		}

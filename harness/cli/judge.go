@@ -122,18 +122,23 @@ func countBroken(v judge.Verdict) int {
 func newReport(a *app) *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
-		Use:   "report RUN-DIR",
-		Short: "Print the report of a recorded run",
+		Use:   "report RUN-DIR|RESULTS",
+		Short: "Print the report of a recorded run, or the scorecard of a test",
 		Long: `Print the report of a recorded run in another format, or with -v in full.
+For the results directory of "reckon test", print the latest scorecard, and for
+a directory below RESULTS/campaigns, that test's.
 
 ` + exitCodes{
 			exit.CodePass:    "the report was printed, whatever the result of the run",
 			exit.CodeUsage:   "invalid arguments or input",
 			exit.CodeInvalid: "the recording is missing, truncated or modified",
 		}.help(),
-		Example: examples("reckon report results/runs/latest -o html > run.html"),
+		Example: examples("reckon report results/runs/latest -o html > run.html", "reckon report results -o markdown"),
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
+			if m, results := storedTest(args[0]); m != nil {
+				return a.printStoredTest(m, results, output)
+			}
 			if err := checkRunDir(args[0]); err != nil {
 				return err
 			}

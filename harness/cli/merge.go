@@ -22,7 +22,8 @@ func newMerge(a *app) *cobra.Command {
 		Long: `Combine the results of "reckon run --shard" into one campaign below --results.
 A DIR is a shard's results directory, a directory of those, or a campaign
 directory. All shards must come from the same plan. Missing cells are listed,
-and "reckon run --resume" runs them. The same holds for "reckon chaos".
+and "reckon run --resume" runs them. The same holds for "reckon chaos", and for
+"reckon test", whose shards give one scorecard.
 
 ` + exitCodes{
 			exit.CodePass:         "all runs passed",
@@ -51,6 +52,7 @@ func (a *app) merge(ctx context.Context, paths []string, f *runFlags) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
+	f.scorecardOutputs = []output{{format: f.output}}
 	w, err := a.newExecutor(f)
 	if err != nil {
 		return exit.UsageError(err)

@@ -34,6 +34,8 @@ func needsLinux(cmd *cobra.Command) bool {
 		// For --resume, the campaign determines where the cells run.
 		printsRoles := cmd.Flags().Lookup("output").Value.String() == roleOutput
 		return !printsRoles && !isSet("on") && !isSet("context") && !isSet(resumeFlag)
+	case "test":
+		return !isSet("on") && !isSet(resumeFlag) && !isSet("print-drill")
 	case "chaos":
 		return !isSet("on") && !isSet(resumeFlag)
 	case "gate":

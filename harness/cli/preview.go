@@ -17,19 +17,21 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// previewPredictions prints one line with the prediction for each of a few planned runs if their binaries are not
-// cached yet. This gives the user something to read during a long download or build.
-func (a *app) previewPredictions(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell) {
-	if a.quiet || len(cells) > report.MaxDetailedRuns {
+// announceBuild prints how long it takes to get the binaries that are not cached yet. With showsPredictions,
+// it first prints one line for each of a few planned runs, which gives the user something to read meanwhile.
+func (a *app) announceBuild(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell, showsPredictions bool) {
+	if a.quiet || showsPredictions && len(cells) > report.MaxDetailedRuns {
 		return
 	}
 	lacking := uncachedComponents(b, cells)
 	if len(lacking) == 0 {
 		return
 	}
-	for _, c := range cells {
-		if p, err := predict.ForCell(c, false); err == nil { // the run reports an error later
-			st.Printf("%s: %s  %s", c.Name, p.Label, p.Summary)
+	if showsPredictions {
+		for _, c := range cells {
+			if p, err := predict.ForCell(c, false); err == nil { // the run reports an error later
+				st.Printf("%s: %s  %s", c.Name, p.Label, p.Summary)
+			}
 		}
 	}
 	st.Printf("fetching %s", describeBuildWait(lacking, runtime.GOMAXPROCS(0)))

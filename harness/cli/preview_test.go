@@ -30,7 +30,7 @@ func TestPreviewPredictions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			a.previewPredictions(&toolchain.Builder{CacheDir: t.TempDir()}, a.newStatus(), p.Cells)
+			a.announceBuild(&toolchain.Builder{CacheDir: t.TempDir()}, a.newStatus(), p.Cells, true)
 			if out.String() != "" || len(c.want) == 0 && printed.String() != "" {
 				t.Errorf("on standard output %q, beside it %q", out.String(), printed.String())
 			}

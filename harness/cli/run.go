@@ -34,6 +34,8 @@ type runFlags struct {
 	pods         jobFlags
 	rbac         rbacFlags
 	allowDrift   bool
+	// scorecardOutputs replaces output for the campaign of a test.
+	scorecardOutputs []output
 }
 
 func newRun(a *app) *cobra.Command {
@@ -151,14 +153,18 @@ func addWorkloadFlags(cmd *cobra.Command, o *plan.Overrides) {
 		"your Deployment to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
 	cmd.Flags().StringVar(&o.StatefulSetPath, "statefulset", "",
 		"your StatefulSet to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
-	cmd.Flags().StringArrayVar(&o.Plugins, "plugin", nil,
-		"give Argo Rollouts a traffic router plugin that your Rollout uses, as NAME=PATH of its program (repeatable)")
+	addPluginFlag(cmd, &o.Plugins)
 	cmd.Flags().StringArrayVar(&o.Versions, "version", nil,
 		"version of a component, as COMPONENT=VERSION or COMPONENT=SOURCE-DIR; VERSION may be latest, or a line such as v1.9.x")
 	cmd.Flags().StringVar(&o.KubernetesVersion, "kubernetes", "", "short for --version kubernetes=VERSION")
 	completeBy(cmd, "set", completeSet)
 	completeBy(cmd, "version", completeVersion)
 	complete(cmd, "kubernetes", toolchain.ComponentByName(scenario.Kubernetes).Known)
+}
+
+func addPluginFlag(cmd *cobra.Command, plugins *[]string) {
+	cmd.Flags().StringArrayVar(plugins, "plugin", nil,
+		"give Argo Rollouts a traffic router plugin that your Rollout uses, as NAME=PATH of its program (repeatable)")
 }
 
 // addOverrideFlags registers the flags that override a drill's parameters, versions and provider.

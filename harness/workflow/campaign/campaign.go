@@ -58,6 +58,8 @@ type Manifest struct {
 	Gate *GateSpec `json:"gate,omitempty"`
 	// Chaos is set for a sweep of `reckon chaos`.
 	Chaos *ChaosSpec `json:"chaos,omitempty"`
+	// Test is set for `reckon test`.
+	Test *TestSpec `json:"test,omitempty"`
 	// Job is set if the cells run in a Kubernetes Job.
 	Job *JobSpec `json:"pods,omitempty"`
 	// ShardInfo is set if this campaign runs only one part (shard) of a plan that is split across
@@ -67,7 +69,8 @@ type Manifest struct {
 	// Plan is the full plan, and SelectedCells names the cells that match the filters.
 	Plan          *plan.Plan `json:"plan"`
 	SelectedCells []string   `json:"chosen"`
-	// Predictions holds the prediction for each chosen cell, by cell name.
+	// Predictions holds the prediction for each chosen cell, by cell name. A test has none, because
+	// its answers do not depend on them.
 	Predictions map[string]PredictionSummary `json:"keys"`
 }
 
@@ -128,8 +131,12 @@ func (m *Manifest) Dir(results string) string { return filepath.Join(results, ca
 // Cells returns the cells of the plan that were selected for this campaign.
 func (m *Manifest) Cells() []plan.Cell { return m.Plan.CellsNamed(m.SelectedCells) }
 
-// Subcommand returns the reckon subcommand that starts and resumes the campaign: "run", "gate" or "chaos".
+// Subcommand returns the reckon subcommand that starts and resumes the campaign: "run", "test",
+// "gate" or "chaos".
 func (m *Manifest) Subcommand() string {
+	if m.Test != nil {
+		return testSubcommand
+	}
 	if m.Gate != nil {
 		return "gate"
 	}
@@ -172,6 +179,10 @@ func CreateAndLock(results string, m Manifest, cells []plan.Cell) (*Campaign, er
 // writes nothing to disk.
 func (m *Manifest) choose(cells []plan.Cell) error {
 	m.Format, m.PlanHash, m.Predictions, m.SelectedCells = ManifestFormat, m.Plan.Hash(), map[string]PredictionSummary{}, nil
+	if m.Test != nil {
+		m.SelectedCells = plan.CellNames(cells)
+		return nil
+	}
 	for _, c := range cells {
 		key, err := SummarizePrediction(c)
 		if err != nil {
@@ -190,7 +201,7 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 	}
 	dir, err := MakeDir(results, m.StartTime, name)
 	if err != nil {
-		return nil, fmt.Errorf("creating the campaign directory: %w", err)
+		return nil, fmt.Errorf("creating the %s directory: %w", m.Noun(), err)
 	}
 	m.ID = filepath.Base(dir)
 	c, err := m.lockDir(dir)
@@ -199,7 +210,7 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 	}
 	if err := cmp.Or(atomicfile.WriteJSON(filepath.Join(dir, ManifestFile), m), m.writeFirstPage(dir)); err != nil {
 		c.Unlock()
-		return nil, errors.Join(fmt.Errorf("writing the campaign manifest: %w", err), os.RemoveAll(dir))
+		return nil, errors.Join(fmt.Errorf("writing the %s manifest: %w", m.Noun(), err), os.RemoveAll(dir))
 	}
 	return c, nil
 }
@@ -217,7 +228,7 @@ func ResumeGate(results, name string) (*Campaign, error) {
 }
 
 func resume(results, name, subcommand string) (*Campaign, error) {
-	m, err := find(results, name, func(m *Manifest) bool { return m.Subcommand() == subcommand })
+	m, err := find(results, name, subcommand)
 	if err != nil {
 		return nil, err
 	}
@@ -237,20 +248,23 @@ func ReadManifestInDir(path string) (m *Manifest, results string, ok bool) {
 // Find reads the manifest of a campaign without locking it. name is a campaign ID, LatestAlias, or a
 // drill name, which selects that drill's newest campaign.
 func Find(results, name string) (*Manifest, error) {
-	return find(results, name, func(*Manifest) bool { return true })
+	return find(results, name, "")
 }
 
-func find(results, name string, kind func(*Manifest) bool) (*Manifest, error) {
+// find considers only the campaigns of a subcommand, unless that is empty.
+func find(results, name, subcommand string) (*Manifest, error) {
+	kind := func(m *Manifest) bool { return subcommand == "" || m.Subcommand() == subcommand }
 	all, err := List(results)
 	if err != nil {
 		return nil, err
 	}
 	if i := slices.IndexFunc(all, func(m *Manifest) bool { return m.ID == name }); i >= 0 && !kind(all[i]) {
-		return nil, fmt.Errorf("campaign %s was started by another command; resume it with `reckon %s --resume`", name, all[i].Subcommand())
+		return nil, fmt.Errorf("%s %s was started by another command; resume it with `reckon %s --resume`", nounFor(subcommand), name,
+			all[i].Subcommand())
 	}
 	all = slices.DeleteFunc(all, func(m *Manifest) bool { return !kind(m) })
 	if len(all) == 0 {
-		return nil, fmt.Errorf("no campaigns found in %s", results)
+		return nil, fmt.Errorf("no %ss found in %s", nounFor(subcommand), results)
 	}
 	var names []string
 	for _, m := range slices.Backward(all) {
@@ -258,6 +272,9 @@ func find(results, name string, kind func(*Manifest) bool) (*Manifest, error) {
 			return m, nil
 		}
 		names = append(names, m.ID, m.Plan.Drill)
+	}
+	if subcommand == testSubcommand {
+		return nil, fmt.Errorf("no test %q in %s; --resume takes an ID, not a path, and the latest is %s", name, results, names[0])
 	}
 	return nil, fmt.Errorf("no campaign %q in %s%s; `reckon campaigns` lists them", name, results, suggest.DidYouMean(name, names))
 }
@@ -332,6 +349,9 @@ func (m *Manifest) validate() error {
 	}
 	if m.Chaos != nil {
 		return m.validateChaos()
+	}
+	if m.Test != nil && m.ShardInfo != nil && m.ShardInfo.Shard.Total <= MaxTestShards {
+		return nil
 	}
 	if m.ShardInfo != nil && m.ShardInfo.Shard.Total > len(m.ShardInfo.AllCellNames) {
 		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.ShardInfo.Shard,

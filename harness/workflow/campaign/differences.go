@@ -22,10 +22,13 @@ type MismatchError struct {
 	ID string
 	// Differences has one line per difference.
 	Differences []string
+
+	subcommand string
 }
 
 func (e *MismatchError) Error() string {
-	return fmt.Sprintf("cannot resume campaign %s, so start a new one: %s%s", e.ID, e.Differences[0], text.AndMore(len(e.Differences)))
+	return fmt.Sprintf("cannot resume %s %s, so start a new one: %s%s", nounFor(e.subcommand), e.ID, e.Differences[0],
+		text.AndMore(len(e.Differences)))
 }
 
 // OverridesForResume returns the overrides that reproduce the campaign's plan. The campaign keeps
@@ -65,7 +68,7 @@ func (m *Manifest) differ(what []string) error {
 	if len(what) == 0 {
 		return nil
 	}
-	return &MismatchError{ID: m.ID, Differences: what}
+	return &MismatchError{ID: m.ID, Differences: what, subcommand: m.Subcommand()}
 }
 
 func plansDiffer(then, now []plan.Cell) []string {

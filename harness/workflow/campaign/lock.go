@@ -17,6 +17,8 @@ type LockedError struct {
 	ID string
 	// Holder identifies that process. It is zero until the process has written its identity.
 	Holder process.Identity
+
+	subcommand string
 }
 
 func (e *LockedError) Error() string {
@@ -24,7 +26,7 @@ func (e *LockedError) Error() string {
 	if !e.Holder.IsZero() {
 		who = fmt.Sprintf("process %d", e.Holder.PID)
 	}
-	return fmt.Sprintf("campaign %s is being run by %s: wait for it to finish, or interrupt it", e.ID, who)
+	return fmt.Sprintf("%s %s is being run by %s: wait for it to finish, or interrupt it", nounFor(e.subcommand), e.ID, who)
 }
 
 // lockDir locks a campaign's directory until it is released or this process exits.
@@ -35,7 +37,7 @@ func (m *Manifest) lockDir(dir string) (*Campaign, error) {
 		return nil, err
 	}
 	if lock == nil {
-		return nil, &LockedError{ID: filepath.Base(dir), Holder: holder(path)}
+		return nil, &LockedError{ID: filepath.Base(dir), Holder: holder(path), subcommand: m.Subcommand()}
 	}
 	self, err := process.CurrentIdentity()
 	if errors.Is(err, process.ErrUnsupported) {

@@ -111,6 +111,10 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 			wrong = append(wrong, describePlanMismatch(first, p))
 			continue
 		}
+		if !askTheSame(p.Test, first.Test) {
+			wrong = append(wrong, fmt.Sprintf("%s and %s do not test the same workloads and questions", first.name(), p.name()))
+			continue
+		}
 		if p.shardCount() != first.shardCount() || !slices.Equal(p.allCells(), first.allCells()) {
 			wrong = append(wrong, fmt.Sprintf("%s and %s were sharded differently", first.name(), p.name()))
 			continue
@@ -191,7 +195,8 @@ func (p MergeInput) allCells() []string {
 func Merge(ctx context.Context, results string, inputs []MergeInput, began time.Time,
 	reckon string) (c *Campaign, done []CompletedRun, lost []string, err error) {
 	first := inputs[0]
-	m := Manifest{StartTime: began, ReckonVersion: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan}
+	m := Manifest{StartTime: began, ReckonVersion: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan,
+		Test: first.Test}
 	return MergeInto(ctx, results, m, first.Plan.CellsNamed(first.allCells()), inputs)
 }
 

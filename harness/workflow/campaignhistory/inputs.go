@@ -37,6 +37,8 @@ func drillName(m *campaign.Manifest) string {
 		}
 	}
 	switch file := filepath.Base(m.Drill); {
+	case m.Test != nil:
+		words = append([]string{m.Subcommand()}, m.Test.Selection...)
 	case m.Gate != nil:
 		words = []string{"gate", m.Gate.Component}
 		flag("from", m.Gate.OldQuery)
@@ -131,7 +133,7 @@ func setupOf(m *campaign.Manifest, c plan.Cell, verdicts []judge.Verdict) histor
 	}
 	_, fromManifests := digestParams(c)
 	maps.Copy(s.Settings, fromManifests)
-	if m.Gate == nil && m.Chaos == nil {
+	if m.Gate == nil && m.Chaos == nil && m.Test == nil {
 		s.Settings["gate.claims"], s.Settings["gate.guards"] = c.Gate.Claims, c.Gate.Guards
 	}
 	maps.DeleteFunc(s.Settings, func(_, value string) bool { return value == "" })

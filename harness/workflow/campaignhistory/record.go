@@ -37,6 +37,8 @@ func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (*history.Rec
 	b := &recordBuilder{manifest: c.Manifest, runs: runs, Record: history.Record{
 		Format: history.RecordFormat, ID: c.ID, Began: c.StartTime.UTC(), Drill: drillName(c.Manifest), Dir: c.Dir(c.ResultsDir)}}
 	switch {
+	case c.Test != nil:
+		return &b.Record, b.addTest()
 	case c.Gate != nil:
 		return &b.Record, b.addGate()
 	case c.Chaos != nil:

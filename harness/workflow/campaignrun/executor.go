@@ -47,6 +47,8 @@ type Options struct {
 	// Job configures a Kubernetes Job in which a new campaign runs. It takes effect only if it
 	// names a kubeconfig context.
 	Job campaign.JobSpec
+	// JobNamespaceFlag is the name of the flag that sets Job.Namespace, for error messages.
+	JobNamespaceFlag string
 	// Kubeconfig and TrustFile are repeated in the command that resumes a campaign in a Job.
 	Kubeconfig, TrustFile string
 }
@@ -55,11 +57,14 @@ type Options struct {
 // CLI provides them.
 type Hooks struct {
 	// BeforeBuild is called before the components of cells are built.
-	BeforeBuild func(cells []plan.Cell)
+	// showsPredictions is false for a test, whose answers come only from runs.
+	BeforeBuild func(cells []plan.Cell, showsPredictions bool)
 	// PrintResults prints a campaign's results and returns the command's error. page is the path
 	// of the campaign's HTML page, resumeHint says how to run what remains and may be empty, and codes
 	// are exit codes that apply to the whole campaign.
 	PrintResults func(results []scheduler.Result, page, resumeHint string, codes ...int) error
+	// PrintTest replaces PrintResults for the campaign of a test. page may be empty.
+	PrintTest func(t *TestResult, page, resumeHint string) error
 	// OpenCluster connects to the trusted cluster in which a Job is to run.
 	OpenCluster func(context.Context, trust.AccessRequest) (*trust.Access, error)
 	// RequireLinux returns an error if this machine cannot run cells.
@@ -124,6 +129,9 @@ func (x *Executor) createCampaign(m campaign.Manifest, cells []plan.Cell) (*camp
 	if err != nil {
 		return nil, &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
+	if c.Test != nil { // If the command is killed, the answers of an earlier test must not remain the latest.
+		x.storeScorecard(&TestResult{manifest: &c.Manifest})
+	}
 	return c, nil
 }
 
@@ -157,7 +165,10 @@ func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun,
 		parallel = c.Job.Shards * x.runsPerPod()
 	}
 	x.progress.BeginCampaign(c.RunCount(), left, parallel, campaign.LoadDurations(x.flags.ResultsDir))
-	x.progress.Printf("campaign %s: %s", c.ID, x.progress.Summary())
+	if c.Test != nil {
+		x.progress.ShowAnswers(func(cell string, v judge.Verdict) string { return labelForRun(c.Test.Sheet, cell, v) })
+	}
+	x.progress.Printf("%s %s: %s", c.Noun(), c.ID, x.progress.Summary())
 }
 
 // absDrillPath returns the absolute path of a drill file. Other drill names are returned unchanged.
@@ -174,7 +185,7 @@ func absDrillPath(drill string) string {
 // is reported before a cluster is created.
 func (x *Executor) prepare(ctx context.Context, cells []plan.Cell) error {
 	x.engine.RegisterUpcomingCells(cells)
-	x.hooks.BeforeBuild(cells)
+	x.hooks.BeforeBuild(cells, x.campaign == nil || x.campaign.Test == nil)
 	if err := prepareNodeImages(ctx, x.engine, cells); err != nil {
 		return err
 	}
@@ -199,9 +210,16 @@ func (x *Executor) close(ctx context.Context) []int {
 	return []int{exit.CodeCleanupFailed}
 }
 
-// runAndReport runs the suite and reports the whole campaign, including earlier runs.
-func (x *Executor) runAndReport(ctx context.Context, s *scheduler.Suite, o scheduler.Options) error {
-	results, err := ignoringSIGPIPE(func() ([]scheduler.Result, error) { return s.RunWithGinkgo(ctx, o) })
+// A suiteRun executes a suite, with or without Ginkgo.
+type suiteRun func(context.Context) ([]scheduler.Result, error)
+
+func withGinkgo(s *scheduler.Suite, o scheduler.Options) suiteRun {
+	return func(ctx context.Context) ([]scheduler.Result, error) { return s.RunWithGinkgo(ctx, o) }
+}
+
+// runAndReport runs a suite and reports the whole campaign, including earlier runs.
+func (x *Executor) runAndReport(ctx context.Context, run suiteRun) error {
+	results, err := ignoringSIGPIPE(func() ([]scheduler.Result, error) { return run(ctx) })
 	codes := x.close(ctx)
 	if x.campaign != nil {
 		defer x.campaign.Unlock()
@@ -225,6 +243,9 @@ func (x *Executor) runAndReport(ctx context.Context, s *scheduler.Suite, o sched
 // report writes the campaign's page and prints the results, together with those of earlier runs.
 func (x *Executor) report(results []scheduler.Result, codes ...int) error {
 	all := x.withEarlierRuns(results)
+	if x.campaign.Test != nil {
+		return x.reportTest(all, x.resumeHint(results), codes)
+	}
 	return x.hooks.PrintResults(all, x.writePage(report.CampaignPage{}, all), x.resumeHint(results), codes...)
 }
 
@@ -310,7 +331,7 @@ func (x *Executor) Run(ctx context.Context, m campaign.Manifest) error {
 		s.SelectCells = selectShard(shard, m.ShardInfo)
 	}
 	s.Prepare = x.beginAndPrepare(m)
-	return x.runAndReport(ctx, s, options)
+	return x.runAndReport(ctx, withGinkgo(s, options))
 }
 
 // ignoringSIGPIPE calls run with SIGPIPE caught. Otherwise a reader that closes the progress pipe

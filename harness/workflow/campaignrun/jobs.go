@@ -25,7 +25,8 @@ func (x *Executor) openJobCluster(ctx context.Context, pods *campaign.JobSpec) (
 		return nil, err
 	}
 	if pods.Namespace == "" && len(access.Namespaces) > 1 {
-		return nil, exit.UsageError(fmt.Errorf("--namespace is required because several namespaces are trusted: choose one of %s", strings.Join(access.Namespaces, ", ")))
+		return nil, exit.UsageError(fmt.Errorf("--%s is required because several namespaces are trusted: choose one of %s",
+			cmp.Or(x.flags.JobNamespaceFlag, "namespace"), strings.Join(access.Namespaces, ", ")))
 	}
 	pods.Namespace = cmp.Or(pods.Namespace, access.Namespaces[0])
 	lacks, err := access.MissingPermissions(ctx, job.RequiredPermissions(pods.Namespace))

@@ -39,6 +39,12 @@ func (x *Executor) Resume(ctx context.Context, name string) error {
 		c.Unlock()
 		return exit.WrapResumeError(err)
 	}
+	return x.finish(ctx, left, withGinkgo(x.remainingSuite(p, left), x.suiteOptions()))
+}
+
+// finish executes the remaining runs, in the campaign's Job or else with run, and reports the campaign.
+func (x *Executor) finish(ctx context.Context, left []campaign.PendingRun, run suiteRun) error {
+	c := x.campaign
 	if len(left) == 0 {
 		defer c.Unlock()
 		return x.report(nil)
@@ -50,7 +56,7 @@ func (x *Executor) Resume(ctx context.Context, name string) error {
 		c.Unlock()
 		return err
 	}
-	return x.runAndReport(ctx, x.remainingSuite(p, left), x.suiteOptions())
+	return x.runAndReport(ctx, run)
 }
 
 // loadProgress recreates the campaign's plan with replan, checks that it matches the saved plan, and
@@ -67,25 +73,32 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 	if err := c.CheckPlanUnchanged(p); err != nil {
 		return nil, nil, err
 	}
-	x.progress.Printf("campaign %s: loading the finished runs", c.ID)
+	left, err := x.loadRuns(ctx, c, p.Parallel)
+	return p, left, err
+}
+
+// loadRuns makes c the current campaign, loads its completed runs and returns the remaining ones.
+func (x *Executor) loadRuns(ctx context.Context, c *campaign.Campaign, parallel int) ([]campaign.PendingRun, error) {
+	x.progress.Printf("%s %s: loading the finished runs", c.Noun(), c.ID)
 	left, err := exit.CallInterruptibly(ctx, func() (left []campaign.PendingRun, err error) {
 		x.done, left, err = c.PartitionRuns(x.flags.ResultsDir)
 		return left, err
 	})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	x.setCampaign(c, left, p.Parallel)
+	x.setCampaign(c, left, parallel)
 	if now := x.engine.ReckonVersion; c.ReckonVersion != now {
-		x.progress.Printf("the campaign was started by reckon %s and continues with %s; its plan, predictions and results are unchanged", c.ReckonVersion, now)
+		x.progress.Printf("the %s was started by reckon %s and continues with %s; its plan, predictions and results are unchanged",
+			c.Noun(), c.ReckonVersion, now)
 	}
 	for _, l := range left {
 		if l.RetryReason != "" {
 			why := strings.Join(strings.Fields(l.RetryReason), " ") // the reason may quote several log lines
-			x.progress.Printf("repeating %s, run %d: %s", l.Cell.Name, l.Repetition, progress.Truncate(why, maxReasonLength))
+			x.progress.Printf("repeating %s, run %d: %s", x.progress.NameOf(l.Cell.Name), l.Repetition, progress.Truncate(why, maxReasonLength))
 		}
 	}
-	return p, left, nil
+	return left, nil
 }
 
 // suiteForRuns returns a suite that runs exactly the runs in left.

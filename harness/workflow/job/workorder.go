@@ -88,7 +88,7 @@ func (o WorkOrder) EncodeAsArgs() ([]string, error) {
 	defer packer.Close()
 	text := base64.StdEncoding.AppendEncode(nil, packer.EncodeAll(raw, nil))
 	if len(text) > maxOrderSize {
-		return nil, fmt.Errorf("the plan is %d kB, but a Job can carry only %d kB; split it into several campaigns with --label-filter",
+		return nil, fmt.Errorf("the plan is %d kB, but a Job can carry only %d kB; split it with --label-filter, or a test with --workload",
 			len(text)/1000, maxOrderSize/1000)
 	}
 	var out []string

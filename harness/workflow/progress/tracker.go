@@ -26,6 +26,8 @@ type Tracker struct {
 	all int
 	// omitsSteps keeps the steps of runs out of a log.
 	omitsSteps bool
+	// answer is set for a test, and returns the word for a finished run.
+	answer func(cell string, v judge.Verdict) string
 
 	mu        sync.Mutex
 	durations *campaign.DurationHistory
@@ -63,6 +65,25 @@ func (p *Tracker) OmitSteps() {
 	p.omitsSteps = true
 }
 
+// ShowAnswers makes the tracker follow a test. It then names each run by its label, and prints one line for
+// it, with the word that answer returns. Call it before any run starts.
+func (p *Tracker) ShowAnswers(answer func(cell string, v judge.Verdict) string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.answer, p.omitsSteps = answer, true
+}
+
+// NameOf returns the name under which the runs of a cell are shown. For a test, that is the label in
+// "scenario[label,component=version]".
+func (p *Tracker) NameOf(cell string) string {
+	_, labels, ok := strings.Cut(cell, "[")
+	if p.answer == nil || !ok {
+		return cell
+	}
+	label, _, _ := strings.Cut(strings.TrimSuffix(labels, "]"), ",")
+	return label
+}
+
 // Summary returns the number of finished runs and the estimated remaining time.
 func (p *Tracker) Summary() string {
 	p.mu.Lock()
@@ -97,7 +118,9 @@ func (p *Tracker) EndRun(u *ActiveRun, repetition int, out *engine.RunResult, er
 	if word != interrupted {
 		eta = p.eta("; ")
 	}
-	if p.all > 1 && (!p.terminal || p.verbose || p.all <= report.MaxDetailedRuns || !passed(out)) {
+	if p.answer != nil && word != interrupted {
+		p.Printf("%d of %d  %s  %s, in %s%s", p.done, p.all, word, p.NameOf(u.cell.Name), FormatDuration(took), eta)
+	} else if p.answer == nil && p.all > 1 && (!p.terminal || p.verbose || p.all <= report.MaxDetailedRuns || !passed(out)) {
 		p.Printf("%d of %d  %s  %s, run %d, in %s%s", p.done, p.all, word, u.cell.Name, repetition, FormatDuration(took), eta)
 	}
 	p.updateStatusLine("")
@@ -124,17 +147,23 @@ func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResul
 	if campaign.IsFinalOutcome(out.Run.Verdict.Outcome) {
 		p.durations.Add(c, took)
 	}
+	if p.answer != nil {
+		return p.answer(c.Name, out.Run.Verdict)
+	}
 	return report.HeadlineOf(out.Run.Verdict).Label()
 }
 
 // showsSteps reports whether every step of every run is printed on a terminal. That is the case for
 // a single run and in verbose mode. The steps of parallel runs would interleave.
-func (p *Tracker) showsSteps() bool { return p.all <= 1 || p.verbose }
+func (p *Tracker) showsSteps() bool { return !p.hasStatusLine() || p.verbose }
+
+func (p *Tracker) hasStatusLine() bool { return p.all > 1 || p.answer != nil }
 
 // ReportStep reports a step of a run.
 func (p *Tracker) ReportStep(e engine.Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	e.Cell = p.NameOf(e.Cell)
 	if !p.terminal && !p.omitsSteps || p.showsSteps() || e.WaitsForUser {
 		p.PrintRunStep(e)
 		return
@@ -144,7 +173,7 @@ func (p *Tracker) ReportStep(e engine.Progress) {
 
 // updateStatusLine redraws the last line of a terminal.
 func (p *Tracker) updateStatusLine(detail string) {
-	if p.all > 1 {
+	if p.hasStatusLine() {
 		p.SetStatusLine(fmt.Sprintf("%d of %d runs done, %d running%s%s", p.done, p.all, len(p.active), p.eta("; "), detail))
 	}
 }

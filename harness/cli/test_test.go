@@ -1,0 +1,277 @@
+package cli_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
+)
+
+// smallDeployment is the cheapest workload to test: its update takes a few seconds.
+const smallDeployment = `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web, namespace: shop}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: web}}
+  strategy: {rollingUpdate: {maxSurge: 2, maxUnavailable: 0}}
+  template:
+    metadata: {labels: {app: web}}
+    spec:
+      containers:
+        - {name: web, image: web:1, readinessProbe: {tcpSocket: {port: 80}}}
+`
+
+// The cells of two committed recordings, in which a rollback overloads a pod.
+const (
+	checkoutRollback = "rollback-window[argo-rollouts=v1.8.2,routing=services]"
+	ordersRollback   = "rollback-window[argo-rollouts=v1.9.2,routing=services]"
+)
+
+// rollbackSheet asks one question of two workloads. Only the trial of shop/checkout counts the overload.
+// change may alter that trial.
+func rollbackSheet(change func(*scorecard.Trial)) scorecard.Sheet {
+	row := func(name string, trial scorecard.Trial) scorecard.Row {
+		return scorecard.Row{Workload: scorecard.Workload{WorkloadRef: findings.WorkloadRef{Name: name}, Kind: "Rollout"},
+			Entries: []scorecard.Entry{{Question: scorecard.QuestionRollback, Trials: []scorecard.Trial{trial}}}}
+	}
+	checkout := scorecard.Trial{Cell: checkoutRollback, Guards: []string{"overload"}}
+	if change != nil {
+		change(&checkout)
+	}
+	return scorecard.Sheet{Rows: []scorecard.Row{
+		row("shop/checkout", checkout), row("shop/orders", scorecard.Trial{Cell: ordersRollback, Guards: []string{"to-nobody"}})}}
+}
+
+// recordedTest saves a test with a committed run of each cell, and returns its results directory. With a
+// shard of 1 or 2, it has only that cell.
+func recordedTest(t *testing.T, sheet scorecard.Sheet, shard int) string {
+	t.Helper()
+	both := []string{checkoutRollback, ordersRollback}
+	var all *plan.Plan
+	results := completedCampaign(t, func(m *campaign.Manifest) {
+		m.Plan.Cells = m.Plan.CellsNamed(both)
+		m.Test, all = &campaign.TestSpec{Selection: []string{"."}, Sheet: sheet}, m.Plan
+	})
+	if shard == 0 {
+		return results
+	}
+	m, err := campaign.Find(results, campaign.LatestAlias)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.SelectedCells = both[shard-1 : shard]
+	m.ShardInfo = &campaign.ShardInfo{Shard: plan.Shard{Number: shard, Total: 2}, AllCellNames: plan.CellNames(all.Cells)}
+	text, _ := json.Marshal(m) // it was decoded from JSON
+	saveFile(t, filepath.Join(m.Dir(results), campaign.ManifestFile), string(text))
+	return results
+}
+
+func saveFile(t *testing.T, path, text string) string {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// answersIn returns the answers of a JSON scorecard, row by row.
+func answersIn(t *testing.T, text string) string {
+	t.Helper()
+	var card scorecard.Scorecard
+	if err := json.Unmarshal([]byte(text), &card); err != nil {
+		t.Fatalf("%v in %q", err, text)
+	}
+	var out []string
+	for _, row := range card.Rows {
+		for _, r := range row.Results {
+			out = append(out, string(r.Answer))
+		}
+	}
+	return strings.Join(out, " ")
+}
+
+var drillVocabulary = regexp.MustCompile(`(?i)\b(cell|campaign|claim)s?\b`)
+
+func expectPlainWords(t *testing.T, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if word := drillVocabulary.FindString(text); word != "" {
+			t.Errorf("the output uses the word %q:\n%s", word, text)
+		}
+	}
+}
+
+func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
+	t.Parallel()
+	unread := rollbackSheet(func(trial *scorecard.Trial) { trial.Guards = []string{"to-nobody"} })
+	unread.Unread = []findings.Finding{{Summary: "charts/web cannot be rendered."}}
+	for name, c := range map[string]struct {
+		sheet   scorecard.Sheet
+		shard   int
+		code    int
+		answers string
+	}{
+		"harm": {rollbackSheet(nil), 0, exit.CodeFail, "unsafe safe"},
+		"accepted harm": {rollbackSheet(func(trial *scorecard.Trial) {
+			trial.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
+		}), 0, exit.CodePass, "accepted safe"},
+		"an unread input":         {unread, 0, exit.CodeFail, "safe safe"},
+		"the shard with the harm": {rollbackSheet(nil), 1, exit.CodeFail, "unsafe not-tested"},
+		"the other shard":         {rollbackSheet(nil), 2, exit.CodePass, "not-tested safe"},
+		"a shard without the old side": {rollbackSheet(func(trial *scorecard.Trial) { trial.OldCell = ordersRollback }), 1,
+			exit.CodePass, "not-tested not-tested"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			code, stdout, stderr := inProcess(t, "test", "--resume", "-o", "json", "--results", recordedTest(t, c.sheet, c.shard))
+			if got := answersIn(t, stdout); code != c.code || got != c.answers {
+				t.Errorf("got %q and exit code %d, want %q and %d\n%s", got, code, c.answers, c.code, stderr)
+			}
+			expectPlainWords(t, stdout, stderr)
+		})
+	}
+}
+
+func TestAScorecardIsStoredInEveryFormat(t *testing.T) {
+	t.Parallel()
+	results, elsewhere := recordedTest(t, rollbackSheet(nil), 0), filepath.Join(t.TempDir(), "page.html")
+	_, stdout, stderr := inProcess(t, "test", "--resume", "--results", results, "-o", "html="+elsewhere)
+	expectPlainWords(t, stdout, stderr)
+	files, _ := filepath.Glob(filepath.Join(results, "campaigns", "*", campaign.HTMLReportFile))
+	for _, extension := range []string{"html", "json", "md", "xml"} {
+		files = append(files, filepath.Join(results, "scorecard."+extension))
+	}
+	for _, file := range append(files, elsewhere) {
+		text, err := os.ReadFile(file)
+		if err != nil || !strings.Contains(string(text), "shop/checkout") {
+			t.Errorf("%s does not have the scorecard: %v", file, err)
+		}
+		if filepath.Ext(file) != ".html" {
+			continue
+		}
+		link := regexp.MustCompile(`href="([^"]*` + engine.HTMLFile + `)`).FindSubmatch(text)
+		if link == nil {
+			t.Fatalf("%s links to no run", file)
+		}
+		if _, err := os.Stat(filepath.Join(filepath.Dir(file), string(link[1]))); err != nil {
+			t.Errorf("%s has a broken link: %v", file, err)
+		}
+	}
+}
+
+func TestMergeReportAndHistoryGiveTheAnswersOfATest(t *testing.T) {
+	t.Parallel()
+	first, second, merged := recordedTest(t, rollbackSheet(nil), 1), recordedTest(t, rollbackSheet(nil), 2), t.TempDir()
+	for _, c := range []struct {
+		args    []string
+		code    int
+		answers string
+	}{
+		{[]string{"merge", second, "--results", t.TempDir()}, exit.CodeInconclusive, "not-tested safe"},
+		{[]string{"merge", first, second, "--results", merged}, exit.CodeFail, "unsafe safe"},
+		{[]string{"report", merged}, exit.CodePass, "unsafe safe"},
+	} {
+		code, stdout, stderr := inProcess(t, append(c.args, "-o", "json")...)
+		if got := answersIn(t, stdout); code != c.code || got != c.answers {
+			t.Errorf("%v: got %q and exit code %d, want %q and %d\n%s", c.args, got, code, c.answers, c.code, stderr)
+		}
+	}
+	summary := filepath.Join(t.TempDir(), "history.jsonl")
+	inProcess(t, "history", merged, "--summary", summary)
+	line, _ := os.ReadFile(summary)
+	for _, want := range []string{`"drill":"test ."`, `"name":"shop/checkout rollback","result":"unsafe","failsJob":true`,
+		`"name":"shop/orders rollback","result":"safe"`} {
+		if !strings.Contains(string(line), want) {
+			t.Errorf("the history does not have %s:\n%s", want, line)
+		}
+	}
+	other := rollbackSheet(nil)
+	other.Unread = []findings.Finding{{Summary: "charts/web cannot be rendered."}}
+	code, _, stderr := inProcess(t, "merge", first, recordedTest(t, other, 2), "--results", t.TempDir())
+	if code != exit.CodeInconclusive || !strings.Contains(stderr, "do not test the same") {
+		t.Errorf("shards of different tests: exit code %d\n%s", code, stderr)
+	}
+}
+
+func TestPrintDrillGivesADrillThatCanBePlanned(t *testing.T) {
+	t.Parallel()
+	file := saveFile(t, filepath.Join(t.TempDir(), "web.yaml"), smallDeployment)
+	code, stdout, stderr := inProcess(t, "test", file, "--all", "--question", "update,drain", "--print-drill")
+	d, err := drills.Load("printed.yaml", []byte(stdout))
+	if code != exit.CodePass || err != nil {
+		t.Fatalf("exit code %d, %v\n%s%s", code, err, stdout, stderr)
+	}
+	p, err := plan.New(d, plan.Overrides{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := plan.CellNames(p.Cells), []string{"deployment[shop/web update]", "deployment[shop/web drain]"}; !slices.Equal(got, want) {
+		t.Errorf("got the cells %q, want %q", got, want)
+	}
+}
+
+func TestATestWithoutRuns(t *testing.T) {
+	t.Parallel()
+	file := saveFile(t, filepath.Join(t.TempDir(), "web.yaml"), smallDeployment)
+	for args, want := range map[string]int{
+		"--question abort":              exit.CodeUsage, // it does not apply to a Deployment
+		"--question update --shard 3/4": exit.CodePass,  // another shard has the only run
+	} {
+		results := t.TempDir()
+		code, stdout, stderr := inProcess(t, append([]string{"test", file, "--all", "--results", results}, strings.Fields(args)...)...)
+		if code != want {
+			t.Errorf("%s: exit code %d, want %d\n%s%s", args, code, want, stdout, stderr)
+		}
+		expectPlainWords(t, stdout, stderr)
+		if code, _, stderr := inProcess(t, "report", results); code != exit.CodePass {
+			t.Errorf("%s: the stored test cannot be read: %s", args, stderr)
+		}
+	}
+}
+
+func TestBadInputToTestGetsOneError(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	web := saveFile(t, filepath.Join(dir, "web.yaml"), smallDeployment)
+	config := saveFile(t, filepath.Join(dir, "config.yaml"), "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: web}\n")
+	for args, want := range map[string]string{
+		dir + "/gone":                  "gone",
+		config:                         "no Rollout",
+		"-":                            "cannot test standard input",
+		web + " --question rolback":    `unknown question "rolback"; did you mean "rollback"?`,
+		web + " --question=":           "--question: the question is missing",
+		web + " --workload=":           "--workload: the name is missing",
+		web + " --workload shop/api":   "shop/api",
+		web + " --all --shard 3/2":     `invalid shard "3/2"`,
+		web + " --parallel 0":          "--parallel: invalid value 0",
+		web + " -o pdf":                `unknown output "pdf"`,
+		web + " -o json=" + web:        "already used as an input",
+		web + " --job-namespace ci":    "--job-namespace requires --on",
+		web + " --print-drill -o json": "--print-drill cannot be combined with --output",
+		"--resume":                     "no tests found in",
+		"--resume --question update":   "--resume cannot be combined with --question",
+		"--resume a b":                 "--resume takes the ID of one test",
+	} {
+		results := filepath.Join(t.TempDir(), "results")
+		code, stdout, stderr := inProcess(t, append([]string{"test", "--results", results}, strings.Fields(args)...)...)
+		if code != exit.CodeUsage || stdout != "" || strings.Count(stderr, "\n") != 1 || !strings.Contains(stderr, want) {
+			t.Errorf("%s: exit code %d, want 2 and one line with %q\n%s%s", args, code, want, stdout, stderr)
+		}
+		if _, err := os.Stat(results); err == nil {
+			t.Errorf("%s: it created the results directory", args)
+		}
+		expectPlainWords(t, stderr)
+	}
+}

@@ -1,0 +1,56 @@
+package campaign
+
+import (
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/scorecard"
+)
+
+// ScorecardFile holds the JSON result of a test in its campaign's directory.
+const ScorecardFile = "scorecard.json"
+
+const testSubcommand = "test"
+
+// MaxTestShards limits the shards of a test. Unlike a drill, a test may have more shards than cells,
+// because the number of its cells follows the repository.
+const MaxTestShards = 1000
+
+// TestSpec holds what `reckon test` derived from a repository. With the plan, it is enough to run the
+// test and to fill in its scorecard on a machine that does not have the repository.
+type TestSpec struct {
+	// Selection lists the arguments that chose the workloads and questions. A history follows each
+	// selection separately.
+	Selection []string `json:"selection"`
+	// Drill is the text of the generated drill. It is empty if nothing has to run.
+	Drill string          `json:"drill,omitempty"`
+	Sheet scorecard.Sheet `json:"sheet"`
+}
+
+// askTheSame reports whether two tests have the same rows and unread inputs, or both are nil. Equal plans
+// do not imply that, because some answers need no run.
+func askTheSame(a, b *TestSpec) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	sameEntry := func(x, y scorecard.Entry) bool { return x.Question == y.Question && len(x.Defects) == len(y.Defects) }
+	sameRow := func(x, y scorecard.Row) bool {
+		return x.Name == y.Name && slices.EqualFunc(x.Entries, y.Entries, sameEntry)
+	}
+	return len(a.Sheet.Unread) == len(b.Sheet.Unread) && slices.EqualFunc(a.Sheet.Rows, b.Sheet.Rows, sameRow)
+}
+
+// ResumeTest is like Resume for a campaign that `reckon test` started.
+func ResumeTest(results, name string) (*Campaign, error) {
+	return resume(results, name, testSubcommand)
+}
+
+// Noun returns what messages call the campaign.
+func (m *Manifest) Noun() string { return nounFor(m.Subcommand()) }
+
+// nounFor returns what a subcommand calls its campaigns. Users of `reckon test` need not know that term.
+func nounFor(subcommand string) string {
+	if subcommand == testSubcommand {
+		return "test"
+	}
+	return "campaign"
+}

@@ -1,0 +1,78 @@
+package campaignhistory
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/history"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/campaign"
+)
+
+var resultOfAnswer = map[scorecard.Answer]history.Result{
+	scorecard.Unsafe: history.Unsafe, scorecard.Known: history.Unsafe, scorecard.Accepted: history.Unsafe,
+	scorecard.Invalid: history.Invalid, scorecard.Inconclusive: history.Inconclusive, scorecard.NotTested: history.NotRun,
+	scorecard.NotReproduced: history.Safe, scorecard.Safe: history.Safe, scorecard.PartlyTested: history.Incomplete,
+}
+
+// addTest adds one result for each question about each workload. They come from the stored scorecard
+// rather than from the verdicts, because only the scorecard knows which harm counts.
+func (b *recordBuilder) addTest() error {
+	var card scorecard.Scorecard
+	if err := b.readResult(campaign.ScorecardFile, &card); err != nil {
+		return err
+	}
+	sheet := b.manifest.Test.Sheet
+	for i, row := range sheet.Rows {
+		for _, e := range row.Entries {
+			result := scorecard.Result{Answer: scorecard.NotTested, Detail: "the test has no stored scorecard"}
+			if i < len(card.Rows) {
+				results := card.Rows[i].Results
+				if at := slices.IndexFunc(results, func(r scorecard.Result) bool { return r.Question == e.Question }); at >= 0 {
+					result = results[at]
+				}
+			}
+			if result.Answer != scorecard.NotApplicable {
+				b.addAnswer(uniqueName(sheet, row), e, result)
+			}
+		}
+	}
+	read := history.CellRecord{Name: "reading the manifests", Result: history.Passed}
+	if len(sheet.Unread) > 0 {
+		read.Result, read.FailsJob, read.Reason = history.Failed, true, sheet.Unread[0].Summary
+	}
+	b.add(read, history.Setup{})
+	return nil
+}
+
+// uniqueName returns the name of a row, with its kind and source if another row has the same name.
+func uniqueName(sheet scorecard.Sheet, row scorecard.Row) string {
+	if lists.Count(sheet.Rows, func(r scorecard.Row) bool { return r.Name == row.Name }) == 1 {
+		return row.Name
+	}
+	return fmt.Sprintf("%s %s (%s)", row.Kind, row.Name, cmp.Or(row.DeployedAs, row.Manifest.File))
+}
+
+// addAnswer adds the result of one question, with the values and the inputs of its first trial.
+func (b *recordBuilder) addAnswer(name string, e scorecard.Entry, r scorecard.Result) {
+	var out history.CellRecord
+	var setup history.Setup
+	for _, trial := range e.Trials[:min(1, len(e.Trials))] {
+		for _, cell := range b.manifest.Plan.CellsNamed([]string{trial.Cell}) {
+			record, verdicts := b.recordCell(cell)
+			out = history.CellRecord{Params: record.Params, Measures: record.Measures, Values: record.Values, Report: record.Report}
+			setup = setupOf(b.manifest, cell, verdicts)
+		}
+	}
+	out.Name, out.Result = name+" "+string(e.Question), cmp.Or(resultOfAnswer[r.Answer], history.Inconclusive)
+	out.FailsJob, out.Mispredicted = r.Answer == scorecard.Unsafe, r.Answer == scorecard.NotReproduced
+	if r.Answer != scorecard.Safe {
+		out.Reason = r.Detail
+	}
+	if r.Answer.IsDecided() {
+		b.Progress++
+	}
+	b.add(out, setup)
+}
