@@ -251,11 +251,11 @@ func (a *app) newTestExecutor(f *runFlags, outputs []output) (*campaignrun.Execu
 // printTest prints a scorecard, and returns its exit code as an error unless it is 0. page is the path of
 // the stored HTML page. It and resumeHint may be empty.
 func (a *app) printTest(t *campaignrun.TestResult, outputs []output, page, resumeHint string) error {
-	if page != "" {
-		a.newStatus().Printf("scorecard with timelines: %s", page)
-	}
 	if err := a.writeScorecard(t, outputs); err != nil {
 		return err
+	}
+	if page != "" && !a.quiet {
+		fmt.Fprintln(a.Err, "Scorecard with timelines: "+report.Sanitize(page))
 	}
 	if resumeHint != "" {
 		progress.PrintError(a.Err, resumeHint)

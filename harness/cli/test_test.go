@@ -51,7 +51,7 @@ func rollbackSheet(change func(*scorecard.Trial)) scorecard.Sheet {
 		change(&checkout)
 	}
 	return scorecard.Sheet{Rows: []scorecard.Row{
-		row("shop/checkout", checkout), row("shop/orders", scorecard.Trial{Cell: ordersRollback, Guards: []string{"to-nobody"}})}}
+		row("shop/checkout", checkout), row("shop/orders", scorecard.Trial{Cell: ordersRollback, Guards: []string{"stuck"}})}}
 }
 
 // recordedTest saves a test with a committed run of each cell, and returns its results directory. With a
@@ -69,6 +69,13 @@ func recordedTest(t *testing.T, sheet scorecard.Sheet, shard int) string {
 	}
 	m, err := campaign.Find(results, campaign.LatestAlias)
 	if err != nil {
+		t.Fatal(err)
+	}
+	dirs, err := m.RunDirsWithVerdict(results)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.RemoveAll(string(dirs[2-shard])); err != nil { // the run of the other shard
 		t.Fatal(err)
 	}
 	m.SelectedCells = both[shard-1 : shard]
@@ -115,7 +122,7 @@ func expectPlainWords(t *testing.T, texts ...string) {
 
 func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
 	t.Parallel()
-	unread := rollbackSheet(func(trial *scorecard.Trial) { trial.Guards = []string{"to-nobody"} })
+	unread := rollbackSheet(func(trial *scorecard.Trial) { trial.Guards = []string{"stuck"} })
 	unread.Unread = []findings.Finding{{Summary: "charts/web cannot be rendered."}}
 	for name, c := range map[string]struct {
 		sheet   scorecard.Sheet
@@ -250,7 +257,7 @@ func TestBadInputToTestGetsOneError(t *testing.T) {
 		dir + "/gone":                  "gone",
 		config:                         "no Rollout",
 		"-":                            "cannot test standard input",
-		web + " --question rolback":    `unknown question "rolback"; did you mean "rollback"?`,
+		web + " --question rolback":    `unknown question "rolback", did you mean "rollback"?`,
 		web + " --question=":           "--question: the question is missing",
 		web + " --workload=":           "--workload: the name is missing",
 		web + " --workload shop/api":   "shop/api",
