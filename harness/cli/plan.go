@@ -86,6 +86,7 @@ This needs only read access. -o role prints the RBAC objects for the run.
 		}
 		return nil
 	})
+	setFlagGroup(cmd, executionFlags, "shards")
 	return cmd
 }
 

@@ -93,6 +93,7 @@ Moves for a Deployment: ` + workloadscript.SearchMovesHelp + `.
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
 	cmd.MarkFlagsMutuallyExclusive("rollout", "deployment", "statefulset")
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error { return cmp.Or(f.check(cmd), f.CheckDrillFile()) })
+	setFlagGroup(cmd, outputFlags, "drill")
 	return cmd
 }
 

@@ -96,6 +96,7 @@ plan need. With --all they include the controller's namespace, by default argo-r
 	addFailOnFlag(cmd, &f.failOn)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit", roleOutput)
+	setFlagGroup(cmd, workloadFlags, "namespace")
 	return cmd
 }
 
