@@ -1,9 +1,12 @@
-# See docs/check.md. Inputs reach the scripts only through the environment, never as shell text.
-name: Reckon check
+# See docs/ci.md. Inputs reach the scripts only through the environment, never as shell text.
+name: Reckon
 description: Find Rollouts, Deployments and StatefulSets that an update, a rollback or a node drain would harm.
 inputs:
+  mode:
+    description: '"check" predicts harm in seconds. "test" measures it on real controllers in minutes, and needs a Linux runner.'
+    default: check
   paths:
-    description: Files and directories to check, one per line.
+    description: Files and directories to read, one per line.
     default: .
   against:
     description: >-
@@ -11,13 +14,13 @@ inputs:
       revision for other events. A commit given by its full hash is fetched if necessary. An empty value reports all findings.
     default: auto
   args:
-    description: Further arguments of reckon check, one per line, such as --version=v1.9.2.
+    description: Further arguments of reckon check or reckon test, one per line, such as --version=v1.9.2.
     default: ''
   sarif-file:
-    description: Also write SARIF to this file, for github/codeql-action/upload-sarif.
+    description: Also write SARIF to this file, for github/codeql-action/upload-sarif. Only for the mode "check".
     default: ''
   working-directory:
-    description: The directory in which the check runs.
+    description: The directory in which Reckon runs.
     default: .
 runs:
   using: composite
@@ -31,34 +34,50 @@ runs:
     with:
       path: ${{ runner.temp }}/reckon-action/bin
       key: reckon-${{ runner.os }}-${{ runner.arch }}-${{ steps.source.outputs.digest }}
+  # A test compiles the components that have no usable download.
   - uses: actions/setup-go@v7
     id: go
-    if: steps.cache.outputs.cache-hit != 'true'
+    if: steps.cache.outputs.cache-hit != 'true' || inputs.mode == 'test'
     with: {go-version: 1.26.x, cache: false}
   - name: Build Reckon
     if: steps.cache.outputs.cache-hit != 'true'
     shell: bash
     run: bash "$GITHUB_ACTION_PATH/.ci/action" build
-  - name: Restore the job's Go settings
-    if: always() && steps.go.outcome != 'skipped'
-    shell: bash
-    run: bash "$GITHUB_ACTION_PATH/.ci/action" restore
-  # Saved before the check, because a failed job would not save it afterwards.
+  # Saved before Reckon runs, because a failed job would not save it afterwards.
   - uses: actions/cache/save@v5
     if: steps.cache.outputs.cache-hit != 'true'
     with:
       path: ${{ runner.temp }}/reckon-action/bin
       key: ${{ steps.cache.outputs.cache-primary-key }}
-  - name: reckon check
+  - uses: actions/cache/restore@v5
+    id: components
+    if: inputs.mode == 'test'
+    with:
+      path: ${{ steps.source.outputs.components }}
+      key: reckon-action-components-${{ runner.os }}-${{ runner.arch }}-
+      restore-keys: reckon-action-components-${{ runner.os }}-${{ runner.arch }}-
+  - name: Run Reckon
+    id: reckon
     shell: bash
     working-directory: ${{ inputs.working-directory }}
     env:
-      CHECK_PATHS: ${{ inputs.paths }}
-      CHECK_AGAINST: ${{ inputs.against }}
-      CHECK_ARGS: ${{ inputs.args }}
-      CHECK_SARIF_FILE: ${{ inputs.sarif-file }}
+      INPUT_MODE: ${{ inputs.mode }}
+      INPUT_PATHS: ${{ inputs.paths }}
+      INPUT_AGAINST: ${{ inputs.against }}
+      INPUT_ARGS: ${{ inputs.args }}
+      INPUT_SARIF_FILE: ${{ inputs.sarif-file }}
       PULL_REQUEST_BASE: ${{ github.event.pull_request.base.sha }}
       PULL_REQUEST_HEAD: ${{ github.event.pull_request.head.sha }}
       ACTION_REPOSITORY: ${{ github.action_repository }}
       ACTION_REF: ${{ github.action_ref }}
-    run: bash "$GITHUB_ACTION_PATH/.ci/action" check
+      GOTOOLCHAIN: auto # setup-go forbids the newer Go that a component may need
+    run: bash "$GITHUB_ACTION_PATH/.ci/action" run
+  - uses: actions/cache/save@v5
+    if: always() && steps.reckon.outputs.new-components != ''
+    with:
+      path: ${{ steps.source.outputs.components }}
+      key: ${{ steps.components.outputs.cache-primary-key }}${{ steps.reckon.outputs.new-components }}
+  - name: Restore the job's Go settings
+    if: always() && steps.go.outcome != 'skipped'
+    shell: bash
+    run: bash "$GITHUB_ACTION_PATH/.ci/action" restore

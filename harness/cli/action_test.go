@@ -39,10 +39,6 @@ exit 1
 
 // The test is not parallel, because a fork elsewhere would keep the stub open for writing.
 func TestActionCheckStep(t *testing.T) {
-	script, err := filepath.Abs("../../.ci/action")
-	if err != nil {
-		t.Fatal(err)
-	}
 	origin := t.TempDir()
 	git := func(t *testing.T, dir string, args ...string) string {
 		t.Helper()
@@ -68,32 +64,83 @@ func TestActionCheckStep(t *testing.T) {
 		"a push":                        {nil, "summary.md><--><.><>"},
 		"a shallow pull request":        {[]string{"PULL_REQUEST_BASE=" + staleBase, "PULL_REQUEST_HEAD=" + head}, "<--against=" + base + "><-->"},
 		"no merge commit":               {[]string{"PULL_REQUEST_BASE=" + staleBase, "PULL_REQUEST_HEAD=0"}, "<--against=" + staleBase + "><-->"},
-		"a push with a previous commit": {[]string{"CHECK_AGAINST=" + base, "STUB_NEEDS=" + base}, "<--against=" + base + "><-->"},
-		"the first push":                {[]string{"CHECK_AGAINST=" + strings.Repeat("0", 40)}, "summary.md><-->"},
-		"all findings":                  {[]string{"PULL_REQUEST_BASE=" + base, "CHECK_AGAINST="}, "summary.md><-->"},
+		"a push with a previous commit": {[]string{"INPUT_AGAINST=" + base, "STUB_NEEDS=" + base}, "<--against=" + base + "><-->"},
+		"the first push":                {[]string{"INPUT_AGAINST=" + strings.Repeat("0", 40)}, "summary.md><-->"},
+		"all findings":                  {[]string{"PULL_REQUEST_BASE=" + base, "INPUT_AGAINST="}, "summary.md><-->"},
 		"shell syntax stays text": {
-			[]string{"CHECK_AGAINST=$(echo a)", "CHECK_SARIF_FILE=a; b", "CHECK_ARGS=--values=*\n\n  --strict\n", "CHECK_PATHS=a b\n-v\n`echo c`"},
+			[]string{"INPUT_AGAINST=$(echo a)", "INPUT_SARIF_FILE=a; b", "INPUT_ARGS=--values=*\n\n  --strict\n", "INPUT_PATHS=a b\n-v\n`echo c`"},
 			"<--against=$(echo a)><--output=sarif=a; b><--values=*><--strict><--><a b><-v><`echo c`>"},
 		"a link to the rules": {[]string{"ACTION_REPOSITORY=o/r", "ACTION_REF=v1"}, "<https://example.com/o/r/blob/v1/docs/rules.md>"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			temp := t.TempDir()
 			git(t, temp, "clone", "-q", "--depth=1", "file://"+origin, "repo")
-			const binary = "reckon-action/bin/reckon"
-			if err := errors.Join(writeTree(temp, map[string]string{binary: stubReckon}), os.Chmod(filepath.Join(temp, binary), 0o755)); err != nil {
-				t.Fatal(err)
-			}
-			cmd := exec.CommandContext(t.Context(), "bash", script, "check")
-			cmd.Dir = filepath.Join(temp, "repo")
-			cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "GITHUB_STEP_SUMMARY=" + temp + "/summary",
-				"GITHUB_SERVER_URL=https://example.com", "CHECK_PATHS=.", "CHECK_AGAINST=auto", "CHECK_ARGS=", "CHECK_SARIF_FILE=",
-				"PULL_REQUEST_BASE=", "PULL_REQUEST_HEAD=", "ACTION_REPOSITORY=", "ACTION_REF="}, c.env...)
-			out, _ := cmd.CombinedOutput() // the exit code is checked below
-			summary, _ := os.ReadFile(temp + "/summary")
-			if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), c.want) || !strings.HasSuffix(string(out), "::error::stub\n") ||
-				string(summary) != "# stub\n" {
-				t.Errorf("%v, summary %q, want %q in:\n%s", cmd.ProcessState, summary, c.want, out)
+			got := runAction(t, temp, stubReckon, c.env...)
+			if got.code != 1 || !strings.Contains(got.log, c.want) || !strings.HasSuffix(got.log, "::error::stub\n") || got.summary != "# stub\n" {
+				t.Errorf("want %q in %+v", c.want, got)
 			}
 		})
 	}
+}
+
+// stubTest is like stubReckon for "reckon test". It also caches the component STUB_FETCHES.
+const stubTest = `#!/bin/sh
+printf '<%s>' "$@"
+[ -z "$STUB_FAILS" ] || exit 2
+[ -z "$STUB_FETCHES" ] || { mkdir -p "$HOME/.cache/reckon/bin" && touch "$HOME/.cache/reckon/bin/$STUB_FETCHES"; }
+echo '# scorecard' >"${2#--output=markdown=}"
+exit 1
+`
+
+func TestActionTestStep(t *testing.T) {
+	for name, c := range map[string]struct {
+		env          []string
+		code         int
+		log, summary string
+		savesCache   bool
+	}{
+		"the scorecard is the job summary": {code: 1, log: "<test><--output=markdown=", summary: "# scorecard\n"},
+		"a change": {env: []string{"INPUT_AGAINST=main", "INPUT_ARGS=--question=drain"}, code: 1,
+			log: "summary.md><--against=main><--question=drain><--><.>", summary: "# scorecard\n"},
+		"a new component": {env: []string{"STUB_FETCHES=etcd"}, code: 1, summary: "# scorecard\n", savesCache: true},
+		"no result": {env: []string{"STUB_FAILS=1"}, code: 2,
+			summary: "`reckon test` exited with code 2 before it had a result. See the log.\n"},
+		"an unknown mode": {env: []string{"INPUT_MODE=clean"}, code: 2, log: `must be "check" or "test"`},
+		"SARIF":           {env: []string{"INPUT_SARIF_FILE=a"}, code: 2, log: "writes no SARIF"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := runAction(t, t.TempDir(), stubTest, append([]string{"INPUT_MODE=test"}, c.env...)...)
+			if got.code != c.code || !strings.Contains(got.log, c.log) || got.summary != c.summary ||
+				strings.HasPrefix(got.outputs, "new-components=") != c.savesCache {
+				t.Errorf("got %+v, want %+v", got, c)
+			}
+		})
+	}
+}
+
+type actionResult struct {
+	code                  int
+	log, summary, outputs string
+}
+
+// runAction executes the action's main step in temp/repo, with the script stub in place of Reckon.
+func runAction(t *testing.T, temp, stub string, env ...string) actionResult {
+	t.Helper()
+	const binary = "reckon-action/bin/reckon"
+	script, err := filepath.Abs("../../.ci/action")
+	err = errors.Join(err, writeTree(temp, map[string]string{binary: stub}), os.Chmod(filepath.Join(temp, binary), 0o755),
+		os.MkdirAll(filepath.Join(temp, "repo"), 0o755))
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "bash", script, "run")
+	cmd.Dir = filepath.Join(temp, "repo")
+	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + temp, "RUNNER_TEMP=" + temp, "GITHUB_STEP_SUMMARY=" + temp + "/summary",
+		"GITHUB_OUTPUT=" + temp + "/outputs", "GITHUB_SERVER_URL=https://example.com", "INPUT_MODE=check", "INPUT_PATHS=.",
+		"INPUT_AGAINST=auto", "INPUT_ARGS=", "INPUT_SARIF_FILE=", "PULL_REQUEST_BASE=", "PULL_REQUEST_HEAD=", "ACTION_REPOSITORY=",
+		"ACTION_REF="}, env...)
+	log, _ := cmd.CombinedOutput() // the caller checks the exit code
+	summary, _ := os.ReadFile(temp + "/summary")
+	outputs, _ := os.ReadFile(temp + "/outputs")
+	return actionResult{cmd.ProcessState.ExitCode(), string(log), string(summary), string(outputs)}
 }

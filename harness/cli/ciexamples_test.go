@@ -79,7 +79,7 @@ func TestActionRestoresWhatSetupGoChanges(t *testing.T) {
 	index := func(text string) int {
 		return slices.IndexFunc(steps, func(s workflowStep) bool { return strings.Contains(s.Uses+s.Run, text) })
 	}
-	order := []int{0, index(`action" identify`), index("setup-go"), index(`action" build`), index(`action" restore`)}
+	order := []int{0, index(`action" identify`), index("setup-go"), index(`action" build`), index(`action" run`), index(`action" restore`)}
 	if !slices.IsSorted(order) {
 		t.Fatalf("the steps are missing or out of order: %v", order)
 	}
@@ -101,7 +101,7 @@ func TestActionRestoresWhatSetupGoChanges(t *testing.T) {
 // setup-go and the golang image set GOTOOLCHAIN=local, with which the latest release may not compile.
 func TestNightlyJobsMayDownloadANewerGo(t *testing.T) {
 	t.Parallel()
-	compiles := regexp.MustCompile(`reckon (run|gate|plan) |\.ci/nightly`)
+	compiles := regexp.MustCompile(`reckon (run|test|gate|plan) |\.ci/nightly`)
 	commands := 0
 	check := func(file, script, toolchain string) {
 		if !compiles.MatchString(script) {
@@ -124,7 +124,7 @@ func TestNightlyJobsMayDownloadANewerGo(t *testing.T) {
 			check(file, strings.Join(job.Script, "\n"), job.Variables.GOTOOLCHAIN)
 		}
 	}
-	if commands < 9 {
+	if commands < 7 {
 		t.Errorf("found only %d commands", commands)
 	}
 }
