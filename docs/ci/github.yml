@@ -1,11 +1,10 @@
-name: rollout drill
+name: nightly test
 on: {schedule: [{cron: '17 3 * * *'}], workflow_dispatch: {}}
 permissions: {contents: read}
-concurrency: rollout-drill # each run continues the history of the previous one
+concurrency: reckon-nightly # each run continues the history of the previous one
 env:
   RECKON_COMMIT: COMMIT # the full hash of the commit of Reckon to use
   ROLLOUTS_VERSION: v1.8.3 # the version of Argo Rollouts that you run
-  MANIFESTS: manifests # the Rollouts that stay deployed during the upgrade
 jobs:
   drill:
     runs-on: ubuntu-latest
@@ -31,13 +30,13 @@ jobs:
     - uses: actions/cache/restore@v5
       with: {path: reckon-history, key: 'reckon-history-${{ github.run_id }}-${{ github.run_attempt }}', restore-keys: reckon-history-}
 
-    - name: Run the drill
+    - name: Test the workloads
       env: {GOTOOLCHAIN: auto} # setup-go forbids the newer Go that a component may need
-      run: ~/.local/bin/reckon run ci/drill.yaml --fail-on unsafe -o markdown >> "$GITHUB_STEP_SUMMARY"
-    - name: Gate the latest release
+      run: ~/.local/bin/reckon test . --all -o markdown >> "$GITHUB_STEP_SUMMARY"
+    - name: Test the upgrade to the latest release
       if: ${{ !cancelled() }}
       env: {GOTOOLCHAIN: auto}
-      run: ~/.local/bin/reckon gate argo-rollouts "$ROLLOUTS_VERSION" latest --drill ci/drill.yaml --fleet "$MANIFESTS" -o markdown >> "$GITHUB_STEP_SUMMARY"
+      run: ~/.local/bin/reckon test . --from "$ROLLOUTS_VERSION" --to latest -o markdown >> "$GITHUB_STEP_SUMMARY"
     - name: Compare with earlier nights
       if: ${{ !cancelled() }}
       run: |
@@ -64,6 +63,7 @@ jobs:
         path: |
           reckon-history
           results/history.html
+          results/scorecard.html
           results/campaigns
           results/runs
           !results/runs/latest

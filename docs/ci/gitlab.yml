@@ -1,11 +1,10 @@
 drill:
   image: golang:1.26
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]
-  resource_group: rollout-drill # each job continues the history of the previous one
+  resource_group: reckon-nightly # each job continues the history of the previous one
   variables:
     RECKON_COMMIT: COMMIT # the full hash of the commit of Reckon to use
     ROLLOUTS_VERSION: v1.8.3 # the version of Argo Rollouts that you run
-    MANIFESTS: manifests # the Rollouts that stay deployed during the upgrade
     GOTOOLCHAIN: auto # the image forbids the newer Go that a component may need
     XDG_CACHE_HOME: $CI_PROJECT_DIR/.cache # GitLab caches only paths inside the project
   cache: # "always" also saves after a failure, so that a red night stays in the history
@@ -20,8 +19,8 @@ drill:
       git -C "$checkout" checkout --detach "$RECKON_COMMIT"
       make -C "$checkout" install PREFIX="$PWD/.reckon"
     fi
-  - .reckon/bin/reckon run ci/drill.yaml --fail-on unsafe --junit junit.xml || code=$?
-  - .reckon/bin/reckon gate argo-rollouts "$ROLLOUTS_VERSION" latest --drill ci/drill.yaml --fleet "$MANIFESTS" -o junit > gate.xml || code=$?
+  - .reckon/bin/reckon test . --all -o junit=junit.xml || code=$?
+  - .reckon/bin/reckon test . --from "$ROLLOUTS_VERSION" --to latest -o junit=upgrade.xml || code=$?
   - .reckon/bin/reckon history results --summary reckon-history/summary.jsonl -o html=results/history.html -o json=results/changes.json
   - |
     if [ -n "$WEBHOOK_URL" ]; then
@@ -32,5 +31,5 @@ drill:
   - exit "${code:-0}"
   artifacts:
     when: always
-    paths: [reckon-history, results/history.html, results/campaigns, results/runs]
-    reports: {junit: [junit.xml, gate.xml]}
+    paths: [reckon-history, results/history.html, results/scorecard.html, results/campaigns, results/runs]
+    reports: {junit: [junit.xml, upgrade.xml]}

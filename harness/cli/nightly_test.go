@@ -22,11 +22,15 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// replayingReckon is the real Reckon, except that "run" copies a recorded campaign and starts no cluster.
+// replayingReckon is the real Reckon, except that "run" and "test" copy a recorded campaign and start
+// no cluster. Tests of an upgrade are real, and find no newer release.
 const replayingReckon = `#!/bin/sh
-# The gate's campaign would be dated today, and not in the replayed night.
-[ "$1" = gate ] && exec "$REAL_RECKON" "$@" --results "$TMPDIR/gate"
-[ "$1" = run ] || exec "$REAL_RECKON" "$@"
+case "$*" in
+# The upgrade's campaign would be dated today, and not in the replayed night.
+gate*|test*--from*) exec "$REAL_RECKON" "$@" --results "$TMPDIR/upgrade" ;;
+run*|test*) ;;
+*) exec "$REAL_RECKON" "$@" ;;
+esac
 mkdir -p "$RESULTS" && cp -R "$RECORDED/." "$RESULTS" && echo '# drill'
 exit "$DRILL_EXIT"
 `
@@ -206,7 +210,7 @@ func TestNightlyJobsNotifyOnlyOfChanges(t *testing.T) {
 	source := t.TempDir()
 	script := regexp.MustCompile(`tested=v\S+`).ReplaceAllString(read(".ci/nightly"), "tested=v1.8.3") // the proxy's latest release
 	if err := writeTree(source, map[string]string{"reckon.sh": replayingReckon, "Makefile": replayingMakefile,
-		"ci/drill.yaml": read("docs/ci/drill.yaml"), ".ci/nightly": script}); err != nil {
+		"rollout.yaml": read("manifests/examples/checkout.yaml"), ".ci/nightly": script}); err != nil {
 		t.Fatal(err)
 	}
 	(&ciJob{t: t, dir: source}).run("chmod +x .ci/nightly; git init -q; git add .; "+
