@@ -1,4 +1,4 @@
-# https://pre-commit.com; docs/check.md says how to use it.
+# https://pre-commit.com; docs/ci.md says how to use it.
 - id: reckon-check
   name: Rollouts that a rollback, an abort or an update would hurt
   entry: reckon check

@@ -45,8 +45,8 @@ func TestMakeDrill(t *testing.T) {
 	}
 }
 
-// TestTranscripts runs the console blocks of the README and the docs, except for the tutorial. None
-// of them needs a cluster.
+// TestTranscripts runs the console blocks of the README and the docs, except for the tutorial. Commands
+// that start a cluster run only in the long tier.
 func TestTranscripts(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob("docs/*.md")
@@ -54,17 +54,16 @@ func TestTranscripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	pages = slices.DeleteFunc(pages, func(page string) bool { return page == tutorialPage })
-	env := envWithTestBinary(t)
 	dir := newDocsWorkdir(t)
 	for _, page := range append(pages, "README.md") {
 		for _, c := range transcripts(t, page, 0) {
 			t.Run(filepath.Base(page)+"/"+c.command, func(t *testing.T) {
 				t.Parallel()
 				command := c.command
-				if slices.Contains([]string{"compare", "check", "search"}, strings.Fields(command + " x")[1]) {
+				if slices.Contains([]string{"compare", "check", "search", "test"}, strings.Fields(command + " x")[1]) {
 					command += " || test $? = 1" // exit code 1 reports a finding and is expected
 				}
-				c.expectOutput(t, run(t, dir, command, env...))
+				c.expectOutput(t, run(t, dir, command, envFor(t, command)...))
 			})
 		}
 	}
@@ -95,11 +94,7 @@ func TestTutorial(t *testing.T) {
 			continue
 		}
 		passed := t.Run(step.command, func(t *testing.T) {
-			env := envWithTestBinary(t)
-			if strings.HasPrefix(step.command, "reckon run ") || strings.HasPrefix(step.command, "reckon gate ") {
-				tier.Long.SkipUnlessEnabled(t)
-				env = []string{pathWith(filepath.Dir(tier.ReckonPath(t)))}
-			}
+			env := envFor(t, step.command)
 			code := 0
 			if i+1 < len(steps) && steps[i+1].command == printExitCode {
 				var err error
@@ -115,6 +110,17 @@ func TestTutorial(t *testing.T) {
 			return
 		}
 	}
+}
+
+// envFor returns the environment of a documented command. If the command starts a cluster, it skips
+// the test outside the long tier.
+func envFor(t *testing.T, command string) []string {
+	t.Helper()
+	if !regexp.MustCompile(`^reckon (run|test|gate) `).MatchString(command) {
+		return envWithTestBinary(t)
+	}
+	tier.Long.SkipUnlessEnabled(t)
+	return []string{pathWith(filepath.Dir(tier.ReckonPath(t)))}
 }
 
 // envWithTestBinary returns environment variables with which the command reckon runs this test binary.

@@ -1,5 +1,5 @@
 # Checks the predictions against real controllers every night. `.ci/nightly` does the same on any
-# machine, and docs/every-night.md has a job for other repositories.
+# machine, and docs/ci.md has a job for other repositories.
 name: nightly
 on:
   schedule:

@@ -34,14 +34,12 @@ func TestDocumentedCommandsAreValid(t *testing.T) {
 		"the README and pages": {codeBlockLines(allDocs(t), "```(?:sh|console)\n"), 60},
 		"what was promised":    {codeBlockLines(readRepoFile(t, "harness/cli/testdata/promised.md"), "```(?:sh|console)\n"), 40},
 		"the track record":     {codeBlockLines(readRepoFile(t, "results/track-record.md"), "```sh\n"), 10},
-		"a job for GitHub":     {withExampleDrill(workflowCommands(t, "docs/ci/github.yml")), 2},
-		"a job for GitLab": {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab.yml"), "\n  - ", "\n"),
-			"\n")), 2},
-		"a check for GitLab": {strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/check-gitlab.yml"), "\n  - ", "\n"), "\n"), 2},
-		"shards on GitHub":   {withExampleDrill(workflowCommands(t, "docs/ci/github-shards.yml")), 4},
-		"shards on GitLab": {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab-shards.yml"),
-			"\n  - ", "\n"), "\n")), 4},
-		"the page on nights": {withExampleDrill(codeBlockLines(readRepoFile(t, "docs/every-night.md"), "`(?:reckon |make )")), 5},
+		"a job for GitHub":     {workflowCommands(t, "docs/ci/github.yml"), 3},
+		"a job for GitLab":     {gitlabCommands(t, "docs/ci/gitlab.yml"), 3},
+		"a check for GitLab":   {gitlabCommands(t, "docs/ci/check-gitlab.yml"), 2},
+		"shards on GitHub":     {workflowCommands(t, "docs/ci/github-shards.yml"), 3},
+		"shards on GitLab":     {gitlabCommands(t, "docs/ci/gitlab-shards.yml"), 3},
+		"the page on CI":       {withExampleDrill(codeBlockLines(readRepoFile(t, "docs/ci.md"), "`(?:reckon |make )")), 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -158,6 +156,12 @@ func workflowCommands(t *testing.T, path string) []string {
 		}
 	}
 	return out
+}
+
+// gitlabCommands returns the lines of a GitLab pipeline, without the dashes before script lines.
+func gitlabCommands(t *testing.T, path string) []string {
+	t.Helper()
+	return strings.Split(strings.ReplaceAll(readRepoFile(t, path), "\n  - ", "\n"), "\n")
 }
 
 // codeBlockLines returns the lines of each code block or span whose start matches the regular
