@@ -214,7 +214,9 @@ func (m *Manifest) CheckBinariesUnchanged(done []CompletedRun, next []CellCompon
 		for _, then := range r.Report.Header.Components {
 			for _, p := range next {
 				for _, now := range p.Components {
-					if then.Name == now.Name && r.Cell.Versions[then.Name] == p.Cell.Versions[now.Name] {
+					// A run that upgrades a component lists both versions, and each pairs only with itself.
+					isOtherSide := then.Version != now.Version && (hasVersion(r.Report.Header.Components, now) || hasVersion(p.Components, then))
+					if then.Name == now.Name && r.Cell.Versions[then.Name] == p.Cell.Versions[now.Name] && !isOtherSide {
 						out = append(out, binariesDiffer(then, now)...)
 					}
 				}
@@ -223,6 +225,10 @@ func (m *Manifest) CheckBinariesUnchanged(done []CompletedRun, next []CellCompon
 	}
 	slices.Sort(out)
 	return m.differ(slices.Compact(out))
+}
+
+func hasVersion(components []recording.Component, c recording.Component) bool {
+	return slices.ContainsFunc(components, func(other recording.Component) bool { return other.Name == c.Name && other.Version == c.Version })
 }
 
 // binariesDiffer compares the digests of two builds. Components from a node image have no digests

@@ -136,6 +136,8 @@ func TestOtherBinariesAreNotMixed(t *testing.T) {
 			want: "argo-rollouts was dir:1 and is now dir:2"},
 		"another cell's version": {nowCell: fork, then: of("v1.8.2", map[string]string{"controller": "sha256:1"}),
 			now: of("dir:2", map[string]string{"controller": "sha256:2"})},
+		"after an upgrade in place": {then: append(of("v1.8.2", map[string]string{"controller": "sha256:1"}),
+			of("v1.9.2", map[string]string{"controller": "sha256:2"})...), now: of("v1.8.2", map[string]string{"controller": "sha256:1"})},
 		"what nodes bring along": {then: of("v1.37.1", nil), now: of("v1.37.2", nil)},
 	} {
 		t.Run(name, func(t *testing.T) {
