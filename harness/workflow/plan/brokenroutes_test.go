@@ -17,7 +17,8 @@ func TestDamagedRoutesAreReported(t *testing.T) {
 			"spec: {weighted: {services: [{name: stable}, {name: " + canary + "}]}}}"
 	}
 	nginx := routedRollout("nginx: {stableIngress: web}") + "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, " +
-		"namespace: shop, annotations: {x/default-backend: errors}}, spec: {defaultBackend: {service: {name: stable}}}}\n---\n"
+		"namespace: shop, annotations: {x/default-backend: errors}}, " +
+		"spec: {rules: [{http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: stable}}}]}}]}}\n---\n"
 	for name, c := range map[string]struct {
 		text, limit, note string
 		hasDefaultBackend bool
@@ -46,6 +47,9 @@ func TestDamagedRoutesAreReported(t *testing.T) {
 		if row := ro.Router(); row.Kind == "nginx" && (row == row.WithDefaultBackend()) != c.hasDefaultBackend {
 			t.Errorf("%s: got the router %v", name, row)
 		}
+	}
+	if _, _, err := planRouter(t, strings.Replace(nginx, "{name: stable}}}]", "{name: other}}}]", 1), ""); !strings.Contains(fmt.Sprint(err), "no rules") {
+		t.Errorf("an Ingress without the stable Service: got %v", err)
 	}
 	annotated := strings.Replace(traefik, "namespace: shop", "namespace: shop, annotations: {reckon.dev/allow-empty-services: 'no'}", 1)
 	if _, _, err := planRouter(t, annotated, ""); !strings.Contains(fmt.Sprint(err), `is "no", expected "true" or "false"`) {
