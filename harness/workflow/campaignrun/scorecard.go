@@ -36,6 +36,8 @@ type TestResult struct {
 	results  []scheduler.Result
 	// codes are exit codes that apply to the whole test.
 	codes []int
+	// differences caches the comparison of an old and a new cell.
+	differences map[[2]string]versionDifference
 }
 
 // LoadTest judges the stored runs of a test again. It changes no file.
@@ -84,7 +86,10 @@ func (t *TestResult) Scorecard(dir string) scorecard.Scorecard {
 		}
 		runs = append(runs, run)
 	}
-	return scorecard.Fill(t.manifest.Test.Sheet, runs)
+	sheet := t.manifest.Test.Sheet
+	card := scorecard.Fill(sheet, runs)
+	t.addVersionDifferences(&card, sheet)
+	return card
 }
 
 // hasEnded reports whether a run came to an end of its own, with a verdict or an error.
