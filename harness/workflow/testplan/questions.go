@@ -126,7 +126,8 @@ func (s *subject) release(topic, moves string, rules ...string) trial {
 	if !slices.ContainsFunc(predicted, isError) {
 		s.allowUnavailable(t.run, replicas)
 	}
-	if s.isRollout() && s.manifests.TrafficEntersStableService(s.Object) { // its canary pods get no traffic by design
+	canary := s.spec("strategy", "canary")
+	if canary != nil && canary["trafficRouting"] == nil && s.manifests.TrafficEntersStableService(s.Object) { // its canary pods get no traffic by design
 		t.run.limits[routing.GuardMissingPods] = float64(replicas)
 	}
 	return t

@@ -104,7 +104,7 @@ func TestQuestions(t *testing.T) {
 		want      wants
 	}{
 		"the rollback hits the predicted hazard, and reproduces it too": {routedYAML("rollbackWindow: {revisions: 3}, ") + ingressYAML("web"), wants{
-			"update":      {"script=[update, promote]", "requests=true", "no preStop hook", "exceeds []"},
+			"update":      {"script=[update, promote] --fail-on", "requests=true", "no preStop hook", "exceeds []"},
 			"rollback":    {"script=[update, promote, roll back]", "exceeds [overload]"},
 			"abort":       {"script=[update, until last weight, abort]", "exceeds []"},
 			"bad-release": {"it has no analysis"},
