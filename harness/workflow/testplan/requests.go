@@ -3,6 +3,7 @@ package testplan
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -34,7 +35,7 @@ func (s *subject) addRequests(r *run) {
 		}
 	}
 	if !s.receivesRequests() {
-		r.dropRequests("no Service balances traffic over its pods")
+		r.dropRequests(s.whyNoRequests())
 		return
 	}
 	r.params[scenario.RequestsParam], r.params[rateParam] = "true", requestsPerSecond
@@ -62,6 +63,19 @@ func lossAssumption(when string) string {
 func (s *subject) receivesRequests() bool {
 	return len(manifest.TrafficRouters(s.Object)) > 0 || s.spec("strategy", "blueGreen") != nil ||
 		slices.ContainsFunc(s.services(), func(o manifest.Object) bool { return manifest.StringAt(o.Object, "spec", "clusterIP") != "None" })
+}
+
+// whyNoRequests explains a workload without a Service. One with its name may be meant for it, as when a
+// kustomization adds labels to the selector but not to the pods of a Rollout.
+func (s *subject) whyNoRequests() string {
+	service := s.manifests.Find(s.Object, manifest.Reference{Kind: "Service", Namespace: s.GetNamespace(), Name: s.GetName()})
+	if service != nil {
+		missing := manifest.UnmatchedLabels(service.Object, manifest.MapAt(s.manifests.PodTemplate(s.Object), "metadata", "labels"))
+		if len(missing) > 0 {
+			return fmt.Sprintf("the Service at %s selects none of its pods: they do not match %s", service.Location(), strings.Join(missing, ", "))
+		}
+	}
+	return "no Service in its namespace balances traffic over its pods"
 }
 
 // services returns the Services that select the workload's pods.

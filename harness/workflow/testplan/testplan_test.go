@@ -128,6 +128,9 @@ func TestQuestions(t *testing.T) {
 			"update": {"gap=1", "to-nobody=100", "no real requests, because its strategy stops all pods"},
 			"abort":  {"it is not a Rollout"},
 		}},
+		"a Service that misses its pods is named": {workloadYAML("Deployment", "web", 2, "paused: false") + serviceYAML("web", "typo"), wants{
+			"update": {"the Service at app.yaml:4 selects none of its pods: they do not match app"},
+		}},
 		"OnDelete has no update": {workloadYAML("StatefulSet", "db", 3, "serviceName: db, updateStrategy: {type: OnDelete}"), wants{
 			"update": {"OnDelete"}, "drain": {"script=[drain node]"},
 		}},
