@@ -90,7 +90,8 @@ func TestFromAsksBothVersionsAndUpgrades(t *testing.T) {
 		t.Errorf("the upgrade has no remedy: %+v", cause)
 	}
 	q.Version = q.FromVersion
-	if g = mustGenerate(t, q); len(g.Sheet.Rows)+len(g.Plan.Cells) > 0 {
+	g = mustGenerate(t, q)
+	if len(g.Sheet.Rows)+len(g.Plan.Cells) > 0 {
 		t.Errorf("equal versions: %s", describeSides(g))
 	}
 }
