@@ -117,4 +117,8 @@ func TestCheckRunnable(t *testing.T) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
+	stored := plan.Cell{Provider: "embedded", Params: json.RawMessage(`{"fleet": "./shop#web", "inventory": {"stored": {"rollouts": []}}}`)}
+	if err := CheckRunnableInPod(stored); err != nil {
+		t.Errorf("a run whose manifests are in its plan: %v", err)
+	}
 }

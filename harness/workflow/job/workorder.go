@@ -40,18 +40,29 @@ func SplitIntoShards(left []campaign.PendingRun, shards int) ([][]campaign.Pendi
 	return out, err
 }
 
+// ImageCommand returns the command that builds the image for a drill or for a test.
+func ImageCommand(isTest bool) string {
+	if isTest {
+		return "reckon test ARGS --print-drill | reckon build --for - --image FILE"
+	}
+	return "reckon build --for DRILL --image FILE"
+}
+
 // CheckRunnableInPod returns an error if a cell needs something that a worker pod does not have: a
 // container engine or local files.
 func CheckRunnableInPod(c plan.Cell) error {
-	const instead = "use `reckon run --shard` on machines that have"
+	const instead = "use --shard instead, on machines that have"
 	if cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) {
 		return fmt.Errorf("%s needs provider %s, but the Job's pods have no container engine; %s one", c.Name, c.Provider, instead)
 	}
 	if len(c.PluginPaths) > 0 {
 		return fmt.Errorf("%s needs a plugin, which the Job's pods cannot access; %s it", c.Name, instead)
 	}
-	var params struct{ Fleet string }
-	if json.Unmarshal(c.Params, &params) == nil && params.Fleet != "" {
+	var params struct {
+		Fleet     string
+		Inventory struct{ Stored json.RawMessage }
+	}
+	if json.Unmarshal(c.Params, &params) == nil && params.Fleet != "" && params.Inventory.Stored == nil {
 		return fmt.Errorf("%s reads manifests from %s, which the Job's pods cannot access; %s them", c.Name, params.Fleet, instead)
 	}
 	for component, first := range c.Versions {

@@ -16,7 +16,7 @@ import (
 type Inventory struct {
 	// Panic names a Rollout over which the initial release panics, with the reason.
 	Panic string `json:"panic,omitempty"`
-	// Digest identifies the manifests. A run fails if they changed after planning.
+	// Digest identifies the manifests. A run that reads them again fails if they changed after planning.
 	Digest   string           `json:"digest"`
 	Rollouts []InventoryEntry `json:"members"`
 	// Problems, UnknownDocuments and SkippedCount describe the manifest documents that are not part
@@ -24,6 +24,8 @@ type Inventory struct {
 	Problems         []manifest.Remark `json:"problems,omitempty"`
 	UnknownDocuments []manifest.Remark `json:"unknown,omitempty"`
 	SkippedCount     int               `json:"leftOut,omitempty"`
+	// Stored is set if the run needs no files.
+	Stored *StoredObjects `json:"stored,omitempty"`
 }
 
 // InventoryEntry describes one Rollout.

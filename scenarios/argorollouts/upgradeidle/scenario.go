@@ -128,6 +128,9 @@ func (p *Params) loadFiles(dir func(string) string) error {
 		return scenario.NewFieldError("fleet", "%v", err)
 	}
 	p.Inventory = p.inventory(f)
+	if p.selectsOneRollout() {
+		p.Inventory.Stored = store(f)
+	}
 	return nil
 }
 

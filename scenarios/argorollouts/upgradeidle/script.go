@@ -60,12 +60,9 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if p.Inventory == nil {
 		return upgrades.ErrNoInventory
 	}
-	f, err := p.read()
+	f, err := p.plannedManifests()
 	if err != nil {
 		return err
-	}
-	if f.Digest != p.Inventory.Digest {
-		return upgrades.ManifestsChangedError(p.ManifestPath)
 	}
 	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
 	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Rollouts, states: objectCache{},
