@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/judge/scorecard"
 )
@@ -42,6 +43,16 @@ func askTheSame(a, b *TestSpec) bool {
 // ResumeTest is like Resume for a campaign that `reckon test` started.
 func ResumeTest(results, name string) (*Campaign, error) {
 	return resume(results, name, testSubcommand)
+}
+
+// TestRunLabel returns the label in the name of a test's cell, "scenario[label,component=version]".
+func TestRunLabel(cell string) string {
+	_, labels, ok := strings.Cut(cell, "[")
+	if !ok {
+		return cell
+	}
+	label, _, _ := strings.Cut(strings.TrimSuffix(labels, "]"), ",")
+	return label
 }
 
 // Noun returns what messages call the campaign.

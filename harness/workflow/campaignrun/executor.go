@@ -160,11 +160,15 @@ func (x *Executor) beginAndPrepare(m campaign.Manifest) func(context.Context, []
 func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun, parallel int) {
 	x.campaign, x.engine.CampaignID = c, c.ID
 	cells, _ := campaign.GroupRunsByCell(left)
-	parallel = (&plan.Plan{Parallel: parallel, Cells: cells}).ConcurrentRuns()
+	remaining := &plan.Plan{Parallel: parallel, Cells: cells}
+	parallel = remaining.ConcurrentRuns()
 	if c.Job != nil {
 		parallel = c.Job.Shards * x.runsPerPod()
 	}
 	x.progress.BeginCampaign(c.RunCount(), left, parallel, campaign.LoadDurations(x.flags.ResultsDir))
+	if n, ok := remaining.PacedRuns(); ok && c.Job == nil {
+		x.progress.FollowPace(n)
+	}
 	if c.Test != nil {
 		x.progress.ShowAnswers(func(cell string, v judge.Verdict) string { return labelForRun(c.Test.Sheet, cell, v) })
 	}

@@ -103,6 +103,17 @@ func pacedQueues(cells []Cell, m machine.Resources) []Queue {
 // ConcurrentRuns returns the largest number of runs that execute at once.
 func (p *Plan) ConcurrentRuns() int { return p.Batches()[0].ConcurrentRuns() }
 
+// pacedRunMilliCPU is the CPU time for each run in progress, once pacing has filled the machine. It includes
+// the clusters, and the share that pacing leaves idle.
+const pacedRunMilliCPU = 220
+
+// PacedRuns returns how many runs are likely to execute at once on an idle machine. ok is false if runs do
+// not wait for idle CPU time, so that ConcurrentRuns applies.
+func (p *Plan) PacedRuns() (n int, ok bool) {
+	first := p.Batches()[0]
+	return min(first.ConcurrentRuns(), 1000*thisMachine().CPUs/pacedRunMilliCPU), first.IsPaced
+}
+
 // runsThatFit returns the largest number of concurrent runs that fit on m, in whichever order they start.
 func runsThatFit(cells []Cell, m machine.Resources) int {
 	var runs, clusters int

@@ -34,6 +34,8 @@ type Tracker struct {
 	done      int
 	waiting   []plan.Cell // one entry for each run that has not started
 	active    []*ActiveRun
+	// pace is nil unless runs wait for idle CPU time.
+	pace *pace
 }
 
 // An ActiveRun is a run that has started and not yet ended.
@@ -51,7 +53,7 @@ func (p *Tracker) BeginCampaign(all int, left []campaign.PendingRun, parallel in
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.all, p.done, p.parallel, p.durations = all, all-len(left), parallel, earlier
-	p.waiting, p.omitsSteps = nil, false
+	p.waiting, p.omitsSteps, p.pace = nil, false, nil
 	for _, l := range left {
 		p.waiting = append(p.waiting, l.Cell)
 	}
@@ -73,15 +75,12 @@ func (p *Tracker) ShowAnswers(answer func(cell string, v judge.Verdict) string) 
 	p.answer, p.omitsSteps = answer, true
 }
 
-// NameOf returns the name under which the runs of a cell are shown. For a test, that is the label in
-// "scenario[label,component=version]".
+// NameOf returns the name under which the runs of a cell are shown. For a test, that is its label.
 func (p *Tracker) NameOf(cell string) string {
-	_, labels, ok := strings.Cut(cell, "[")
-	if p.answer == nil || !ok {
+	if p.answer == nil {
 		return cell
 	}
-	label, _, _ := strings.Cut(strings.TrimSuffix(labels, "]"), ",")
-	return label
+	return campaign.TestRunLabel(cell)
 }
 
 // Summary returns the number of finished runs and the estimated remaining time.
@@ -103,6 +102,9 @@ func (p *Tracker) StartRun(c plan.Cell) *ActiveRun {
 	}
 	u := &ActiveRun{c, p.clock.Now()}
 	p.active = append(p.active, u)
+	if p.pace != nil && p.pace.since.IsZero() {
+		p.pace.since = u.since
+	}
 	p.updateStatusLine("")
 	return u
 }
@@ -113,6 +115,9 @@ func (p *Tracker) EndRun(u *ActiveRun, repetition int, out *engine.RunResult, er
 	defer p.mu.Unlock()
 	took := p.clock.Since(u.since)
 	p.active = slices.DeleteFunc(p.active, func(a *ActiveRun) bool { return a == u })
+	if p.pace != nil {
+		p.pace.ended += took
+	}
 	word := p.countRun(u.cell, took, out, err)
 	eta := ""
 	if word != interrupted {
@@ -191,7 +196,7 @@ func (p *Tracker) eta(lead string) string {
 	if len(left) == 0 {
 		return ""
 	}
-	span := p.durations.EstimateRemaining(left, p.parallel)
+	span := p.durations.EstimateRemaining(left, p.concurrentRuns(now))
 	return lead + formatSpan(span) + " left, ETA " + now.Add(span.Median).Format("15:04")
 }
 
