@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/job"
 )
 
 // jobFlags are the flags that run a campaign in the pods of a Job.
@@ -19,13 +20,14 @@ type jobFlags struct {
 	cpu string
 	// namespaceFlag is the name of the flag that sets Namespace.
 	namespaceFlag string
+	isTest        bool
 }
 
 func (f *jobFlags) add(cmd *cobra.Command) { f.addWithNamespaceFlag(cmd, "namespace", "n") }
 
 // addWithNamespaceFlag is like add, for a command in which --namespace has another meaning.
 func (f *jobFlags) addWithNamespaceFlag(cmd *cobra.Command, name, shorthand string) {
-	f.namespaceFlag = name
+	f.namespaceFlag, f.isTest = name, cmd.Name() == "test"
 	cmd.Flags().StringVar(&f.KubeContext, "on", "", "run the drill as a Kubernetes Job on the cluster of this kubeconfig context")
 	cmd.Flags().StringVarP(&f.Namespace, name, shorthand, "", "with --on: the Job's namespace (default: the one trusted for jobs)")
 	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: reference of the image from reckon build --image")
@@ -69,7 +71,7 @@ func (f *jobFlags) check(given func(flag string) bool) error {
 	case f.KubeContext == "":
 		return errors.New("--on: the context is missing")
 	case f.Image == "":
-		return errors.New("--image is missing: create an image with `reckon build --for DRILL --image FILE` and push it")
+		return fmt.Errorf("--image is missing: create an image with `%s` and push it", job.ImageCommand(f.isTest))
 	case f.Shards < 1:
 		return errors.New("--shards: expected the number of pods, at least 1")
 	case err != nil || f.MilliCPU < 1:

@@ -67,7 +67,7 @@ func (a *app) merge(ctx context.Context, paths []string, f *runFlags) error {
 	missing, err := campaign.FindMissingShardsOrCells(pieces)
 	if err != nil {
 		return &exit.Error{Code: exit.CodeInconclusive,
-			Err: fmt.Errorf("%w. Pass only the campaign directories that belong together", err)}
+			Err: fmt.Errorf("%w. Pass only the directories that belong together", err)}
 	}
 	return w.Merge(ctx, pieces, missing)
 }

@@ -24,7 +24,7 @@ func newWorker(a *app) *cobra.Command {
 				return exit.UsageError(err)
 			}
 			if o.ReckonVersion != ownVersion() {
-				return exit.UsageError(fmt.Errorf("the image has reckon %s, but the campaign was started by %s",
+				return exit.UsageError(fmt.Errorf("the image has reckon %s, but the Job was started by %s",
 					ownVersion(), o.ReckonVersion))
 			}
 			index, err := strconv.Atoi(a.Getenv(job.CompletionIndexEnvVar))

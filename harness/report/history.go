@@ -11,11 +11,29 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// changeNouns names the kinds of changes, so that they can be counted.
-var changeNouns = map[history.ChangeKind]string{
-	history.ChangeFailure: "new failure", history.ChangeNoResult: "missing result", history.ChangeMissing: "missing test",
-	history.ChangeFixed: "fixed cell", history.ChangeFlaky: "newly flaky cell", history.ChangeGuard: "changed guard value",
-	history.ChangeVersion: "changed version", history.ChangeAdded: "addition", history.ChangeIncomplete: "incomplete sweep",
+// historyNouns holds what a history calls its parts. Users of `reckon test` need not know the terms of drills.
+type historyNouns struct {
+	// Cell names a row, and Heading is the same with a capital letter.
+	Cell, Heading string
+	Campaign      string
+	// Incomplete names a row that can be incomplete.
+	Incomplete string
+}
+
+func nounsOf(h *history.History) historyNouns {
+	if h.HasOnlyTests() {
+		return historyNouns{Cell: "question", Heading: "Question", Campaign: "test", Incomplete: "question"}
+	}
+	return historyNouns{Cell: "cell", Heading: "Cell", Campaign: "campaign", Incomplete: "sweep"}
+}
+
+// change names a kind of change, so that it can be counted.
+func (n historyNouns) change(kind history.ChangeKind) string {
+	return map[history.ChangeKind]string{
+		history.ChangeFailure: "new failure", history.ChangeNoResult: "missing result", history.ChangeMissing: "missing test",
+		history.ChangeFixed: "fixed " + n.Cell, history.ChangeFlaky: "newly flaky " + n.Cell, history.ChangeGuard: "changed guard value",
+		history.ChangeVersion: "changed version", history.ChangeAdded: "addition", history.ChangeIncomplete: "incomplete " + n.Incomplete,
+	}[kind]
 }
 
 // HistoryHeadline returns the label and the sentence that say what changed in the last night.
@@ -27,7 +45,7 @@ func HistoryHeadline(h *history.History) (label, sentence string) {
 	var parts []string
 	for _, kind := range history.ChangeKinds {
 		if n := lists.Count(h.Changes, func(c history.Change) bool { return c.Kind == kind && c.Notify }); n > 0 {
-			parts = append(parts, count(n, changeNouns[kind]))
+			parts = append(parts, count(n, nounsOf(h).change(kind)))
 		}
 	}
 	label = "NO CHANGE"
@@ -60,7 +78,7 @@ func skippedClause(h *history.History) string {
 		parts = append(parts, count(lines, "line"))
 	}
 	if campaigns := len(h.Skipped) - lines; campaigns > 0 {
-		parts = append(parts, count(campaigns, "campaign"))
+		parts = append(parts, count(campaigns, nounsOf(h).Campaign))
 	}
 	verb := "were"
 	if len(h.Skipped) == 1 {
@@ -89,13 +107,13 @@ func skippedNotes(h *history.History) []string {
 func openProblems(h *history.History) string {
 	var parts []string
 	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.FailsJob }); n > 0 {
-		parts = append(parts, count(n, "cell")+" failed the job")
+		parts = append(parts, count(n, nounsOf(h).Cell)+" failed the job")
 	}
 	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.LacksResult && !c.IsIncomplete }); n > 0 {
-		parts = append(parts, count(n, "cell")+" had no result")
+		parts = append(parts, count(n, nounsOf(h).Cell)+" had no result")
 	}
 	if n := lists.Count(h.Cells, func(c history.Cell) bool { return c.IsIncomplete }); n > 0 {
-		parts = append(parts, count(n, "sweep")+" did not finish")
+		parts = append(parts, count(n, nounsOf(h).Incomplete)+" did not finish")
 	}
 	if parts == nil {
 		return ""
@@ -117,7 +135,7 @@ func historyTotals(h *history.History) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, status))
 		}
 	}
-	text := count(len(h.Cells), "cell") + " over " + count(len(h.Nights), "night")
+	text := count(len(h.Cells), nounsOf(h).Cell) + " over " + count(len(h.Nights), "night")
 	if parts != nil {
 		text += ": " + strings.Join(parts, ", ")
 	}
@@ -132,7 +150,8 @@ func changeSubject(c history.Change) string { return strings.TrimSuffix(c.Drill+
 // historyTables returns the changes and the cells, both with the most important first. Unless
 // all is set, it leaves out the cells that need no attention.
 func historyTables(h *history.History, all bool) (changes, cells judge.Table) {
-	changes.Head, cells.Head = []string{"Change", "Cell", "Details"}, []string{"Status", "Cell", "Last result", "Details"}
+	heading := nounsOf(h).Heading
+	changes.Head, cells.Head = []string{"Change", heading, "Details"}, []string{"Status", heading, "Last result", "Details"}
 	for _, c := range h.Changes {
 		changes.Rows = append(changes.Rows, []string{string(c.Kind), changeSubject(c), c.Description})
 	}
@@ -164,7 +183,7 @@ func WriteHistoryText(w io.Writer, h *history.History, o TextOptions) error {
 	}
 	if hidden := len(h.Cells) - len(cells.Rows); hidden > 0 {
 		p.PrintParagraph("", "")
-		p.PrintParagraph("", fmt.Sprintf("-v also lists the %s.", count(hidden, "steady or removed cell")))
+		p.PrintParagraph("", fmt.Sprintf("-v also lists the %s.", count(hidden, "steady or removed "+nounsOf(h).Cell)))
 	}
 	return p.Err()
 }
@@ -198,7 +217,7 @@ func WriteHistoryMarkdown(w io.Writer, h *history.History) error {
 	}
 	changes, cells := historyTables(h, true)
 	section("Changes since the previous night", changes)
-	section("Cells", cells)
+	section(nounsOf(h).Heading+"s", cells)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

@@ -16,6 +16,7 @@ import (
 // historyView is the template data for the history page. The summary is plain HTML. The grid and
 // the charts would be too large as HTML, so history.js draws them from Data when they become visible.
 type historyView struct {
+	Nouns    historyNouns
 	Badges   []badge
 	Sentence string
 	Details  []string
@@ -104,7 +105,7 @@ type chartData struct {
 // followed by each cell's results and values by night. Links to reports are relative to dir, the
 // absolute path of the page's directory.
 func WriteHistoryHTML(w io.Writer, h *history.History, dir string) error {
-	v := historyView{Legend: []resultMark{markGood, markBad, markMispredicted, markUnclear}}
+	v := historyView{Nouns: nounsOf(h), Legend: []resultMark{markGood, markBad, markMispredicted, markUnclear}}
 	v.Data.Nights = lists.Map(h.Nights, func(n history.Night) string { return n.Label })
 	if n := len(h.Nights); n > 0 {
 		v.Period = h.Nights[0].Label + " to " + h.Nights[n-1].Label
@@ -125,7 +126,7 @@ func WriteHistoryHTML(w io.Writer, h *history.History, dir string) error {
 		v.OnlyDrill = drills[0]
 	}
 	v.setHeadline(h)
-	v.Sections = historySections(v.Rows, h.Changes)
+	v.Sections = historySections(v.Rows, h.Changes, v.Nouns)
 	v.Filters = []filter{
 		{"status", choices(v.Rows, func(r historyRow) []string { return []string{string(r.Status)} })},
 		{"result", choices(v.Rows, func(r historyRow) []string { return []string{r.Latest} })},
@@ -146,9 +147,9 @@ func (v *historyView) setHeadline(h *history.History) {
 		return
 	}
 	r := slices.MaxFunc(regressions, func(a, b historyRow) int { return a.Since.Index - b.Since.Index })
-	v.Badges, v.Sentence = []badge{newBadge("REGRESSION", WordUnsafe)}, "1 cell got worse on "+r.Since.Night
+	v.Badges, v.Sentence = []badge{newBadge("REGRESSION", WordUnsafe)}, count(1, v.Nouns.Cell)+" got worse on "+r.Since.Night
 	if len(regressions) > 1 {
-		v.Sentence = count(len(regressions), "cell") + " got worse, most recently on " + r.Since.Night
+		v.Sentence = count(len(regressions), v.Nouns.Cell) + " got worse, most recently on " + r.Since.Night
 	}
 	v.Details = append(v.Details, "Last night, "+news+".")
 }
@@ -170,13 +171,13 @@ func statusBadge(s history.Status) badge {
 }
 
 // historySections returns the tables of the summary that have rows, the most important first.
-func historySections(rows []historyRow, changes []history.Change) []historySection {
-	changed := []string{"Cell", "First night", "Result", "What differed that night"}
+func historySections(rows []historyRow, changes []history.Change, nouns historyNouns) []historySection {
+	changed := []string{nouns.Heading, "First night", "Result", "What differed that night"}
 	out := []historySection{
 		{Title: "Regressions", Head: changed},
 		{Title: "Too early to tell", Note: "More nights will show whether these changes last.", Head: changed},
-		{Title: "Flaky cells", Head: []string{"Cell", "Evidence"}},
-		{Title: "Changes since the previous night", Head: []string{"Cell", "Change", "Details"}},
+		{Title: "Flaky " + nouns.Cell + "s", Head: []string{nouns.Heading, "Evidence"}},
+		{Title: "Changes since the previous night", Head: []string{nouns.Heading, "Change", "Details"}},
 	}
 	ids := map[[2]string]string{}
 	for _, r := range rows {

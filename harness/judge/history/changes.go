@@ -23,9 +23,9 @@ func (h *History) cellChanges(c *Cell, t trend) []Change {
 	}
 	if now.CellRecord == nil {
 		if previous == lastRun && h.Nights[tonight].hasCellsOf(c.Drill) {
-			add(ChangeMissing, true, "is no longer part of the drill")
+			return absence(c, c.Points[previous].Campaign)
 		}
-		return out
+		return nil
 	}
 	wasIncomplete := previous >= 0 && c.Points[previous].Result == Incomplete
 	switch {
@@ -49,13 +49,24 @@ func (h *History) cellChanges(c *Cell, t trend) []Change {
 	}
 	switch {
 	case previous < lastRun:
-		add(ChangeAdded, true, "was added, and is "+now.Label())
+		add(ChangeAdded, !now.Campaign.OnlyChanged, "was added, and is "+now.Label())
 	case lastRun < 0 && tonight > 0:
 		out = append(out, Change{ChangeAdded, c.Drill, "", "ran for the first time", true})
 	case previous >= 0:
 		out = append(out, inputChanges(c, now.differencesFrom(c.Points[previous]))...)
 	}
 	return out
+}
+
+// absence reports a cell that the previous campaign of its drill had, and the latest one does not have.
+func absence(c *Cell, previous *Record) []Change {
+	switch {
+	case previous.OnlyChanged:
+		return nil
+	case previous.IsTest:
+		return []Change{{ChangeMissing, c.Drill, c.Name, "is no longer part of the test", true}}
+	}
+	return []Change{{ChangeMissing, c.Drill, c.Name, "is no longer part of the drill", true}}
 }
 
 // resultChange describes how the cell's latest observation changes what is known. kind is empty if it does not.

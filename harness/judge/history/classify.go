@@ -202,7 +202,7 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 		c.Status, c.Explanation, c.FailsJob, c.LacksResult = Removed, "last ran on "+h.Nights[last].Label, false, false
 		c.IsIncomplete = false
 		if !slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.hasCellsOf(c.Drill) }) {
-			c.Explanation = "the gate has no newer release to test; " + c.Explanation
+			c.Explanation = c.Points[last].Campaign.whyUpToDate() + "; " + c.Explanation
 		}
 		return t
 	case c.IsIncomplete && len(t.all) == 0:
@@ -298,6 +298,17 @@ func previousPoint(points []Point, night int) int {
 	for night--; night >= 0 && points[night].CellRecord == nil; night-- {
 	}
 	return night
+}
+
+// whyUpToDate explains why a later campaign of the same drill had nothing to run.
+func (r *Record) whyUpToDate() string {
+	switch {
+	case r.OnlyChanged:
+		return "no workload has changed"
+	case r.IsTest:
+		return "there is no newer release to test"
+	}
+	return "the gate has no newer release to test"
 }
 
 func (n Night) ran(drill string) bool {

@@ -52,6 +52,20 @@ func (h *History) HasChanged() bool {
 		slices.ContainsFunc(h.Skipped, func(s Skipped) bool { return s.Notify })
 }
 
+// HasOnlyTests reports whether the history has campaigns, and all are those of `reckon test`.
+func (h *History) HasOnlyTests() bool {
+	found := false
+	for _, n := range h.Nights {
+		for _, r := range n.Campaigns {
+			if !r.IsTest {
+				return false
+			}
+			found = true
+		}
+	}
+	return found
+}
+
 // Night is a group of campaigns that ran at about the same time, and in which no cell ran twice.
 type Night struct {
 	// Label is unique: "2026-03-14", or "2026-03-14 #2" for a further night on the same date (UTC).

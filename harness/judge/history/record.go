@@ -17,8 +17,12 @@ type Record struct {
 	Drill string `json:"drill"`
 	// Progress grows with every result. Of two records of a campaign, the one with more progress counts.
 	Progress int `json:"progress"`
-	// UpToDate marks a gate that found no newer release. It has no cells.
+	// UpToDate marks a gate or a test that found no newer release, or no changed workload. It has no cells.
 	UpToDate bool `json:"upToDate,omitempty"`
+	// IsTest marks a campaign of `reckon test`. Each of its cells is a question about a workload.
+	IsTest bool `json:"test,omitempty"`
+	// OnlyChanged marks a test of the workloads that changed, whose cells are expected to come and go.
+	OnlyChanged bool `json:"onlyChanged,omitempty"`
 	// Setups and Measures hold what many cells share. Cells refer to them by index.
 	Setups   []Setup      `json:"setups"`
 	Measures []Measure    `json:"measures,omitempty"`

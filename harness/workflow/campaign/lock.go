@@ -48,7 +48,7 @@ func (m *Manifest) lockDir(dir string) (*Campaign, error) {
 	}
 	if err != nil {
 		lock.Release()
-		return nil, fmt.Errorf("locking the campaign: %w", err)
+		return nil, fmt.Errorf("locking the %s: %w", m.Noun(), err)
 	}
 	return &Campaign{*m, lock}, nil
 }

@@ -48,7 +48,7 @@ func FindMergeInputs(paths []string) ([]MergeInput, error) {
 			return nil, err
 		}
 		if len(some) == 0 {
-			return nil, fmt.Errorf("no campaign found in %s, expected the --results directory of `reckon run --shard`", path)
+			return nil, fmt.Errorf("no results found in %s, expected the --results directory of `reckon test --shard` or `reckon run --shard`", path)
 		}
 		out = append(out, some...)
 	}
@@ -97,7 +97,7 @@ type MergeError struct {
 }
 
 func (e *MergeError) Error() string {
-	return "cannot merge these results into one campaign: " + strings.Join(e.Problems, "; ")
+	return "cannot merge these results: " + strings.Join(e.Problems, "; ")
 }
 
 // FindMissingShardsOrCells lists the missing shards or, if no shard is missing, the missing cells. It returns a
@@ -121,7 +121,7 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 		}
 		for _, cell := range p.SelectedCells {
 			if other, twice := has[cell]; twice {
-				wrong = append(wrong, fmt.Sprintf("%s and %s both contain cell %s", other, p.name(), cell))
+				wrong = append(wrong, fmt.Sprintf("%s and %s both contain %s", other, p.name(), p.describeCell(cell)))
 				break
 			}
 			has[cell] = p.name()
@@ -146,7 +146,25 @@ func describePlanMismatch(a, b MergeInput) string {
 				r, a.name(), b.Plan.Resolved[i].Version, b.name())
 		}
 	}
+	if a.Test != nil && b.Test != nil {
+		return describeTestMismatch(a, b)
+	}
 	return fmt.Sprintf("%s has plan hash %s, but %s has %s", a.name(), a.PlanHash, b.name(), b.PlanHash)
+}
+
+// describeTestMismatch explains why two tests have different plans.
+func describeTestMismatch(a, b MergeInput) string {
+	if x, y := a.Test.Sheet.Version, b.Test.Sheet.Version; x != y && x != "" && y != "" {
+		return fmt.Sprintf("%s tests Argo Rollouts %s, but %s tests %s", a.name(), x, b.name(), y)
+	}
+	return fmt.Sprintf("%s and %s were started with different manifests, flags or versions of reckon", a.name(), b.name())
+}
+
+func (p MergeInput) describeCell(name string) string {
+	if p.Test != nil {
+		return "the run " + TestRunLabel(name)
+	}
+	return "cell " + name
 }
 
 // missing returns the names of the shards that are not among inputs. If all shards are present, it

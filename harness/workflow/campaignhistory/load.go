@@ -79,11 +79,11 @@ func (l *loader) load(ctx context.Context, paths []string, summary string) ([]*h
 		}
 	}
 	if len(records) == 0 && len(campaigns) == 0 {
-		return nil, fmt.Errorf("%s: no usable line; also pass the results directory of `reckon run`, `reckon gate` or `reckon merge`",
+		return nil, fmt.Errorf("%s: no usable line; also pass the results directory of `reckon test`, `run`, `gate` or `merge`",
 			strings.TrimSuffix(strings.Join(append(slices.Clone(paths), summary), ", "), ", "))
 	}
 	if len(records) == 0 {
-		return nil, errors.New("no campaign found; pass the results directory of `reckon run`, `reckon gate` or `reckon merge`")
+		return nil, errors.New("no usable results found; pass the results directory of `reckon test`, `run`, `gate` or `merge`")
 	}
 	return records, nil
 }
@@ -108,7 +108,7 @@ func (l *loader) findCampaigns(dir string) ([]campaign.MergeInput, error) {
 	// The sweeps of a gate are part of its decision.
 	found, err := campaign.FindBelow(abs, func(m *campaign.Manifest) bool { return m.Chaos == nil || m.Chaos.Gate == "" })
 	if err == nil && len(found) == 0 {
-		err = fmt.Errorf("no campaign found in %s, expected the --results directory of `reckon run`, `reckon gate` or `reckon chaos`", dir)
+		err = fmt.Errorf("no results found in %s, expected the --results directory of `reckon test`, `run`, `gate` or `chaos`", dir)
 	}
 	for _, parent := range lists.Unique(lists.Map(found, func(c campaign.MergeInput) string { return filepath.Dir(c.Dir(c.ResultsDir)) })) {
 		if strings.HasPrefix(parent, abs) { // otherwise dir is a single campaign
@@ -135,7 +135,8 @@ func (l *loader) withoutShards(all []campaign.MergeInput) []campaign.MergeInput 
 	whole := lists.Filter(all, func(c campaign.MergeInput) bool { return c.ShardInfo == nil })
 	for _, c := range all {
 		isMerged := func(w campaign.MergeInput) bool {
-			return w.Plan.Drill == c.Plan.Drill && !w.StartTime.Before(c.StartTime)
+			isSameTest := c.Test == nil || drillName(w.Manifest) == drillName(c.Manifest) // the drills of all tests have one name
+			return w.Plan.Drill == c.Plan.Drill && isSameTest && !w.StartTime.Before(c.StartTime)
 		}
 		if c.ShardInfo != nil && !slices.ContainsFunc(whole, isMerged) {
 			l.skip(history.Skipped{Path: c.Dir(c.ResultsDir), NotAfter: c.StartTime,

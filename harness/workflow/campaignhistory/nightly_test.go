@@ -397,7 +397,7 @@ func TestBadInputIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, c := range map[string]struct{ path, summary string }{
-		"no such file": {path: other + ".missing"}, "no campaign found in": {path: t.TempDir()}, "not a summary file": {results, other},
+		"no such file": {path: other + ".missing"}, "no results found in": {path: t.TempDir()}, "not a summary file": {results, other},
 		"empty.jsonl: no usable line": {path: empty},
 	} {
 		if _, err := campaignhistory.Load(t.Context(), []string{c.path}, c.summary, func(string) {}); err == nil || !strings.Contains(err.Error(), want) {

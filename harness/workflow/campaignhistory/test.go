@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/history"
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 )
@@ -25,6 +26,11 @@ func (b *recordBuilder) addTest() error {
 		return err
 	}
 	sheet := b.manifest.Test.Sheet
+	b.IsTest, b.OnlyChanged = true, sheet.Against != ""
+	if len(sheet.Rows)+len(sheet.Unread) == 0 && (sheet.Against != "" || sheet.From != "") {
+		b.UpToDate, b.Progress = true, 1
+		return nil
+	}
 	for i, row := range sheet.Rows {
 		for _, e := range row.Entries {
 			result := scorecard.Result{Answer: scorecard.NotTested, Detail: "the test has no stored scorecard"}
@@ -39,12 +45,20 @@ func (b *recordBuilder) addTest() error {
 			}
 		}
 	}
-	read := history.CellRecord{Name: "reading the manifests", Result: history.Passed}
+	read := history.CellRecord{Name: "reading the manifests", Variant: variantOf(sheet.Scope), Result: history.Passed}
 	if len(sheet.Unread) > 0 {
 		read.Result, read.FailsJob, read.Reason = history.Failed, true, sheet.Unread[0].Summary
 	}
 	b.add(read, history.Setup{})
 	return nil
+}
+
+// variantOf returns the versions of a test, which tell apart jobs that differ in nothing else.
+func variantOf(s scorecard.Scope) string {
+	if s.From != "" {
+		return s.From + " → " + s.Version
+	}
+	return s.Version
 }
 
 // uniqueName returns the name of a row, with its kind and source if another row has the same name.
@@ -59,14 +73,19 @@ func uniqueName(sheet scorecard.Sheet, row scorecard.Row) string {
 func (b *recordBuilder) addAnswer(name string, e scorecard.Entry, r scorecard.Result) {
 	var out history.CellRecord
 	var setup history.Setup
+	scope := b.manifest.Test.Sheet.Scope
 	for _, trial := range e.Trials[:min(1, len(e.Trials))] {
 		for _, cell := range b.manifest.Plan.CellsNamed([]string{trial.Cell}) {
 			record, verdicts := b.recordCell(cell)
 			out = history.CellRecord{Params: record.Params, Measures: record.Measures, Values: record.Values, Report: record.Report}
 			setup = setupOf(b.manifest, cell, verdicts)
+			if scope.From != "" {
+				setup.Versions[scenario.ArgoRollouts], setup.Versions["old "+scenario.ArgoRollouts] = scope.Version, scope.From
+			}
 		}
 	}
 	out.Name, out.Result = name+" "+string(e.Question), cmp.Or(resultOfAnswer[r.Answer], history.Inconclusive)
+	out.Variant = variantOf(scope)
 	out.FailsJob, out.Mispredicted = r.Answer == scorecard.Unsafe, r.Answer == scorecard.NotReproduced
 	if r.Answer != scorecard.Safe {
 		out.Reason = r.Detail

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/job"
@@ -106,7 +107,7 @@ func (x *Executor) collectFromJob(ctx context.Context, access *trust.Access, lef
 	if found {
 		x.progress.Printf("%s already exists; reading its logs", j)
 	} else {
-		x.progress.Printf("started %s with %d shards", j, len(shards))
+		x.progress.Printf("started %s with %s", j, plural.Count(len(shards), "shard"))
 	}
 	in := newCollector(x, left)
 	within := ctx
@@ -119,7 +120,8 @@ func (x *Executor) collectFromJob(ctx context.Context, access *trust.Access, lef
 	x.progress.SetStatusLine("")
 	codes := x.cleanUpJob(ctx, j, followed)
 	if errors.Is(followed, job.ErrUnusableImage) && len(codes) == 0 {
-		return nil, nil, exit.UsageError(fmt.Errorf("--image %s: %w; build an image with `reckon build --for DRILL --image FILE` and push it", j.Image, followed))
+		return nil, nil, exit.UsageError(fmt.Errorf("--image %s: %w; build an image with `%s` and push it", j.Image, followed,
+			job.ImageCommand(x.campaign.Test != nil)))
 	}
 	return in.results(), codes, nil
 }

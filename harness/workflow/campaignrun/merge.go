@@ -29,7 +29,11 @@ func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lack
 	missing := x.missingRuns()
 	if len(lacks) == 0 { // otherwise whole shards are missing, which was reported above
 		for _, r := range missing[:min(len(missing), 10)] {
-			progress.PrintError(x.Stderr, fmt.Sprintf("run %d of %s is missing", r.Repetition, r.Cell.Name))
+			name := fmt.Sprintf("run %d of %s", r.Repetition, r.Cell.Name)
+			if c.Test != nil {
+				name = "the run " + campaign.TestRunLabel(r.Cell.Name)
+			}
+			progress.PrintError(x.Stderr, name+" is missing")
 		}
 	}
 	return x.report(missing)

@@ -39,7 +39,7 @@ func pluginsOf(cell plan.Cell) (out []argorollouts.Plugin, err error) {
 			return nil, pluginError(p, err)
 		}
 		if sum != planned.SHA256 {
-			return nil, pluginError(p, fmt.Errorf("the program has changed since the campaign was planned: its SHA-256 was %.12s and is now %.12s",
+			return nil, pluginError(p, fmt.Errorf("the program has changed since the run was planned: its SHA-256 was %.12s and is now %.12s",
 				planned.SHA256, sum))
 		}
 		out = append(out, p)
