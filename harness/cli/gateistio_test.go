@@ -143,7 +143,7 @@ func TestIstioGateRejectsBadArguments(t *testing.T) {
 		"istio 1.29.5 1.30.2 --setting trustDomain=a":             `did you mean "meshConfig.trustDomain"`,
 		"istio 1.29.5 1.30.2 --setting meshConfig.tcpKeepalive=1": "expected a mapping",
 		"istio 1.30.2 ./istio":                                    "DIRECTORY@RELEASE",
-		"istio --against HEAD":                                    "add --fleet PATH",
+		"istio --against HEAD":                                    "add --manifests PATH",
 		"istio 1.29.5 1.30.2 --against HEAD":                      "give one version",
 		"istio --against= --fleet .":                              "--against: the value is missing",
 		"istio 1.29.5 1.30.2 --fleet=":                            "--fleet: the path is missing",

@@ -80,7 +80,7 @@ func (f *Gate) planIstio() (GatePlan, error) {
 		}
 	}
 	if f.Istio.Against != "" && f.ManifestsPath == "" {
-		return GatePlan{}, errors.New("--against needs the manifests to compare; add --fleet PATH")
+		return GatePlan{}, errors.New("--against needs the manifests to compare; add --manifests PATH")
 	}
 	if _, err := f.meshOptions(); err != nil { // report an unreadable file before anything runs
 		return GatePlan{}, err
@@ -138,7 +138,7 @@ func (f *BisectOptions) requireCRDs(p *plan.Plan) error {
 
 func (f *Gate) istioNotes(usesSample bool) (notes []string) {
 	if usesSample {
-		notes = append(notes, "This is Reckon's sample mesh. To test your own, add --fleet PATH.")
+		notes = append(notes, "This is Reckon's sample mesh. To test your own, add --manifests PATH.")
 	}
 	if len(f.Istio.OldSettings) > 0 {
 		notes = append(notes, "Only the old side has "+strings.Join(f.Istio.OldSettings, ", ")+".")
