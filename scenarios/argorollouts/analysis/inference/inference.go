@@ -65,11 +65,11 @@ const (
 )
 
 func emptyGap(m promql.Matcher, format string, args ...any) *Gap {
-	return &Gap{Kind: Empty, Reason: fmt.Sprintf(format, args...), matcher: m.String()}
+	return &Gap{Kind: Empty, Reason: hashPlaceholders.Replace(fmt.Sprintf(format, args...)), matcher: m.String()}
 }
 
 func newGap(kind GapKind, format string, args ...any) *Gap {
-	return &Gap{Kind: kind, Reason: fmt.Sprintf(format, args...)}
+	return &Gap{Kind: kind, Reason: hashPlaceholders.Replace(fmt.Sprintf(format, args...))}
 }
 
 // A use is one selector of a query.

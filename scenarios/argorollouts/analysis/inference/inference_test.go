@@ -131,7 +131,7 @@ func TestWrongAndUnknownQueriesGetNoData(t *testing.T) {
 		{"", `calls_total{app="basket"}`, Mismatch, `its values are cart`},
 		{"", `calls_total{namespace="prod"}`, Mismatch, `its values are shop`},
 		{"", `calls_total{track="canary"}`, Mismatch, `matches no label`},
-		{"", `calls_total{version="latesthash"}`, Mismatch, `matches no label`},
+		{"", `calls_total{version="latesthash"}`, Mismatch, `version="<new pod template hash>" matches no label`},
 		{"", `calls_total{pod=~"cart-canary-.*"}`, Empty, `no pod has`},
 		{"", `calls_total{code="5.."}`, Empty, `needs =~`},
 		{"", `flask_http_request_total{status="5xx"}`, Empty, `codes such as 500`},

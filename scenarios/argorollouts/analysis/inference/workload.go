@@ -22,6 +22,9 @@ const (
 	StableHash = "stablehash"
 )
 
+// hashPlaceholders rewrites the stand-ins for a reader, who would look for them in the manifests.
+var hashPlaceholders = strings.NewReplacer(LatestHash, "<new pod template hash>", StableHash, "<stable pod template hash>")
+
 const hashLabel = v1alpha1.DefaultRolloutUniqueLabelKey
 
 // Workload holds what the manifests show about the pods of a Rollout during an update.
