@@ -4,7 +4,6 @@ permissions: {contents: read}
 concurrency: reckon-nightly # each run continues the history of the previous one
 env:
   RECKON_COMMIT: COMMIT # the full hash of the commit of Reckon to use
-  ROLLOUTS_VERSION: v1.8.3 # the version of Argo Rollouts that you run
 jobs:
   drill:
     runs-on: ubuntu-latest
@@ -36,7 +35,7 @@ jobs:
     - name: Test the upgrade to the latest release
       if: ${{ !cancelled() }}
       env: {GOTOOLCHAIN: auto}
-      run: ~/.local/bin/reckon test . --from "$ROLLOUTS_VERSION" --to latest -o markdown >> "$GITHUB_STEP_SUMMARY"
+      run: ~/.local/bin/reckon test . --to latest -o markdown >> "$GITHUB_STEP_SUMMARY"
     - name: Compare with earlier nights
       if: ${{ !cancelled() }}
       run: |

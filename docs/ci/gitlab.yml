@@ -4,7 +4,6 @@ drill:
   resource_group: reckon-nightly # each job continues the history of the previous one
   variables:
     RECKON_COMMIT: COMMIT # the full hash of the commit of Reckon to use
-    ROLLOUTS_VERSION: v1.8.3 # the version of Argo Rollouts that you run
     GOTOOLCHAIN: auto # the image forbids the newer Go that a component may need
     XDG_CACHE_HOME: $CI_PROJECT_DIR/.cache # GitLab caches only paths inside the project
   cache: # "always" also saves after a failure, so that a red night stays in the history
@@ -20,7 +19,7 @@ drill:
       make -C "$checkout" install PREFIX="$PWD/.reckon"
     fi
   - .reckon/bin/reckon test . --all -o junit=junit.xml || code=$?
-  - .reckon/bin/reckon test . --from "$ROLLOUTS_VERSION" --to latest -o junit=upgrade.xml || code=$?
+  - .reckon/bin/reckon test . --to latest -o junit=upgrade.xml || code=$?
   - .reckon/bin/reckon history results --summary reckon-history/summary.jsonl -o html=results/history.html -o json=results/changes.json
   - |
     if [ -n "$WEBHOOK_URL" ]; then

@@ -30,7 +30,7 @@ import (
 // checkFlags are the flags of `reckon check`.
 type checkFlags struct {
 	render.Options
-	versionGiven                         bool
+	versionGiven, fromGiven, toGiven     bool
 	version, from, to, against, baseline string
 	baselineFlag, failOn, explain        string
 	strict                               bool
@@ -86,6 +86,7 @@ The last two lines of the report tell how much of that was checked.
 	complete(cmd, "fail-on", failingSeverities)
 	complete(cmd, "explain", append(findings.RuleIDs(), allRules))
 	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two time-limited searches may reach different depths
+	cmd.MarkFlagsMutuallyExclusive("to", "deep")
 	return cmd
 }
 
@@ -107,18 +108,20 @@ func (f *checkFlags) addInputFlags(cmd *cobra.Command) {
 	flags.StringVar(&f.version, "version", "",
 		"Argo Rollouts version (default: the one that the files pin, or "+toolchain.ComponentByName(scenario.ArgoRollouts).Default+")")
 	flags.StringVar(&f.from, "from", "", "compare two Argo Rollouts versions: the old version")
-	flags.StringVar(&f.to, "to", "", "the new version for --from")
+	flags.StringVar(&f.to, "to", "", "the new version; --from defaults to the one that the files pin")
 	flags.StringVar(&f.against, "against", "",
 		"fail only on findings that are new since this Git revision or directory")
 	addKnownFindingsFlag(cmd, &f.baseline)
 	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
-	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
+	cmd.MarkFlagsMutuallyExclusive("to", "version")
+	cmd.MarkFlagsMutuallyExclusive("to", "against")
 }
 
 // noteGivenFlags records what the values of the input flags alone do not tell.
 func (f *checkFlags) noteGivenFlags(cmd *cobra.Command) {
 	f.versionGiven = cmd.Flags().Changed("version")
+	f.fromGiven, f.toGiven = cmd.Flags().Changed("from"), cmd.Flags().Changed("to")
 	f.baselineFlag = flagAsTyped(cmd, "known-findings")
 }
 
@@ -134,9 +137,13 @@ func (f *checkFlags) request(paths []string, resolver plan.Resolver) (check.Requ
 		return check.Request{}, err
 	}
 	f.Progress = &parallel.Progress{}
-	return check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from, Against: f.against,
+	q := check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from, Against: f.against,
 		BaselineFile: f.baseline, BaselineFlag: f.baselineFlag, FaultSearchDuration: f.deep, FailOn: findings.Severity(f.failOn),
-		Strict: f.strict}, nil
+		Strict: f.strict, FromInstalled: f.from == "" && f.to != ""}
+	if scenario.IsVersionQuery(f.to) {
+		q.VersionQuery = f.to
+	}
+	return q, nil
 }
 
 // gcPercent is the GOGC value for commands that run many controller simulations. They allocate a
@@ -210,7 +217,8 @@ var failingSeverities = []string{string(findings.SeverityError), string(findings
 // validateVersions validates --version, --from and --to, and sets f.version to the version to
 // check, if one was given.
 func (f *checkFlags) validateVersions() error {
-	if (f.from == "") != (f.to == "") { // probably an unset shell variable
+	isMissing := f.fromGiven && (f.from == "") != (f.to == "") || !f.fromGiven && f.toGiven && f.to == ""
+	if isMissing { // probably an unset shell variable
 		return errors.New("--from and --to: one of the two versions is missing")
 	}
 	f.version = cmp.Or(f.to, strings.TrimPrefix(f.version, scenario.ArgoRollouts+"="))

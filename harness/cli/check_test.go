@@ -67,7 +67,7 @@ func TestCheck(t *testing.T) {
 		"none":                  {exit.CodeUsage, "the manifests contain no Rollout"},
 		"gone":                  {exit.CodeUsage, "no such file"},
 		"bad --baseline " + bad: {exit.CodeUsage, "expected a file written by reckon check -o json="},
-		"bad --from v1.8.3":     {exit.CodeUsage, "[to]"},
+		"bad --from v1.8.3":     {exit.CodeUsage, "one of the two versions is missing"},
 		"bad --version 1.9":     {exit.CodeUsage, `invalid version "1.9", expected a release such as v1.9.2`},
 		"bad -o json -o github": {exit.CodeUsage, "json already goes to standard output, expected github=FILE"},
 		"bad -o srif=x":         {exit.CodeUsage, `did you mean "sarif"?`},

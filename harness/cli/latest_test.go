@@ -52,6 +52,60 @@ func withEnvironment(t *testing.T, args ...string) (code int, output string) {
 	return code, strings.Join(strings.Fields(out.String()), " ")
 }
 
+// pinnedController returns a manifest that installs a version of Argo Rollouts.
+func pinnedController(version string) string {
+	return "{apiVersion: apps/v1, kind: Deployment, metadata: {name: argo-rollouts, namespace: argo-rollouts}, spec: {" +
+		"selector: {matchLabels: {app: c}}, template: {metadata: {labels: {app: c}}, " +
+		"spec: {containers: [{name: c, image: 'quay.io/argoproj/argo-rollouts:" + version + "'}]}}}}\n"
+}
+
+func TestTheVersionsOfAnUpgrade(t *testing.T) {
+	useModuleProxy(t, "v1.8.3 v1.9.2")
+	const drill = " --question update --print-drill"
+	for _, c := range []struct {
+		pinned, args string
+		code         int
+		want         string
+	}{
+		{"v1.8.3", "test --to latest" + drill, exit.CodePass, "from: v1.8.3 to: v1.9.2"},
+		{"v1.8.3", "test --from v1.8.2 --to latest" + drill, exit.CodePass, "from: v1.8.2 to: v1.9.2"},
+		{"v1.9.2", "test --to v1.8.x" + drill, exit.CodePass, "from: v1.9.2 to: v1.8.3"},
+		{"v1.9.2", "test --to latest", exit.CodePass, "UP TO DATE"},
+		{"v1.8.3", "check --to latest", exit.CodePass, "since v1.8.3"},
+		{"v1.10.1", "test --to latest" + drill, exit.CodeUsage, "--to latest is v1.9.2, which is older than v1.10.1"},
+		{"", "check --from v1.9.3 --to v1.9.x", exit.CodeUsage, "--to v1.9.x is v1.9.2, which is older than v1.9.3"},
+		{"", "test --from v1.10.0-rc1 --to latest", exit.CodePass, "UP TO DATE"},
+		{"", "test --to latest" + drill, exit.CodeUsage, "pass the one that you run as --from"},
+		{"v1.8.3", "test --from= --to latest" + drill, exit.CodeUsage, "one of the two versions is missing"},
+		{"v1.8.3", "test --to=" + drill, exit.CodeUsage, "one of the two versions is missing"},
+		{"v1.8.3", "test --from v1.8.3" + drill, exit.CodeUsage, "one of the two versions is missing"},
+		{"v1.8.3", "test --to latest --against HEAD" + drill, exit.CodeUsage, "[against to]"},
+		{"v1.8.3", "test --to latest --version v1.8.3" + drill, exit.CodeUsage, "[to version]"},
+	} {
+		t.Run(c.pinned+" "+c.args, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			saveFile(t, "web.yaml", strings.NewReplacer("apps/v1", "argoproj.io/v1alpha1", "Deployment", "Rollout",
+				"rollingUpdate", "canary").Replace(smallDeployment))
+			if c.pinned != "" {
+				saveFile(t, "controller.yaml", pinnedController(c.pinned))
+			}
+			code, out := withEnvironment(t, append(strings.Fields(c.args), ".")...)
+			if code != c.code || !strings.Contains(out, c.want) {
+				t.Errorf("exit code %d, want %d and %q:\n%s", code, c.code, c.want, out)
+			}
+		})
+	}
+}
+
+func TestPrintDrillFailsIfAnInputIsUnreadable(t *testing.T) {
+	t.Parallel()
+	file := saveFile(t, filepath.Join(t.TempDir(), "web.yaml"), smallDeployment+"---\napiVersion: apps/v1\nkind: Deployment\nspec: [\n")
+	code, stdout, stderr := inProcess(t, "test", file, "--all", "--question", "update", "--print-drill")
+	if code != exit.CodeFail || !strings.Contains(stdout, "shop/web update") || !strings.Contains(stderr, "1 input could not be read") {
+		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
+	}
+}
+
 func TestVersionQueries(t *testing.T) {
 	_, requests := useModuleProxy(t, "v1.7.2 v1.8.3 v1.9.0 v1.9.2 v1.10.1 v1.11.0-rc1")
 	results := t.TempDir()

@@ -27,7 +27,7 @@ import (
 const replayingReckon = `#!/bin/sh
 case "$*" in
 # The upgrade's campaign would be dated today, and not in the replayed night.
-gate*|test*--from*) exec "$REAL_RECKON" "$@" --results "$TMPDIR/upgrade" ;;
+gate*|test*--to*) exec "$REAL_RECKON" "$@" --results "$TMPDIR/upgrade" ;;
 run*|test*) ;;
 *) exec "$REAL_RECKON" "$@" ;;
 esac
@@ -210,7 +210,7 @@ func TestNightlyJobsNotifyOnlyOfChanges(t *testing.T) {
 	source := t.TempDir()
 	script := regexp.MustCompile(`tested=v\S+`).ReplaceAllString(read(".ci/nightly"), "tested=v1.8.3") // the proxy's latest release
 	if err := writeTree(source, map[string]string{"reckon.sh": replayingReckon, "Makefile": replayingMakefile,
-		"rollout.yaml": read("manifests/examples/checkout.yaml"), ".ci/nightly": script}); err != nil {
+		"rollout.yaml": read("manifests/examples/checkout.yaml"), ".ci/nightly": script, "controller.yaml": pinnedController("v1.8.3")}); err != nil {
 		t.Fatal(err)
 	}
 	(&ciJob{t: t, dir: source}).run("chmod +x .ci/nightly; git init -q; git add .; "+

@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -208,7 +209,7 @@ func (f *testFlags) selection(paths []string) []string {
 	if f.against != "" {
 		out = append(out, "--against")
 	}
-	if f.from != "" {
+	if f.to != "" {
 		out = append(out, "--from", "--to")
 	}
 	return out
@@ -219,8 +220,11 @@ func (a *app) printDrill(g *testplan.Generated) error {
 	if len(g.Text) == 0 {
 		return exit.UsageError(errors.New("there is no drill, because no question needs a run; omit --print-drill to see why"))
 	}
-	_, err := a.Out.Write(g.Text)
-	return err
+	if _, err := a.Out.Write(g.Text); err != nil || len(g.Sheet.Unread) == 0 {
+		return err
+	}
+	return &exit.Error{Code: exit.CodeFail, Err: fmt.Errorf("the drill is incomplete, because %s could not be read; reckon check lists what to fix",
+		plural.Count(len(g.Sheet.Unread), "input"))}
 }
 
 func (a *app) resumeTest(cmd *cobra.Command, args []string, f *testFlags) error {

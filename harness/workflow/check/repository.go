@@ -24,6 +24,10 @@ type Request struct {
 	Version string
 	// FromVersion, if set, is an older version. Only what Version adds to its findings is new.
 	FromVersion string
+	// FromInstalled sets FromVersion to the version that the files pin.
+	FromInstalled bool
+	// VersionQuery is the query, such as "latest", that Version was resolved from, if any.
+	VersionQuery string
 	// Against, if set, is a Git revision, a directory or a manifest file with an older state of the files.
 	Against string
 	// BaselineFile, if set, is a JSON report whose findings are accepted.
@@ -93,7 +97,17 @@ func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, 
 		return nil, now.emptyErr
 	}
 
+	from, err := q.selectFromVersion(now)
+	if err != nil {
+		return nil, err
+	}
+	q.FromVersion = from.version
+	if q.Version, err = q.upgradeTarget(); err != nil {
+		return nil, err
+	}
+
 	r := now.check(q, q.Version, now.source)
+	r.AddCaveats(findings.Location{}, from.caveats...)
 	var was *findings.Report
 	if old != nil {
 		was = old.check(q, q.Version, nil)

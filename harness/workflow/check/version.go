@@ -1,8 +1,12 @@
 package check
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
+
+	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/manifest/render"
@@ -36,6 +40,35 @@ func (v *revision) selectVersion(given string) versionChoice {
 			"pass its version as --version", pins[i].Location, out.version))
 	}
 	return out
+}
+
+// selectFromVersion returns the version that an upgrade starts from. It is empty if there is no upgrade.
+func (q Request) selectFromVersion(now *revision) (versionChoice, error) {
+	if !q.FromInstalled {
+		return versionChoice{version: q.FromVersion}, nil
+	}
+	installed := now.selectVersion("")
+	if installed.source == "" {
+		return versionChoice{}, errors.New("--to: the files do not pin a version of Argo Rollouts; pass the one that you run as --from")
+	}
+	for i, caveat := range installed.caveats {
+		installed.caveats[i] = strings.ReplaceAll(caveat, " --version", " --from") // --to excludes --version
+	}
+	return installed, nil
+}
+
+// upgradeTarget returns Version, unless a query made it older than FromVersion. As in a gate, only a query
+// for an earlier minor version is a deliberate downgrade.
+func (q Request) upgradeTarget() (string, error) {
+	from, line := scenario.ModelVersion(q.FromVersion), scenario.QueriedLine(q.VersionQuery)
+	switch {
+	case q.VersionQuery == "" || !scenario.IsNewerRelease(from, q.Version) || line != "" && line != semver.MajorMinor(from):
+		return q.Version, nil
+	case semver.Prerelease(from) != "": // queries do not select pre-releases
+		return q.FromVersion, nil
+	}
+	return "", fmt.Errorf("--to %s is %s, which is older than %s; correct the old version, or select up-to-date sources with RECKON_SOURCE",
+		q.VersionQuery, q.Version, from)
 }
 
 // pinnedVersion chooses the oldest of the pinned versions, which tends to have the most faults. It does

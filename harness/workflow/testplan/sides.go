@@ -4,14 +4,17 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
@@ -31,19 +34,25 @@ type change struct {
 func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 	all := subjectsOf(in)
 	q.All = true // a change can cause harm that check does not predict
-	selected, err := q.selectFrom(all)
+	selected, err := q.selectFrom(all, in.Report)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	if q.FromVersion != "" {
+	isUpgrade := q.Against == ""
+	if isUpgrade {
 		selected = lists.Filter(selected, (*subject).isRollout)
-		if len(selected) == 0 {
-			return nil, exit.UsageError(errors.New("--from compares versions of Argo Rollouts, but no Rollout is selected; " +
+		if len(selected) == 0 && !slices.ContainsFunc(in.Report.Findings, isAboutInput) {
+			return nil, exit.UsageError(errors.New("--to compares versions of Argo Rollouts, but no Rollout is selected; " +
 				"for Deployments and StatefulSets, use reckon gate kubernetes"))
 		}
 	}
 	changes := changesOf(in, selected)
-	d := &draft{scope: comparisonScope(q, in.Report)}
+	d := &draft{}
+	if isUpgrade {
+		d.scope = upgradeScope(in, selected)
+	} else {
+		d.scope = changeScope(q.Against, in, selected, changes)
+	}
 	d.scope.NotSelected, d.scope.Unchanged = len(all)-len(selected), len(selected)-len(changes)
 	for _, same := range lists.GroupBy(changes, change.fingerprints) {
 		c := same[0]
@@ -60,23 +69,42 @@ func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 	return d, nil
 }
 
-// comparisonScope is like scopeOf, but input that was unreadable before does not fail the test.
-func comparisonScope(q Request, r *findings.Report) scorecard.Scope {
-	out := scopeOf(r)
-	out.Against, out.From = q.Against, q.FromVersion
-	if q.FromVersion != "" {
-		out.Version = r.ArgoRolloutsVersion
-	}
+// upgradeScope is like scopeOf. Unreadable input fails the test, although both versions have it, because
+// the upgrade is not tested on its workloads.
+func upgradeScope(in *check.Inspection, selected []*subject) scorecard.Scope {
+	out := scopeOf(in.Report, selected)
+	out.From, out.Version = in.Old.Report.ArgoRolloutsVersion, in.Report.ArgoRolloutsVersion
+	return out
+}
+
+// changeScope is like scopeOf, but input that was unreadable before fails the test only if it has changed.
+func changeScope(against string, in *check.Inspection, selected []*subject, changes []change) scorecard.Scope {
+	out := scopeOf(in.Report, selected)
 	unread := out.Unread
-	out.Unread = nil
+	out.Against, out.Unread = against, nil
 	for _, f := range unread {
-		if containsFinding(r.Diff.Added, f) {
+		hasChanged := slices.ContainsFunc(changes, func(c change) bool { return c.now.Ref == f.Workload() })
+		if hasChanged || containsFinding(in.Report.Diff.Added, f) {
 			out.Unread = append(out.Unread, f)
 		} else {
-			out.Notes = append(out.Notes, "not tested, because it cannot be read: "+f.Sentence())
+			out.Notes = append(out.Notes, "not tested, because it cannot be read: "+describeUnread(f))
 		}
 	}
+	if gone := removedWorkloads(in); len(gone) > 0 {
+		out.Notes = append(out.Notes, fmt.Sprintf("not tested, because only %s has them: %s", against, suggest.List(gone, 8)))
+	}
 	return out
+}
+
+// removedWorkloads returns the names of the old workloads that have no counterpart.
+func removedWorkloads(in *check.Inspection) (names []string) {
+	paired := slices.Collect(maps.Values(in.Report.PairWorkloads(in.Old.Report)))
+	for _, was := range slices.Concat(in.Old.Report.Rollouts, in.Old.Report.Workloads) {
+		if !slices.Contains(paired, was) {
+			names = append(names, was.Name)
+		}
+	}
+	return lists.Unique(names)
 }
 
 func containsFinding(all []findings.Finding, f findings.Finding) bool {
@@ -150,6 +178,10 @@ func (c change) compare(e *entry, added []findings.Finding) {
 	} else {
 		e.KnownDefects = len(e.Defects) > 0
 	}
+	if lost := c.lostReferences(); len(lost) > 0 && len(e.trials) > 0 {
+		e.NotTested = joinPhrases(e.NotTested, fmt.Sprintf("the change removes %s, which the Rollout still needs, "+
+			"so its updates work only if that comes from somewhere else", strings.Join(lost, " and ")))
+	}
 	before := e.trials
 	if c.affectsRuns() {
 		before = c.old.ask(e.Question).trials
@@ -162,6 +194,17 @@ func (c change) compare(e *entry, added []findings.Finding) {
 			t.KnownFindings = !isNew(*t.Predicted)
 		}
 	}
+}
+
+// lostReferences returns the objects that a Rollout refers to, and that only the old revision has. A run
+// would hide their loss, because it generates missing objects.
+func (c change) lostReferences() []string {
+	if !c.now.isRollout() {
+		return nil
+	}
+	was, now := c.old.renderedObjects(), c.now.renderedObjects()
+	referenced := lists.Unique(lists.Map(manifest.RolloutReferences(c.now.Object), manifest.Reference.String))
+	return lists.Filter(referenced, func(name string) bool { return was[name] != nil && now[name] == nil })
 }
 
 // asksTheSameAs reports whether two trials of one question reproduce the same finding, or none.

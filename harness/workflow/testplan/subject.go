@@ -1,6 +1,7 @@
 package testplan
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -50,7 +51,7 @@ func subjectsOf(in *check.Inspection) []*subject {
 }
 
 // selectFrom returns the workloads that the request selects. Each pattern must match one.
-func (q Request) selectFrom(all []*subject) ([]*subject, error) {
+func (q Request) selectFrom(all []*subject, checked *findings.Report) ([]*subject, error) {
 	if len(q.Workloads) == 0 {
 		return lists.Filter(all, func(s *subject) bool {
 			return q.All || s.isRollout() || slices.ContainsFunc(s.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
@@ -64,15 +65,26 @@ func (q Request) selectFrom(all []*subject) ([]*subject, error) {
 		}
 		found := lists.Filter(all, func(s *subject) bool { return matches(name(s)) })
 		if len(found) == 0 {
-			names := lists.Unique(lists.Map(all, name))
-			return nil, fmt.Errorf("--workload %s: no workload matches%s; the files contain %s", pattern,
-				suggest.DidYouMean(pattern, names), suggest.List(names, 8))
+			return nil, noMatchError(pattern, lists.Unique(lists.Map(all, name)), checked)
 		}
 		for _, s := range found {
 			isSelected[s] = true
 		}
 	}
 	return lists.Filter(all, func(s *subject) bool { return isSelected[s] }), nil
+}
+
+// noMatchError names an unreadable input if there is one, because the workload may be in it.
+func noMatchError(pattern string, names []string, checked *findings.Report) error {
+	text := fmt.Sprintf("--workload %s: no workload matches", pattern)
+	if i := slices.IndexFunc(checked.Findings, isAboutInput); i >= 0 {
+		return fmt.Errorf("%s, perhaps because of %s", text, describeUnread(checked.Findings[i]))
+	}
+	return fmt.Errorf("%s%s; the files contain %s", text, suggest.DidYouMean(pattern, names), cmp.Or(suggest.List(names, 8), "none"))
+}
+
+func describeUnread(f findings.Finding) string {
+	return fmt.Sprintf("%s: %s", cmp.Or(f.FixLocation, f.Manifest), f.Sentence())
 }
 
 func (s *subject) isRollout() bool { return s.GetKind() == "Rollout" }

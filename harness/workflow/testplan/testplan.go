@@ -97,11 +97,11 @@ func build(q Request, in *check.Inspection) (*draft, error) {
 		return buildComparison(q, in)
 	}
 	all := subjectsOf(in)
-	selected, err := q.selectFrom(all)
+	selected, err := q.selectFrom(all, in.Report)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	d := &draft{scope: scopeOf(in.Report)}
+	d := &draft{scope: scopeOf(in.Report, selected)}
 	d.scope.NotSelected = len(all) - len(selected)
 	for _, same := range lists.GroupBy(selected, (*subject).fingerprint) {
 		d.addRow(q, in.Report, same)
@@ -130,8 +130,12 @@ func (d *draft) addRow(q Request, checked *findings.Report, same []*subject) *dr
 	return &d.rows[len(d.rows)-1]
 }
 
-func scopeOf(r *findings.Report) scorecard.Scope {
-	out := scorecard.Scope{Unread: lists.Filter(r.Findings, func(f findings.Finding) bool { return f.Source != nil || f.WorkloadName == "" })}
+// scopeOf returns what a test of the selected workloads leaves out.
+func scopeOf(r *findings.Report, selected []*subject) scorecard.Scope {
+	out := scorecard.Scope{Unread: lists.Filter(r.Findings, func(f findings.Finding) bool {
+		isAbout := func(s *subject) bool { return s.Ref == f.Workload() }
+		return isAboutInput(f) || f.Rule == findings.RuleIDUnchecked && slices.ContainsFunc(selected, isAbout)
+	})}
 	for _, c := range r.Caveats {
 		out.Notes = append(out.Notes, c.Text)
 	}
@@ -142,6 +146,9 @@ func scopeOf(r *findings.Report) scorecard.Scope {
 	}
 	return out
 }
+
+// isAboutInput reports whether a finding is about a file or source, which may hide any workload.
+func isAboutInput(f findings.Finding) bool { return f.Source != nil || f.WorkloadName == "" }
 
 // sheet returns the sheet. The runs must have been planned.
 func (d *draft) sheet() scorecard.Sheet {
