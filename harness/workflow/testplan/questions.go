@@ -205,8 +205,12 @@ func (s *subject) badRelease() trial {
 }
 
 func (s *subject) goodRelease() trial {
-	return trial{run: s.analysisRun(), Trial: scorecard.Trial{Guards: []string{healthyStoppedGuard, "other-providers"},
+	t := trial{run: s.analysisRun(), Trial: scorecard.Trial{Guards: []string{healthyStoppedGuard, "other-providers"},
 		Findings: s.findingsOf("analysis-query", "analysis-condition", "analysis-window")}}
+	if len(s.findingsOf("analysis-empty", "analysis-nan")) > 0 {
+		t.Caveat = "tested with steady traffic; reckon check warns about what the analysis does without any"
+	}
+	return t
 }
 
 // drain drains the node with the most pods at the workload's smallest size, where a PodDisruptionBudget

@@ -45,6 +45,13 @@ func routedYAML(spec string) string {
 		serviceYAML("web", "web") + serviceYAML("web-canary", "web")
 }
 
+// errorRateTemplate has a condition that handles neither an empty result nor NaN.
+const errorRateTemplate = `---
+{apiVersion: argoproj.io/v1alpha1, kind: AnalysisTemplate, metadata: {name: errors, namespace: shop}, spec: {metrics: [{
+  name: error-rate, interval: 30s, count: 3, successCondition: 'result[0] < 0.05', provider: {prometheus: {address: 'http://prometheus:9090',
+  query: 'sum(rate(http_requests_total{app="web",code=~"5.."}[2m])) / sum(rate(http_requests_total{app="web"}[2m]))'}}}]}}
+`
+
 func pdbYAML(spec string) string {
 	return "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web, namespace: shop}, spec: {" + spec + "}}\n"
 }
@@ -120,6 +127,10 @@ func TestQuestions(t *testing.T) {
 		"what maxUnavailable allows is no harm": {workloadYAML("Rollout", "web", 4, "strategy: {canary: {maxUnavailable: 2}}") + serviceYAML("web", "web"), wants{
 			"update": {"overload=2", "exceeds []"},
 			"abort":  {"script=[bad update, abort]"},
+		}},
+		"a good release depends on traffic": {workloadYAML("Rollout", "web", 5, "strategy: {canary: {steps: [{setWeight: 20}, "+
+			"{analysis: {templates: [{templateName: errors}]}}]}}") + errorRateTemplate, wants{
+			"good-release": {"tested with steady traffic"},
 		}},
 		"a rejected Rollout needs no run": {routedYAML("") + ingressYAML("other"), wants{
 			"update": {"defect broken-reference"}, "drain": {"defect broken-reference"}, "findings": {"defect broken-reference"},
