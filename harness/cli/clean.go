@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/cluster/providers"
 	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/progress"
 )
 
 func newClean(a *app) *cobra.Command {
@@ -20,7 +22,8 @@ func newClean(a *app) *cobra.Command {
 		Short: "Remove what a crashed run left behind",
 		Long: `Remove the processes, containers, networks and temporary files of crashed runs.
 Results and cached components are kept. Clusters that are in use or were started
-by "reckon cluster up" are kept unless you pass --all.
+by "reckon cluster up" are kept unless you pass --all, and so are those of
+another container that shares the cache.
 
 With --context, revert what an unfinished drill changed on that cluster. Fields
 that another client has changed since are listed and not reverted.
@@ -48,13 +51,13 @@ that another client has changed since are listed and not reverted.
 const abandonedAge = 6 * time.Hour
 
 func (a *app) clean(ctx context.Context, all bool) error {
-	providers, err := a.providers()
+	known, err := a.providers()
 	if err != nil {
 		return exit.UsageError(err)
 	}
 	var removed []cluster.RemovedResource
 	var clusterErr error
-	for _, p := range providers {
+	for _, p := range known {
 		some, err := p.Clean(ctx, all)
 		removed, clusterErr = append(removed, some...), errors.Join(clusterErr, err)
 	}
@@ -65,6 +68,7 @@ func (a *app) clean(ctx context.Context, all bool) error {
 		}
 		fmt.Fprintf(a.Out, "removed %s%s: %s\n", r.Kind, of, r.Description)
 	}
+	a.printClustersOfOtherNamespaces(ctx)
 	b, err := a.builder(a.newStatus())
 	if err != nil {
 		return exit.UsageError(err)
@@ -81,4 +85,43 @@ func (a *app) clean(ctx context.Context, all bool) error {
 		fmt.Fprintln(a.Out, "nothing to remove")
 	}
 	return nil
+}
+
+// printClustersOfOtherNamespaces names the clusters that clean kept because it cannot see their owner.
+func (a *app) printClustersOfOtherNamespaces(ctx context.Context) {
+	remaining, _ := a.allClusters(ctx) // Clean has reported the same errors
+	for _, c := range remaining {
+		if c.InOtherNamespace {
+			fmt.Fprintf(a.Out, "kept cluster %s, which was started in another PID namespace; "+
+				"if it is no longer in use, run: reckon cluster down %[1]s\n", c.Name)
+		}
+	}
+}
+
+// removesCrashedClusters reports whether a command first removes the clusters of killed commands. All
+// that use the cache do, except those that remove clusters themselves and report it.
+func removesCrashedClusters(cmd *cobra.Command) bool {
+	switch cmd.Name() {
+	case "clean", "down":
+		return false
+	case "build", "doctor":
+		return true
+	}
+	return needsLinux(cmd) || cmd.Flags().Changed(resumeFlag)
+}
+
+// removeCrashedClusters removes the clusters of killed commands, with their private keys. A failure
+// is only a warning, because the current command does not depend on it.
+func (a *app) removeCrashedClusters(ctx context.Context) {
+	root, err := a.clustersDir()
+	if err != nil {
+		return // the command reports this if it needs the directory
+	}
+	removed, err := providers.RemoveCrashed(ctx, root)
+	for _, name := range removed {
+		a.newStatus().Printf("removed cluster %s, which a killed command left behind", name)
+	}
+	if err != nil && ctx.Err() == nil {
+		progress.PrintError(a.Err, fmt.Sprintf("warning: cannot remove a cluster that a killed command left behind: %v; run reckon clean", err))
+	}
 }

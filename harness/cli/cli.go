@@ -107,7 +107,11 @@ test and gate start their own temporary cluster on this machine.`,
 		SilenceErrors: true, SilenceUsage: true,
 		Version: ownVersion(),
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			return cmp.Or(a.checkTargetFlags(cmd, args), a.checkPlatform(cmd))
+			err := cmp.Or(a.checkTargetFlags(cmd, args), a.checkPlatform(cmd))
+			if err == nil && removesCrashedClusters(cmd) {
+				a.removeCrashedClusters(cmd.Context())
+			}
+			return err
 		},
 	})
 	root.SetFlagErrorFunc(explainUnknownFlag)

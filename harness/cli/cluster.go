@@ -383,6 +383,8 @@ func owner(c cluster.Summary) string {
 	switch {
 	case c.Detached:
 		return "user (cluster up)"
+	case c.InOtherNamespace:
+		return "another PID namespace"
 	case c.OwnerAlive:
 		return "a running reckon"
 	}

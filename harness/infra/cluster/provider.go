@@ -159,6 +159,8 @@ type Summary struct {
 	RunningCount int               `json:"running"`
 	TotalCount   int               `json:"processes"`
 	Labels       map[string]string `json:"labels,omitempty"`
+	// InOtherNamespace means that the owner is in another PID namespace, so OwnerAlive is unknown.
+	InOtherNamespace bool `json:"inOtherNamespace,omitempty"`
 }
 
 // RemovedResource describes one resource that Clean removed.

@@ -34,6 +34,8 @@ type State struct {
 	Server     string            `json:"server"`
 	Kubeconfig string            `json:"kubeconfig"`
 	Labels     map[string]string `json:"labels,omitempty"`
+	// PIDNamespace is the namespace in which Owner.PID is valid. Older releases did not store it.
+	PIDNamespace string `json:"pidNamespace,omitempty"`
 }
 
 // NewState returns the state of a cluster that this process is starting to create.
@@ -41,13 +43,36 @@ func NewState(opts Options, kubeconfig string) (State, error) {
 	owner, err := process.CurrentIdentity()
 	return State{
 		Name: opts.Name, Phase: PhaseCreating, Created: time.Now().UTC(), Owner: owner, Detached: opts.Detached,
-		Nodes: opts.Nodes, Kubeconfig: kubeconfig, Labels: opts.Labels,
+		Nodes: opts.Nodes, Kubeconfig: kubeconfig, Labels: opts.Labels, PIDNamespace: pidNamespace(),
 	}, err
 }
 
 // IsAbandoned reports whether the process that created the cluster exited without removing it. A
 // cluster that is detached and ready is meant to outlive that process, so it is not abandoned.
-func (s State) IsAbandoned() bool { return !s.Owner.Alive() && (!s.Detached || s.Phase != PhaseReady) }
+func (s State) IsAbandoned() bool {
+	return !s.IsInOtherNamespace() && !s.Owner.Alive() && (!s.Detached || s.Phase != PhaseReady)
+}
+
+// IsInOtherNamespace reports whether the cluster was created since the last boot in another PID
+// namespace, such as a container that shares the cache. Its processes look dead from here.
+func (s State) IsInOtherNamespace() bool {
+	return s.PIDNamespace != "" && s.PIDNamespace != pidNamespace() && s.isOfThisBoot()
+}
+
+// HasCrashed reports whether the cluster is certainly abandoned. A cluster of another boot is not,
+// because it may be running on another machine that shares the cache.
+func (s State) HasCrashed() bool { return s.PIDNamespace != "" && s.isOfThisBoot() && s.IsAbandoned() }
+
+func (s State) isOfThisBoot() bool {
+	self, err := process.CurrentIdentity()
+	return err == nil && s.Owner.BootID == self.BootID
+}
+
+// pidNamespace identifies this process's PID namespace. It returns "" if that is unknown.
+func pidNamespace() string {
+	name, _ := os.Readlink("/proc/self/ns/pid")
+	return name
+}
 
 // Summary returns the cluster's entry for Provider.List. running and total count its processes or
 // node containers.
@@ -55,6 +80,7 @@ func (s State) Summary(provider string, running, total int) Summary {
 	return Summary{
 		Name: s.Name, Provider: provider, Phase: s.Phase, Server: s.Server, Kubeconfig: s.Kubeconfig, Created: s.Created,
 		Detached: s.Detached, OwnerAlive: s.Owner.Alive(), RunningCount: running, TotalCount: total, Labels: s.Labels,
+		InOtherNamespace: s.IsInOtherNamespace(),
 	}
 }
 

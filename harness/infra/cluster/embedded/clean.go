@@ -11,7 +11,6 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/process"
-	"reckon.dev/reckon/harness/util/filelock"
 )
 
 // List returns the provider's clusters, oldest first.
@@ -49,7 +48,7 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 		// The directory is gone, but its processes may still be running.
 		return killMarked(ctx, func(m process.Mark) bool { return m.ClustersDir == root && (all || !m.Owner.Alive()) })
 	}
-	lock, err := filelock.Acquire(ctx, filepath.Join(root, ".lock"), func() {}) // one clean-up at a time
+	lock, err := cluster.LockForCleanup(ctx, root)
 	if err != nil {
 		return nil, err
 	}
@@ -69,6 +68,11 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 	gone, err = removeScratch(root)
 	removed, errs = append(removed, gone...), append(errs, err)
 	return removed, errors.Join(errs...)
+}
+
+// RemoveCrashed removes the clusters that have certainly crashed, and returns their names.
+func (p *Provider) RemoveCrashed(ctx context.Context) ([]string, error) {
+	return cluster.RemoveCrashed(ctx, p.Config.ClustersDir, func(name string, _ *cluster.State) error { return p.Down(ctx, name) })
 }
 
 // removeCluster kills a cluster's processes and removes its directory. It finds the processes both

@@ -41,7 +41,7 @@ func (s *state) running() []string {
 // abandoned reports whether the owner exited without removing the cluster. A ready detached cluster
 // needs no owner, and is abandoned only if etcd or the API server has exited.
 func (s *state) abandoned() bool {
-	if s.Owner.Alive() {
+	if s.Owner.Alive() || s.IsInOtherNamespace() {
 		return false
 	}
 	alive := s.running()

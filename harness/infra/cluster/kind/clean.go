@@ -195,6 +195,23 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 	return removed, errors.Join(errs...)
 }
 
+// RemoveCrashed removes the clusters that have certainly crashed, and returns their names. It calls
+// the container engine only if there is one.
+func (p *Provider) RemoveCrashed(ctx context.Context) ([]string, error) {
+	root := p.Config.ClustersDir
+	return cluster.RemoveCrashed(ctx, root, func(name string, s *cluster.State) error {
+		e, err := findEngine(ctx)
+		interrupted := s.Phase == cluster.PhaseCreating
+		if err == nil && interrupted {
+			err = awaitCommands(ctx, layoutOf(root, name))
+		}
+		if err == nil {
+			_, err = removeCluster(ctx, e, root, name, interrupted)
+		}
+		return err
+	})
+}
+
 // awaitCommands waits for container engine commands, such as `docker run`, that are still creating
 // the cluster's nodes. They keep running after Reckon is killed, so a node can appear later.
 func awaitCommands(ctx context.Context, lay layout) error {

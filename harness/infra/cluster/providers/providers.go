@@ -56,6 +56,14 @@ func All(root string) []cluster.Provider {
 	}
 }
 
+// RemoveCrashed removes every provider's crashed clusters under root, and returns their names. Unlike
+// Provider.Clean, it leaves everything that may be in use, so any command can call it.
+func RemoveCrashed(ctx context.Context, root string) ([]string, error) {
+	some, embeddedErr := (&embedded.Provider{Config: embedded.Config{ClustersDir: root}}).RemoveCrashed(ctx)
+	more, kindErr := (&kind.Provider{Config: kind.Config{ClustersDir: KindClustersDir(root)}}).RemoveCrashed(ctx)
+	return append(some, more...), errors.Join(embeddedErr, kindErr)
+}
+
 // KindClustersDir returns the directory under root that holds kind clusters. Its name is not a valid
 // cluster name, so it cannot collide with an embedded cluster.
 func KindClustersDir(root string) string { return filepath.Join(root, ".kind") }
