@@ -101,7 +101,7 @@ func TestActionRestoresWhatSetupGoChanges(t *testing.T) {
 // setup-go and the golang image set GOTOOLCHAIN=local, with which the latest release may not compile.
 func TestNightlyJobsMayDownloadANewerGo(t *testing.T) {
 	t.Parallel()
-	compiles := regexp.MustCompile(`reckon (run|test|gate|plan) |\.ci/nightly`)
+	compiles := regexp.MustCompile(`reckon (run|test|gate|plan) |\.ci/(nightly|wide)`)
 	commands := 0
 	check := func(file, script, toolchain string) {
 		if !compiles.MatchString(script) {
@@ -112,7 +112,8 @@ func TestNightlyJobsMayDownloadANewerGo(t *testing.T) {
 			t.Errorf("%s: GOTOOLCHAIN is %q for %s", file, toolchain, script)
 		}
 	}
-	for _, file := range []string{"docs/ci/github.yml", "docs/ci/github-shards.yml", ".github/workflows/nightly.yml"} {
+	for _, file := range []string{"docs/ci/github.yml", "docs/ci/github-shards.yml", ".github/workflows/nightly.yml",
+		".github/workflows/wide.yml"} {
 		for _, job := range readCIFile[githubWorkflow](t, file).Jobs {
 			for _, step := range job.Steps {
 				check(file, step.Run, step.Env["GOTOOLCHAIN"])
