@@ -215,4 +215,4 @@ $(RECKON):
 # that get an archive in addition to this machine's.
 CROSS ?= darwin-arm64 linux-arm64
 dist: build
-	CROSS='$(CROSS)' .ci/dist
+	$(SHARED) CROSS='$(CROSS)' .ci/dist
