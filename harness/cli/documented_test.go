@@ -206,7 +206,7 @@ func splitWords(command string) []string {
 	command = strings.TrimPrefix(strings.TrimSpace(command), "$ ")
 	var out []string
 	for _, w := range shellWord.FindAllString(command, -1) {
-		if strings.HasPrefix(w, ">") {
+		if strings.HasPrefix(strings.TrimPrefix(w, "2"), ">") {
 			break
 		}
 		out = append(out, strings.NewReplacer("'", "", `"`, "").Replace(w))

@@ -2,11 +2,13 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -16,6 +18,7 @@ import (
 type gateFlags struct {
 	upgradegate.Gate
 	recorded, results, output, resume string
+	allowNotRun                       bool
 }
 
 // defaultBaselines is the directory of the committed recordings of each release.
@@ -58,6 +61,7 @@ gate.
 		exit.CodeFail:         "failed: the new version is less safe, or changed unexpectedly",
 		exit.CodeInconclusive: "undecided: runs are missing or invalid, or repeated runs disagree",
 		exit.CodeRefused:      "the campaign cannot be resumed",
+		exit.CodeNotRun:       "with --allow-not-run: a version needs a newer Go, so nothing ran",
 		exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
 	}.help()
 	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --manifests ./manifests",
@@ -76,23 +80,34 @@ gate.
 			if err := f.setTarget(cmd, args); err != nil {
 				return exit.UsageError(err)
 			}
-			return a.gate(cmd.Context(), f)
+			return f.markNotRun(a.gate(cmd.Context(), f))
 		}
 		name, err := campaignToResume(cmd, args, f.resume, slices.Concat(gatePlanFlags, istioPlanFlags))
 		if err != nil {
 			return exit.UsageError(err)
 		}
-		return a.resumeGate(cmd.Context(), name, f)
+		return f.markNotRun(a.resumeGate(cmd.Context(), name, f))
 	}
 	cmd.Flags().StringVar(&f.recorded, "recorded", "",
 		"decide from the recordings in this directory instead of running anything, such as results/runs of an earlier gate")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "recorded")
+	cmd.Flags().BoolVar(&f.allowNotRun, "allow-not-run", false,
+		"exit with 8 instead of 2 if a version needs a newer Go than the go command can get")
 	f.addChaosFlags(cmd)
 	f.addIstioDecisionFlags(cmd)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html", "junit", "sarif")
 	addResumeFlag(cmd, &f.resume)
 	return cmd
+}
+
+// markNotRun applies --allow-not-run to the gate's error.
+func (f *gateFlags) markNotRun(err error) error {
+	coded, ok := errors.AsType[*exit.Error](err)
+	if f.allowNotRun && ok && coded.Code == exit.CodeUsage && errors.Is(err, toolchain.ErrGoTooOld) {
+		return &exit.Error{Code: exit.CodeNotRun, Err: coded.Err}
+	}
+	return err
 }
 
 // addChaosFlags registers --chaos and the flags that depend on it.

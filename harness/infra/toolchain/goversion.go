@@ -46,10 +46,15 @@ func (c *compilation) requireGo(ctx context.Context, gomod []byte) error {
 		return context.Cause(ctx)
 	}
 	reason := fmt.Sprintf("compiling it needs Go %s or newer, but %s is installed", number, c.gocmd.release)
-	if err != nil && c.gocmd.canSwitch(ctx) {
+	setting := c.gocmd.toolchainSetting(ctx)
+	switch canSwitch := allowsSwitch(setting); {
+	case canSwitch && err != nil:
 		reason += fmt.Sprintf(", and switching toolchains failed (%v); install a newer Go", err)
-	} else {
-		reason += "; install a newer Go, or set GOTOOLCHAIN=auto so that Go downloads one"
+	case canSwitch || setting == "":
+		reason += "; install a newer Go"
+	default:
+		reason += fmt.Sprintf(", and GOTOOLCHAIN=%s forbids a newer toolchain; install a newer Go, "+
+			"or set GOTOOLCHAIN=auto so that Go downloads one", setting)
 	}
 	return &VersionError{Kind: ErrGoTooOld, Component: c.component.Name, Version: c.version, Reason: reason}
 }
@@ -66,11 +71,19 @@ func (g *goCommand) satisfies(release string) bool {
 // An empty value makes Go read its configuration files.
 func (g *goCommand) userToolchain() []string { return []string{"GOTOOLCHAIN=" + g.toolchain} }
 
-// canSwitch reports whether the user's settings let Go select a newer toolchain.
-func (g *goCommand) canSwitch(ctx context.Context) bool {
+// toolchainSetting returns the user's GOTOOLCHAIN, from the environment or from Go's configuration
+// files. It returns "" for a Go before 1.21, which cannot switch toolchains.
+func (g *goCommand) toolchainSetting(ctx context.Context) string {
 	out, err := g.run(ctx, goRun{dir: "/", args: []string{"env", "GOTOOLCHAIN"}, env: g.userToolchain()})
-	setting := strings.TrimSpace(string(out))
-	return err == nil && (strings.HasSuffix(setting, "auto") || strings.HasSuffix(setting, "path"))
+	if err != nil {
+		return g.toolchain
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// allowsSwitch reports whether a value of GOTOOLCHAIN lets Go select a newer toolchain.
+func allowsSwitch(setting string) bool {
+	return strings.HasSuffix(setting, "auto") || strings.HasSuffix(setting, "path")
 }
 
 // switchTo returns the toolchain that Go selects for a module that requires the given release.

@@ -31,7 +31,7 @@ func TestOldGoSwitchesToolchainsIfAllowed(t *testing.T) {
 	}
 	for setting, want := range map[string]string{
 		"auto":  "",
-		"local": "needs Go 1.24.0 or newer, but go1.22.0 is installed; install a newer Go, or set GOTOOLCHAIN=auto",
+		"local": "needs Go 1.24.0 or newer, but go1.22.0 is installed, and GOTOOLCHAIN=local forbids a newer toolchain; install a newer Go, or set GOTOOLCHAIN=auto",
 		"path":  `switching toolchains failed (go env: exit status 1: go: cannot find "go1.26.0" in PATH)`,
 	} {
 		t.Run(setting, func(t *testing.T) {

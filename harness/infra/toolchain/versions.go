@@ -77,7 +77,7 @@ func (s *session) available(ctx context.Context, c Component) ([]string, error) 
 	if c.ModuleVersions != nil {
 		listed = lists.Map(listed, c.ModuleVersions.toRelease)
 	}
-	if c.Release != nil && s.allows(FromRelease) || len(c.NeedsGo) > 0 && g.canSwitch(ctx) {
+	if c.Release != nil && s.allows(FromRelease) || len(c.NeedsGo) > 0 && allowsSwitch(g.toolchainSetting(ctx)) {
 		c.NeedsGo = nil // the installed Go version does not matter
 	}
 	return buildable(c, listed, g.release), err

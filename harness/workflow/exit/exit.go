@@ -26,6 +26,7 @@ const (
 	CodeAborted       = 5 // interrupted, or aborted by a guard
 	CodeRefused       = 6 // the cluster is not trusted, or the plan's hash differs
 	CodeCleanupFailed = 7 // a resource that Reckon created could not be removed
+	CodeNotRun        = 8 // only for gate --allow-not-run: a version needs a newer Go
 )
 
 // Error ends a command with an exit code. Err is nil if the problem was already printed.
