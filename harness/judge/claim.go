@@ -86,6 +86,8 @@ type Guard struct {
 	SkipReason func(*series.Set) string
 	// InconclusiveReason, if set, returns why the observed value cannot be trusted, or "" if it can.
 	InconclusiveReason func(*series.Set) string
+	// Notes, if set, returns notes for a result that has a value.
+	Notes func(*series.Set) []string
 	// IsReasonLasting, if set, reports whether another run would have the same InconclusiveReason.
 	IsReasonLasting func(*series.Set) bool
 	Window          series.Window

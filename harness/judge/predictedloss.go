@@ -12,6 +12,9 @@ type PredictedLoss struct {
 	MinFailed float64 `json:"minFailed"`
 	// Unavoidable is the part of Failed that remains however long deleted pods keep serving.
 	Unavoidable float64 `json:"unavoidable"`
+	// WorstCase is the number of requests that stopped pods refuse if every change reaches the proxy as late
+	// as it can. Unlike Failed, it does not depend on when the proxy happened to reload.
+	WorstCase float64 `json:"worstCase,omitempty"`
 	// PeakPercent is the highest share of requests that fail, and Seconds is for how long any do.
 	PeakPercent float64 `json:"peakPercent"`
 	Seconds     float64 `json:"seconds"`
@@ -46,6 +49,9 @@ func (l PredictedLoss) Outlook() LossOutlook {
 	}
 	return LossExpected
 }
+
+// CanLoseRace reports whether requests fail if pods stop before the proxy's next reload.
+func (l PredictedLoss) CanLoseRace() bool { return l.WorstCase >= 0.5 }
 
 // GracePeriodAdvice follows the advice to add a preStop sleep, which the kubelet ends with the grace period.
 const GracePeriodAdvice = "The pod's terminationGracePeriodSeconds must be longer than the sleep."

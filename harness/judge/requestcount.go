@@ -8,4 +8,6 @@ type RequestCount struct {
 	Sent   int64               `json:"sent"`
 	Failed int64               `json:"failed"`
 	Causes []series.CauseCount `json:"causes,omitempty"`
+	// Stalled is the part of Failed that a stall of the machine explains. It counts against no limit.
+	Stalled int64 `json:"stalled,omitempty"`
 }

@@ -86,6 +86,8 @@ func requestsClause(v judge.Verdict) string {
 	text := fmt.Sprintf("%s of %s requests failed", groupThousands(v.Requests.Failed), groupThousands(v.Requests.Sent))
 	if slices.ContainsFunc(v.Guards, func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Status == judge.Inconclusive }) {
 		text += " (an unreliable count)"
+	} else if v.Requests.Stalled > 0 {
+		text += " (" + groupThousands(v.Requests.Stalled) + " because this machine stalled)"
 	}
 	return text + "; "
 }

@@ -14,6 +14,9 @@ type remark struct{ label, text string }
 func remarksOf(v judge.Verdict) (out []remark) {
 	if r := v.Routing; r != nil && r.PredictedLoss != nil && v.Requests != nil && !isUnusable(v) {
 		predicted := describeLoss(*r.PredictedLoss, r.Warning != "")
+		if v.Requests.Failed == 0 && r.PredictedLoss.CanLoseRace() {
+			predicted += " Requests can fail in another run, if the proxy reloads later."
+		}
 		out = append(out, remark{"Failure count", groupThousands(v.Requests.Failed) + " measured, " + predicted})
 	}
 	for _, text := range warningsOf(v) {

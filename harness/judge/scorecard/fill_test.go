@@ -96,8 +96,12 @@ func TestFillAnswersATrial(t *testing.T) {
 		want   Answer
 		detail string
 	}{
-		"all limits hold":          {runs: []Run{runOf(held("overload"))}, want: Safe, detail: "no safety limit was exceeded"},
-		"no request fails":         {runs: []Run{runOf(held("errors")).with(losing(0, 0))}, want: Safe, detail: "0 of 900 requests failed"},
+		"all limits hold":  {runs: []Run{runOf(held("overload"))}, want: Safe, detail: "no safety limit was exceeded"},
+		"no request fails": {runs: []Run{runOf(held("errors")).with(losing(0, 0))}, want: Safe, detail: "0 of 900 requests failed"},
+		"a race that the run won": {want: Unsafe, detail: "can lose requests",
+			runs: []Run{runOf(held("errors")).with(losing(0, 0)).with(func(v *judge.Verdict) { v.Routing.PredictedLoss.WorstCase = 20 })}},
+		"a failure in a stall": {want: Safe, detail: "1 because this machine stalled",
+			runs: []Run{runOf(held("errors")).with(losing(1, 0)).with(func(v *judge.Verdict) { v.Requests.Stalled = 1 })}},
 		"a wrong prediction alone": {runs: []Run{runOf(held("stuck")).with(ending(judge.StatusBroken))}, want: Safe},
 		"a limit is exceeded":      {runs: []Run{runOf(broken("overload", 9))}, want: Unsafe, detail: "A rollback took overload to 9."},
 		"one repetition is unsafe": {runs: []Run{runOf(held("stuck")), runOf(broken("stuck", 1))}, want: Unsafe},

@@ -73,7 +73,7 @@ func (t trialRun) harms() []harm {
 		}
 	}
 	var symptoms []judge.GuardResult
-	for _, g := range t.guards(judge.StatusBroken) {
+	for _, g := range slices.Concat(t.guards(judge.StatusBroken), t.lostRace()) {
 		if f := t.explain(g.ID); f != nil || !containsGuard(symptomGuards, g.ID) {
 			add(f, g)
 		} else {
@@ -89,6 +89,22 @@ func (t trialRun) harms() []harm {
 		add(nil, symptoms...)
 	}
 	return lists.Map(out, t.complete)
+}
+
+// lostRace returns the error guard as the worse order of a race would have left it, if the run happened to
+// take the better one. The result has no Worst, because it was not observed.
+func (t trialRun) lostRace() []judge.GuardResult {
+	if !canLoseRace(t.Verdict) || !slices.ContainsFunc(slices.Concat(t.guards(judge.StatusHeld), t.guards(judge.Inconclusive)), allowsNoFailure) {
+		return nil
+	}
+	return []judge.GuardResult{{ID: judge.ErrorsGuard, Status: judge.StatusBroken,
+		Impact: "can lose requests: it stopped pods that the proxy may still use, although this run measured no such loss"}}
+}
+
+func allowsNoFailure(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Limit == 0 }
+
+func canLoseRace(v *judge.Verdict) bool {
+	return v.Routing != nil && v.Routing.PredictedLoss != nil && v.Routing.PredictedLoss.CanLoseRace()
 }
 
 // isOnlyRequests reports whether requests failed or were slow although the pods and routes were in order.
@@ -192,7 +208,8 @@ func (t trialRun) endsLike(other Run) bool {
 // hasSameHarm reports whether an old run exceeds a limit at least as far as g. How many requests fail,
 // and whether any do, is partly chance, so for those it is enough that the old run could lose some.
 func hasSameHarm(old *judge.Verdict, g judge.GuardResult) bool {
-	if r := old.Routing; g.ID == judge.ErrorsGuard && r != nil && r.PredictedLoss != nil && r.PredictedLoss.Outlook() != judge.LossNone {
+	if r := old.Routing; g.ID == judge.ErrorsGuard && r != nil && r.PredictedLoss != nil &&
+		(r.PredictedLoss.Outlook() != judge.LossNone || canLoseRace(old)) {
 		return true
 	}
 	return slices.ContainsFunc(old.Guards, func(o judge.GuardResult) bool {
@@ -224,7 +241,8 @@ func (t trialRun) describe(h harm) string {
 		event = "a run in which " + t.Predicted.TriggerEvent
 	}
 	out := cmp.Or(events[t.question], event) + " " + strings.Join(lists.Unique(impacts), ", and ")
-	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard }) {
+	lostRequests := func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Worst != nil }
+	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], lostRequests) {
 		out += "; " + describeRequests(t.Verdict.Requests)
 	}
 	return capitalize(strings.TrimSuffix(out, ".")) + "."
@@ -232,7 +250,7 @@ func (t trialRun) describe(h harm) string {
 
 func (t trialRun) describeImpact(g judge.GuardResult) string {
 	switch r := t.Verdict.Requests; {
-	case g.ID == judge.ErrorsGuard && r != nil:
+	case g.ID == judge.ErrorsGuard && r != nil && g.Worst != nil:
 		return fmt.Sprintf("lost %d of %d requests", r.Failed, r.Sent)
 	case g.Impact != "" && g.Unit == "x" && g.Worst != nil && !strings.Contains(g.Impact, judge.FormatValue(*g.Worst, g.Unit)):
 		return fmt.Sprintf("%s (%s the normal load)", g.Impact, judge.FormatValue(*g.Worst, g.Unit))

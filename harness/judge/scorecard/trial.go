@@ -128,8 +128,7 @@ func (t trialRun) doubt() string {
 			return c.Name() + ": " + c.Why
 		}
 	}
-	allowsNoFailure := func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Limit == 0 }
-	if v.Requests != nil && v.Requests.Failed > 0 && slices.ContainsFunc(held, allowsNoFailure) {
+	if v.Requests != nil && v.Requests.Failed > v.Requests.Stalled && slices.ContainsFunc(held, allowsNoFailure) {
 		return describeRequests(v.Requests) + ", but only at times when the measurement was not reliable"
 	}
 	if len(held)+len(t.guards(judge.StatusBroken))+len(t.untested())+len(t.confirmingClaims()) == 0 {
@@ -185,5 +184,9 @@ func describeSafeRun(v *judge.Verdict) string {
 }
 
 func describeRequests(c *judge.RequestCount) string {
-	return fmt.Sprintf("%d of %d requests failed", c.Failed, c.Sent)
+	out := fmt.Sprintf("%d of %d requests failed", c.Failed, c.Sent)
+	if c.Stalled > 0 {
+		out += fmt.Sprintf(" (%d because this machine stalled)", c.Stalled)
+	}
+	return out
 }

@@ -11,11 +11,10 @@ import (
 )
 
 // SharedHost distinguishes the effects of a busy machine from those of a script, for requests whose
-// client, proxy and simulated pods all run on one machine. The rule for late requests covers only stalls
-// of the client.
+// client and pods all run on one machine. Starting ten pods on kind stalls those that serve for up to a second.
 //
-// A simulated pod never queues: it answers after WorkPerRequest or rejects the request at once. Only a
-// pod on a lost node does not answer. Any other waiting time is therefore caused by the machine.
+// The test application never queues: it answers after WorkPerRequest or rejects the request at once. Only a
+// pod on a lost node does not answer. In a simulated pod, any other waiting time is caused by the machine.
 type SharedHost struct {
 	Client         string
 	Window         series.Window
@@ -29,27 +28,25 @@ const (
 	stallReach = time.Second
 )
 
-// LatencyDoubt returns the Guard.InconclusiveReason of the latency guard with a limit in milliseconds.
+// LatencyDoubt returns the Guard.InconclusiveReason of the latency guard on simulated pods, with a limit in
+// milliseconds.
 func (h SharedHost) LatencyDoubt(limit float64) func(*series.Set) string {
 	return func(set *series.Set) string {
-		worst := h.worst(set, series.OnTimeSeriesName(series.P99LatencySeriesName(h.Client)))
+		worst := h.worst(set, h.latencySeries())
 		if !judge.Exceeds(worst, limit) || judge.Exceeds(float64(h.WorkPerRequest.Milliseconds()), limit) {
-			return ""
+			return h.hiddenLatency(limit)(set)
 		}
 		return fmt.Sprintf("p99 latency reached %.0f ms although a simulated pod answers in %d ms, so this machine was too busy to measure it",
 			worst, h.WorkPerRequest.Milliseconds())
 	}
 }
 
-// ErrorsDoubt returns the Guard.InconclusiveReason of the error guard with a limit in percent.
+// ErrorsDoubt returns the Guard.InconclusiveReason of the error guard on simulated pods, with a limit in percent.
 func (h SharedHost) ErrorsDoubt(limit float64) func(*series.Set) string {
 	return func(set *series.Set) string {
-		all := series.FailedPercentSeriesName(h.Client)
 		switch {
-		case !judge.Exceeds(h.worst(set, all), limit):
-			return ""
-		case !judge.Exceeds(h.worst(set, series.OnTimeSeriesName(all)), limit):
-			return "the limit was exceeded only by requests that were sent late, because this machine was too busy"
+		case !judge.Exceeds(h.worst(set, h.errorSeries()), limit):
+			return h.hiddenErrors(limit)(set)
 		case !h.hasFailureOfScript(set):
 			return "requests failed only while this machine was too busy to forward them"
 		}
@@ -61,7 +58,7 @@ func (h SharedHost) ErrorsDoubt(limit float64) func(*series.Set) string {
 // the pods of a lost node from getting requests, so the default limit does not apply if only those failed.
 func (h SharedHost) LostNodeExemption(set *series.Set) string {
 	lost := false
-	for _, bin := range set.Traffic[h.Client] {
+	for _, bin := range h.Filter(set.Traffic[h.Client]) {
 		for _, f := range bin.Failures {
 			if f.Cause != recording.CauseTimedOut || !hasLostNode(set, bin.Span()) {
 				return ""
@@ -105,15 +102,16 @@ func (h SharedHost) hasFailureOfScript(set *series.Set) bool {
 
 func (h SharedHost) isCausedByHost(set *series.Set, sent series.Interval, cause recording.Cause) bool {
 	around := series.Interval{From: sent.From - stallReach, To: sent.To + stallReach}
-	near := series.SumBins(set.OverlappingBins(h.Client, around))
+	bins := set.OverlappingBins(h.Client, around)
+	near := series.SumBins(bins)
 	switch {
-	case cause == recording.CauseClientLimit:
+	case cause == recording.CauseClientLimit, slices.ContainsFunc(bins, func(b series.TrafficBin) bool { return b.MaxSendDelay() >= blindTime }):
 		return true
 	case near.Failed(recording.CauseTimedOut) > 0 && !hasLostNode(set, sent): // such a stall also delays the proxy's updates
 		return true
 	case cause == recording.CauseOverloaded: // after a stall, the proxy forwards the waiting requests all at once
-		slowest, _ := near.Latency.Quantile(1)
-		return time.Duration(slowest.LowMicroseconds)*time.Microsecond > h.WorkPerRequest+stallLatency
+		longest, _ := near.Latency.Quantile(1)
+		return time.Duration(longest.LowMicroseconds)*time.Microsecond > h.WorkPerRequest+stallLatency
 	}
 	return false
 }

@@ -23,6 +23,14 @@ type FromTraffic struct {
 	// OnTimeOnly excludes intervals that were sent late, because the burst from a delayed client is
 	// not the servers' fault. A window with less than half of its intervals left yields no point.
 	OnTimeOnly bool
+	// Filter optionally removes requests before they are counted.
+	Filter BinFilter
+}
+
+// A BinFilter removes requests from a client's bins. Its type must be comparable.
+type BinFilter interface {
+	// Filter returns one bin for each of bins, which it does not modify.
+	Filter(bins []TrafficBin) []TrafficBin
 }
 
 // Cumulative is the FromTraffic.SlidingWindow that covers everything since the client started.
@@ -211,7 +219,7 @@ func (b *builder) finishTraffic() {
 	tracks := map[track][]int{}
 	for i, d := range b.defs {
 		if d.Traffic != nil {
-			key := track{d.Traffic.Client, d.Traffic.SlidingWindow, d.Traffic.OnTimeOnly}
+			key := track{d.Traffic.Client, d.Traffic.SlidingWindow, d.Traffic.OnTimeOnly, d.Traffic.Filter}
 			tracks[key] = append(tracks[key], i)
 		}
 	}
@@ -225,10 +233,14 @@ type track struct {
 	client   string
 	over     time.Duration
 	punctual bool
+	filter   BinFilter
 }
 
 func (b *builder) slide(key track, readers []int) {
 	bins := b.set.Traffic[key.client]
+	if key.filter != nil {
+		bins = key.filter.Filter(bins)
+	}
 	if len(bins) > 0 && key.over == Cumulative {
 		b.points(readers, NewRequestTally(), Point{Time: bins[0].Span().From, SourceRef: bins[0].Ref()})
 	}

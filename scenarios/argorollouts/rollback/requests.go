@@ -34,8 +34,11 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.definitions()...)
 	weights := []judge.Line{{Series: runner.SeriesCanaryWeight, Label: "VirtualService"},
 		{Series: seriesDeliveredWeight, Label: "delivered by istiod"}}
-	k.predictGuards(requests.Add(out,
-		requests.Options{Measure: k.measure(), Window: k.DrillWindow(), Limits: limits, ErrorLimit: errorLimit, Weights: weights}))
+	errors, latency := requests.Add(out,
+		requests.Options{Measure: k.measure(), Window: k.DrillWindow(), Limits: limits, ErrorLimit: errorLimit, Weights: weights})
+	k.predictGuards(errors, latency)
+	host := trafficcheck.SharedHost{Client: driver.GRPCClient, Window: k.DrillWindow(), WorkPerRequest: k.WorkPerRequest.AsTimeDuration()}
+	host.DiscountStalls(out.SeriesDefinitions, errors, latency)
 }
 
 // definitions returns the series for the weight at each point between the

@@ -42,14 +42,18 @@ func (p Proxied) AddTo(out *judge.Prediction, limits map[string]float64) {
 	errors, latency := Add(out, Options{Window: window, Limits: limits, Weights: p.Weights,
 		Measure: trafficcheck.Measure{Title: "requests", Client: driver.HTTPClient, Versions: p.Versions, Periods: periods}})
 	errors.Basis = []string{"the responses of Traefik to a client that does not retry"}
-	errors.Unit, latency.Unit = "%", "ms" // for an inconclusive result, which reads no series
 	host := trafficcheck.SharedHost{Client: driver.HTTPClient, Window: window, WorkPerRequest: p.WorkPerRequest}
+	host.DiscountStalls(out.SeriesDefinitions, errors, latency)
 	errors.InconclusiveReason, latency.InconclusiveReason = host.ErrorsDoubt(errors.Limit), host.LatencyDoubt(latency.Limit)
 	if _, isSet := limits[judge.ErrorsGuard]; !isSet {
 		errors.SkipReason = host.LostNodeExemption
 	}
 	out.CountRequests = func(set *series.Set) *judge.RequestCount {
-		return trafficcheck.CountRequests(set, driver.HTTPClient, total)
+		count := trafficcheck.CountRequests(set, driver.HTTPClient, total)
+		if count != nil {
+			count.Stalled = trafficcheck.SharedHost{Client: host.Client, Window: total, WorkPerRequest: host.WorkPerRequest}.StalledFailures(set)
+		}
+		return count
 	}
 	out.Notes = append(out.Notes[:len(out.Notes):len(out.Notes)], p.notes()...)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/trafficcheck"
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recordingtest"
@@ -16,12 +17,14 @@ import (
 	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
-const interval = 100 * time.Millisecond
+const interval, work = 100 * time.Millisecond, 20 * time.Millisecond
 
 // disturbance describes the ten requests of one reporting interval.
 type disturbance struct {
 	// interval counts from 0. The script runs from the middle of interval 20 to that of interval 70.
-	interval     int
+	interval int
+	// repeats is the number of following intervals that are disturbed in the same way.
+	repeats      int
 	failed       int64
 	cause        recording.Cause
 	late         time.Duration
@@ -29,6 +32,14 @@ type disturbance struct {
 }
 
 func judgeRun(t *testing.T, d disturbance, limits map[string]float64, extra ...recording.Record) judge.Verdict {
+	t.Helper()
+	var p judge.Prediction
+	settings := scenario.RequestSettings{UsesTraefik: true, RequestsPerSecond: 100, WorkPerRequest: work}
+	requests.Proxied{RequestSettings: settings, Versions: []string{"v1"}, FirstStep: "1 update"}.AddTo(&p, limits)
+	return judgePrediction(t, p, d, extra...)
+}
+
+func judgePrediction(t *testing.T, p judge.Prediction, d disturbance, extra ...recording.Record) judge.Verdict {
 	t.Helper()
 	records := extra
 	step := func(i int, name, phase string) {
@@ -49,7 +60,7 @@ func judgeRun(t *testing.T, d disturbance, limits map[string]float64, extra ...r
 			step(i, "proxy catches up", "end")
 		}
 		var now disturbance
-		if i == d.interval {
+		if d.interval <= i && i <= d.interval+d.repeats {
 			now = d
 		}
 		bin := &recording.Traffic{Client: driver.HTTPClient, Seq: int64(i + 1), FromNS: int64(time.Duration(i) * interval),
@@ -61,9 +72,6 @@ func judgeRun(t *testing.T, d disturbance, limits map[string]float64, extra ...r
 		}
 		records = append(records, recording.Record{ReceivedNS: bin.ToNS, Traffic: bin})
 	}
-	var p judge.Prediction
-	settings := scenario.RequestSettings{UsesTraefik: true, RequestsPerSecond: 100, WorkPerRequest: 20 * time.Millisecond}
-	requests.Proxied{RequestSettings: settings, Versions: []string{"v1"}, FirstStep: "1 update"}.AddTo(&p, limits)
 	set, err := series.Read(recordingtest.NewReader(t, 80*interval, records...), p.SeriesDefinitions)
 	if err != nil {
 		t.Fatal(err)
@@ -109,7 +117,13 @@ func TestGuardsTellFailuresFromABusyMachine(t *testing.T) {
 			limits: map[string]float64{judge.ErrorsGuard: 5}, errors: held, latency: held},
 		"failures of late requests": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseRefused, late: time.Second},
 			errors: unclear, latency: held},
-		"overload": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseOverloaded}, errors: broken, latency: held},
+		"a refusal of a slightly late request": {disturbance: disturbance{interval: 40, failed: 1, cause: recording.CauseRefused, late: 2 * interval},
+			errors: broken, latency: held},
+		"a timeout in a stall": {
+			disturbance: disturbance{interval: 40, failed: 1, cause: recording.CauseTimedOut, late: interval, microseconds: 1 << 20}, errors: held, latency: held},
+		"a client that is always late": {disturbance: disturbance{repeats: 79, late: 80 * time.Millisecond}, errors: held, latency: held},
+		"a stall that can hide a loss": {disturbance: disturbance{interval: 40, late: time.Second}, errors: unclear, latency: held},
+		"overload":                     {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseOverloaded}, errors: broken, latency: held},
 		"overload after a stall of the proxy": {
 			disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseOverloaded, microseconds: 1 << 18}, errors: unclear, latency: held},
 		"a timeout": {disturbance: disturbance{interval: 40, failed: 3, cause: recording.CauseTimedOut}, errors: unclear, latency: held},
@@ -130,6 +144,35 @@ func TestGuardsTellFailuresFromABusyMachine(t *testing.T) {
 				t.Errorf("got the count %+v and the row %+v, want %d of 660 in both", got, row, c.failed)
 			}
 		})
+	}
+}
+
+func TestGuardsOnRealPodsDiscountOnlyStalls(t *testing.T) {
+	t.Parallel()
+	const held, broken, unclear = judge.StatusHeld, judge.StatusBroken, judge.Inconclusive
+	const late, slow = 30 * time.Millisecond, 1 << 19
+	const overloaded, timedOut = recording.CauseOverloaded, recording.CauseTimedOut
+	for name, c := range map[string]struct {
+		disturbance
+		errors, latency judge.Status
+	}{
+		"a slow pod":                   {disturbance{interval: 40, repeats: 3, microseconds: slow}, held, broken},
+		"a stall":                      {disturbance{interval: 40, repeats: 3, microseconds: slow, late: late}, held, held},
+		"a slow pod on a busy machine": {disturbance{interval: 30, repeats: 20, microseconds: slow, late: late}, held, unclear},
+		"rejections after a stall":     {disturbance{interval: 40, repeats: 3, microseconds: slow, late: late, failed: 5, cause: overloaded}, held, held},
+		"rejections by a slow pod":     {disturbance{interval: 40, microseconds: slow, failed: 5, cause: overloaded}, broken, broken},
+		"overload on a busy machine":   {disturbance{interval: 40, repeats: 20, microseconds: 1 << 18, late: late, failed: 8, cause: overloaded}, broken, held},
+		"timeouts on a busy machine":   {disturbance{interval: 40, late: late, failed: 5, cause: timedOut}, broken, held},
+		"refusals in a stall":          {disturbance{interval: 40, microseconds: slow, late: late, failed: 5, cause: recording.CauseRefused}, broken, held},
+		"a second without any result":  {disturbance{interval: 40, repeats: 10, late: 600 * time.Millisecond, failed: 10, cause: timedOut}, unclear, held},
+	} {
+		var p judge.Prediction
+		host := trafficcheck.SharedHost{Client: driver.HTTPClient, Window: series.Window{FirstStep: "1 update", LastStep: "1 update"}, WorkPerRequest: work}
+		errors, latency := requests.Add(&p, requests.Options{Measure: trafficcheck.Measure{Client: host.Client}, Window: host.Window, ErrorLimit: 1})
+		host.DiscountStalls(p.SeriesDefinitions, errors, latency)
+		if got := judgePrediction(t, p, c.disturbance).Guards; got[0].Status != c.errors || got[1].Status != c.latency {
+			t.Errorf("%s: got %+v, want errors %s and latency %s", name, got, c.errors, c.latency)
+		}
 	}
 }
 

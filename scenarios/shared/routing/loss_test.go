@@ -148,6 +148,21 @@ func TestPredictedLossThroughTraefik(t *testing.T) {
 	}
 }
 
+func TestWorstCaseLossIgnoresTheThrottle(t *testing.T) {
+	t.Parallel()
+	for preStop, want := range map[string]float64{"": 50, "1s": 25, "5s": 0} {
+		for _, wait := range []time.Duration{0, 1900 * time.Millisecond, 5 * time.Second} {
+			r := newLossTape(t, preStop, 20)
+			r.weight(0)
+			r.deleteStable(wait, 1)
+			got := r.result(routers.Traefik, routing.Options{RequestSettings: scenario.RequestSettings{UsesTraefik: true}}).PredictedLoss
+			if math.Abs(got.WorstCase-want) > 0.25*want || got.CanLoseRace() != (want > 0) {
+				t.Errorf("preStop %q, deleted after %s: got %+v, want about %g in the worst case", preStop, wait, *got, want)
+			}
+		}
+	}
+}
+
 func TestEarlyStopWarning(t *testing.T) {
 	t.Parallel()
 	shift := func(gap time.Duration) func(*lossTape) {

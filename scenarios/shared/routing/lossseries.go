@@ -14,14 +14,14 @@ const (
 	seriesPredictedLoss   = "routing.loss.percent"
 	seriesMinLoss         = "routing.loss.min-percent"
 	seriesUnavoidableLoss = "routing.loss.unavoidable-percent"
+	seriesWorstCaseLoss   = "routing.loss.worst-case-percent"
 	// seriesProxy has the proxy's title as its text, and its delay in seconds as its number.
 	seriesProxy   = "routing.loss.proxy"
 	seriesWarning = "routing.loss.warning"
 )
 
-// lossSeries evaluates the proxy's configuration and the pods at each moment at which either changes.
-func (m *lossMeter) lossSeries() tracks {
-	configs := appliedConfigs(m.configs, m.proxy, m.window.From)
+// changeTimes returns the moments in the window at which the proxy's configuration or a pod changes.
+func (m *lossMeter) changeTimes(configs []proxyConfig) []time.Duration {
 	times := []time.Duration{m.window.From}
 	for _, c := range configs {
 		times = append(times, c.since)
@@ -31,7 +31,30 @@ func (m *lossMeter) lossSeries() tracks {
 	}
 	times = slices.DeleteFunc(times, func(t time.Duration) bool { return !m.window.Contains(t) })
 	slices.Sort(times)
+	return slices.Compact(times)
+}
 
+func configAt(configs []proxyConfig, t time.Duration) proxyConfig {
+	return configs[sort.Search(len(configs), func(i int) bool { return configs[i].since > t })-1]
+}
+
+// addWorstCase adds the loss to stopped pods if every change waits for the proxy's whole delay. That can happen
+// to any change, because a change to any other route of the proxy also starts its throttle.
+func (m *lossMeter) addWorstCase(out tracks, b balancer) {
+	slowest := m.proxy
+	slowest.Throttle = 0
+	configs := appliedConfigs(m.configs, slowest, m.window.From)
+	for _, t := range m.changeTimes(configs) {
+		config := configAt(configs, t)
+		expected, _ := b.failedPercent(config.poolsAt(t, false))
+		unavoidable, _ := b.failedPercent(config.poolsAt(t, true))
+		out.set(seriesWorstCaseLoss, m.changeAt(t), series.Number(max(0, expected-unavoidable)))
+	}
+}
+
+// lossSeries evaluates the proxy's configuration and the pods at each moment at which either changes.
+func (m *lossMeter) lossSeries() tracks {
+	configs := appliedConfigs(m.configs, m.proxy, m.window.From)
 	b := balancer{router: m.proxy, concurrency: m.Concurrency,
 		inFlight: float64(m.RequestsPerSecond) * m.WorkPerRequest.Seconds()}
 	out := tracks{}
@@ -39,8 +62,11 @@ func (m *lossMeter) lossSeries() tracks {
 	if m.worstStop.Exposure() > 0 {
 		out.set(seriesWarning, m.changeAt(0), series.Text(m.worstStop.Warning()))
 	}
-	for _, t := range slices.Compact(times) {
-		config := configs[sort.Search(len(configs), func(i int) bool { return configs[i].since > t })-1]
+	if m.UsesTraefik {
+		m.addWorstCase(out, b)
+	}
+	for _, t := range m.changeTimes(configs) {
+		config := configAt(configs, t)
 		expected, lowest := b.failedPercent(config.poolsAt(t, false))
 		unavoidable, _ := b.failedPercent(config.poolsAt(t, true))
 		at := m.changeAt(t)
@@ -104,6 +130,9 @@ func (o Options) addLoss(out *judge.RoutingResult, set *series.Set) {
 		Failed: count(seriesPredictedLoss), MinFailed: count(seriesMinLoss), Unavoidable: count(seriesUnavoidableLoss),
 		Rate: o.RequestsPerSecond, PeakPercent: tenths(peak), Seconds: judge.RoundSeconds(duration),
 		Proxy: proxy[0].Value.Text, DelaySeconds: proxy[0].Value.Num,
+	}
+	if l := out.PredictedLoss; o.UsesTraefik { // a throttle that skips a configuration can do worse than a constant delay
+		l.WorstCase = max(count(seriesWorstCaseLoss), tenths(l.Failed-l.Unavoidable))
 	}
 }
 
