@@ -78,6 +78,8 @@ type Guard struct {
 	// NoteSubject, if set, repeats the impact in a note with this subject. Use it if the impact has details
 	// that must be shown even when another guard leads the result.
 	NoteSubject string
+	// Notes, if set, returns notes for a result that has a value.
+	Notes func(*series.Set) []string
 	// TrafficClient names the traffic client, if the series measures requests. The guard is inconclusive
 	// if that client sent too few requests on schedule.
 	TrafficClient string
@@ -86,8 +88,6 @@ type Guard struct {
 	SkipReason func(*series.Set) string
 	// InconclusiveReason, if set, returns why the observed value cannot be trusted, or "" if it can.
 	InconclusiveReason func(*series.Set) string
-	// Notes, if set, returns notes for a result that has a value.
-	Notes func(*series.Set) []string
 	// IsReasonLasting, if set, reports whether another run would have the same InconclusiveReason.
 	IsReasonLasting func(*series.Set) bool
 	Window          series.Window

@@ -163,6 +163,16 @@ func TestWorstCaseLossIgnoresTheThrottle(t *testing.T) {
 	}
 }
 
+func TestWorstCaseLossHasInterleavedRetries(t *testing.T) {
+	t.Parallel()
+	r := newLossTape(t, "", 0)
+	r.deleteStable(0, 2)
+	got := r.result(routers.NGINX, routing.Options{RequestSettings: scenario.RequestSettings{UsesTraefik: true}}).PredictedLoss
+	if want := 200.0 / 8; got.MinFailed != 0 || math.Abs(got.WorstCase-want) > 1 {
+		t.Errorf("got %+v, want no failure in the best case, and %g in the worst case", *got, want)
+	}
+}
+
 func TestEarlyStopWarning(t *testing.T) {
 	t.Parallel()
 	shift := func(gap time.Duration) func(*lossTape) {

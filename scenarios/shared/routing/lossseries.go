@@ -1,11 +1,13 @@
 package routing
 
 import (
+	"math"
 	"slices"
 	"sort"
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording/series"
 )
 
@@ -48,8 +50,25 @@ func (m *lossMeter) addWorstCase(out tracks, b balancer) {
 		config := configAt(configs, t)
 		expected, _ := b.failedPercent(config.poolsAt(t, false))
 		unavoidable, _ := b.failedPercent(config.poolsAt(t, true))
-		out.set(seriesWorstCaseLoss, m.changeAt(t), series.Number(max(0, expected-unavoidable)))
+		worst := max(expected-unavoidable, interleavedRefusals(config.poolsAt(t, false), m.proxy))
+		out.set(seriesWorstCaseLoss, m.changeAt(t), series.Number(worst))
 	}
+}
+
+// interleavedRefusals returns the percentage of requests that stopped pods refuse at every attempt, if other
+// requests take turns in between. A retry then gets a random pod, and not the next one.
+func interleavedRefusals(pools []pool, r routers.Router) float64 {
+	attempts := float64(max(r.Attempts, 1))
+	var first, withinService float64
+	for _, p := range pools {
+		refusing := float64(p.refusing) / float64(max(p.size(), 1))
+		first += p.percent / 100 * refusing
+		withinService += p.percent / 100 * math.Pow(refusing, attempts)
+	}
+	if r.RetriesAcrossServices {
+		return 100 * math.Pow(first, attempts)
+	}
+	return 100 * withinService
 }
 
 // lossSeries evaluates the proxy's configuration and the pods at each moment at which either changes.
