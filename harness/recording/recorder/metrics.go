@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -52,6 +53,7 @@ func MetricsSampler(name string, interval time.Duration, page MetricsEndpoint) S
 type scraper struct {
 	MetricsEndpoint
 	last map[string]float64
+	page bytes.Buffer
 }
 
 func (m *scraper) sample(ctx context.Context) ([]recording.Sample, error) {
@@ -88,12 +90,40 @@ func (m *scraper) scrape(ctx context.Context) (map[string]*dto.MetricFamily, err
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("GET %s: %s", m.URL, resp.Status)
 	}
+	m.page.Reset()
+	if _, err := m.page.ReadFrom(io.LimitReader(resp.Body, maxMetrics)); err != nil {
+		return nil, fmt.Errorf("GET %s: %w", m.URL, err)
+	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(io.LimitReader(resp.Body, maxMetrics))
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(m.dropUnusedLines(m.page.Bytes())))
 	if err != nil {
 		return nil, fmt.Errorf("GET %s: %w", m.URL, err)
 	}
 	return families, nil
+}
+
+// dropUnusedLines empties the lines of a page that cannot become samples, in place. Parsing them would
+// take most of the time of a scrape. Line numbers stay the same, and so do lines of an unexpected form.
+func (m *scraper) dropUnusedLines(page []byte) []byte {
+	out := page[:0]
+	var family, bucket string
+	isSelected := true
+	for line := range bytes.Lines(page) {
+		if declaration, ok := bytes.CutPrefix(line, []byte("# TYPE ")); ok {
+			name, kind, _ := strings.Cut(strings.TrimSpace(string(declaration)), " ")
+			family, bucket, isSelected = name, "", m.selected(name)
+			if kind == "histogram" && !slices.Contains(m.BucketedHistograms, name) {
+				bucket = name + "_bucket"
+			}
+		}
+		name := line[:max(bytes.IndexAny(line, "{ "), 0)]
+		isUnused := string(name) == bucket || !isSelected && string(name) == family
+		if isUnused && len(name) > 0 && bytes.HasSuffix(line, []byte("\n")) {
+			line = line[len(line)-1:]
+		}
+		out = append(out, line...)
+	}
+	return out
 }
 
 func (m *scraper) selected(name string) bool {

@@ -103,6 +103,22 @@ func (c *clusterPool) acquire(cell plan.Cell) *sharedCluster {
 	return s
 }
 
+// retireIfLastUsers retires the cluster if every run that is expected to use it already does. It reports
+// whether it did so.
+func (c *clusterPool) retireIfLastUsers(s *sharedCluster) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	unfinished := 0
+	for _, cell := range c.pending {
+		if s.of.CanShareClusterWith(cell) {
+			unfinished += cell.Repetitions
+		}
+	}
+	isLast := c.announced && unfinished <= s.users
+	s.retired = s.retired || isLast
+	return isLast
+}
+
 // hadOneUser reports whether only one run has acquired the cluster.
 func (c *clusterPool) hadOneUser(s *sharedCluster) bool {
 	c.mu.Lock()

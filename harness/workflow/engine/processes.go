@@ -114,6 +114,9 @@ func (s *processRuntime) cleanUp(ctx context.Context) error {
 			return err
 		}
 	}
+	if s.run.engine.clusters.retireIfLastUsers(s.run.lease) { // the objects go with the cluster
+		return nil
+	}
 	config := s.run.cluster.RESTConfig()
 	config.QPS = -1
 	client, err := dynamic.NewForConfig(config)

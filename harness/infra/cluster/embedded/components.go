@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/util/machine"
 )
 
 // These are the names of the cluster's components. They also name the log files and binaries.
@@ -28,6 +29,7 @@ func componentNames() []string {
 // is disabled.
 const (
 	portEtcd              = "etcd"
+	portEtcdHTTP          = "etcd-http"
 	portEtcdPeer          = "etcd-peer"
 	portAPIServer         = "kube-apiserver"
 	portControllerManager = "kube-controller-manager"
@@ -36,7 +38,7 @@ const (
 
 // componentPorts maps each component to the names of the ports that it listens on.
 var componentPorts = map[string][]string{
-	etcdName:              {portEtcd, portEtcdPeer},
+	etcdName:              {portEtcd, portEtcdHTTP, portEtcdPeer},
 	apiServerName:         {portAPIServer},
 	controllerManagerName: {portControllerManager},
 	schedulerName:         {portScheduler},
@@ -74,7 +76,7 @@ func (b blueprint) spec(component string) process.Spec {
 		Dir:     b.layout.dir,
 		LogPath: b.layout.log(component),
 		// Use a separate HOME, because kwok reads ~/.kwok/kwok.yaml and client-go reads ~/.kube.
-		Env: []string{"HOME=" + b.layout.dir},
+		Env: append(runtimeEnv(component, machine.Current()), "HOME="+b.layout.dir),
 	}
 	switch component {
 	case etcdName:
@@ -84,10 +86,6 @@ func (b blueprint) spec(component string) process.Spec {
 		}
 	case apiServerName:
 		spec.Args = b.apiServer()
-		// Garbage collection takes a quarter of the startup CPU time. GOGC=400 reduces that for 100
-		// MB of memory, and the limit stops growth in long drills. With a 512 MiB limit, the Argo
-		// Rollouts CRDs caused continuous collection.
-		spec.Env = append(spec.Env, "GOGC=400", "GOMEMLIMIT=640MiB")
 	case controllerManagerName:
 		spec.Args = append(b.controllerManager(), b.managerFlags...)
 	case schedulerName:
@@ -97,6 +95,20 @@ func (b blueprint) spec(component string) process.Spec {
 	}
 	spec.Args = slices.Concat(nodeMonitoringArgs[b.nodeMonitoring][component], spec.Args)
 	return spec
+}
+
+// runtimeEnv returns the settings of a component's Go runtime, which trade memory for CPU time.
+func runtimeEnv(component string, host machine.Resources) []string {
+	if component == apiServerName {
+		// The limit stops growth in long drills. With 512 MiB, the Argo Rollouts CRDs caused continuous
+		// collection. A campaign has a live heap of 250 MiB or more, so it gains from spare memory.
+		// The share leaves room for the several clusters that a campaign may run on each CPU.
+		limit := min(max(host.MemoryBytes/int64(8*host.CPUs), 640<<20), 1280<<20)
+		return []string{"GOGC=400", fmt.Sprint("GOMEMLIMIT=", limit)}
+	}
+	// Each of the others does at most a tenth of a run's work. Further threads would only spin and wake
+	// each other.
+	return []string{"GOGC=300", fmt.Sprint("GOMAXPROCS=", max(1, host.CPUs/2))}
 }
 
 // nodeMonitoringArgs holds the flags of each component that decide what happens to a silent node.
@@ -120,6 +132,8 @@ func (b blueprint) etcd() []string {
 		"--data-dir=" + b.layout.etcdData(),
 		"--listen-client-urls=" + client,
 		"--advertise-client-urls=" + client,
+		// With a separate port for HTTP, etcd serves gRPC natively and not through net/http, which is slower.
+		"--listen-client-http-urls=" + b.url(portEtcdHTTP),
 		"--client-cert-auth=true",
 		"--trusted-ca-file=" + b.layout.cert(certEtcdCA),
 		"--cert-file=" + b.layout.cert(certEtcd),
@@ -136,8 +150,9 @@ func (b blueprint) etcd() []string {
 		// Skip fsync: the cluster is temporary, so its data need not survive a power failure.
 		"--unsafe-no-fsync=true",
 		// Short timeouts (in milliseconds) let the only etcd member elect itself leader quickly.
-		"--heartbeat-interval=10",
-		"--election-timeout=100",
+		// Each heartbeat wakes the process, so shorter ones cost CPU time.
+		"--heartbeat-interval=50",
+		"--election-timeout=250",
 		"--log-level=warn",
 	}
 }

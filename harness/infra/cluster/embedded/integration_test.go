@@ -178,10 +178,10 @@ func checkEtcd(t *testing.T, c *Cluster) {
 		return nil
 	}
 	probe := c.creds.pairs[certEtcdProbe]
-	if err := get(portEtcd, c.creds.etcdCA, &probe); err != nil {
+	if err := get(portEtcdHTTP, c.creds.etcdCA, &probe); err != nil {
 		t.Errorf("etcd refuses its own client: %v", err)
 	}
-	for _, port := range []string{portEtcd, portEtcdPeer} {
+	for _, port := range []string{portEtcd, portEtcdHTTP, portEtcdPeer} {
 		if err := get(port, c.creds.etcdCA, nil); err == nil {
 			t.Errorf("%s accepts a client without a certificate", port)
 		}

@@ -98,7 +98,7 @@ func (c *Cluster) etcdVersion(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer client.CloseIdleConnections()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.plan.url(portEtcd)+"/version", nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.plan.url(portEtcdHTTP)+"/version", nil)
 	if err != nil {
 		return "", err
 	}

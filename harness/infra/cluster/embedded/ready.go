@@ -21,9 +21,9 @@ import (
 	"reckon.dev/reckon/harness/infra/poll"
 )
 
-// pollInterval is how often a starting cluster's health is checked. It is short because requests
-// stay on loopback.
-const pollInterval = 10 * time.Millisecond
+// pollInterval is how often a starting cluster's health is checked. Each check takes CPU time from
+// the start itself.
+const pollInterval = 40 * time.Millisecond
 
 // probeTimeout limits one health request.
 const probeTimeout = 5 * time.Second

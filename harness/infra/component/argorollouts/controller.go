@@ -74,7 +74,8 @@ func Start(ctx context.Context, sup *process.Supervisor, c Config) (*Controller,
 	p, err := start(ctx, process.Spec{
 		Name: ComponentName, Path: c.Binary, Args: c.args(), LogPath: filepath.Join(c.LogDir, c.logName()),
 		OnLogLine: c.OnLogLine, Detached: c.Detached,
-		Env: []string{"POD_NAMESPACE=" + cmp.Or(c.WatchNamespace, Namespace), "KUBECONFIG=" + c.Kubeconfig},
+		// The heap is small, so by default the garbage collector takes a seventh of the CPU time.
+		Env: []string{"POD_NAMESPACE=" + cmp.Or(c.WatchNamespace, Namespace), "KUBECONFIG=" + c.Kubeconfig, "GOGC=300"},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("starting the Argo Rollouts controller %s: %w", c.Version, err)
