@@ -13,8 +13,9 @@ import (
 // still counts as on time (series.IsOnTime).
 const harmlessDelay = 50 * time.Millisecond
 
-// weighAttempt makes the outcome invalid if load may have caused it. For a run that overlapped with others,
-// that includes a pass, because a stall can also hide lost requests.
+// weighAttempt decides whether the run needs a repeat. It makes the outcome invalid if a stall may have
+// caused it. For a run that overlapped with others, that includes a pass, because a stall can also hide
+// lost requests.
 func (v *Verdict) weighAttempt(a recording.Attempt, set *series.Set) {
 	if a.RepeatReason != "" {
 		v.RepeatReason = a.RepeatReason
@@ -31,6 +32,24 @@ func (v *Verdict) weighAttempt(a recording.Attempt, set *series.Set) {
 	if why != "" {
 		v.Outcome, v.Reasons = Invalid, append([]string{why}, v.Reasons...)
 	}
+	if a.RepeatReason == "" && v.isSpoiled(set) {
+		v.NeedsRepeat = true
+	}
+}
+
+// isSpoiled reports whether a timeout made the run invalid, or a check is inconclusive in a run that was
+// starved. A run that failed is never repeated, because a second result could hide a real fault.
+func (v *Verdict) isSpoiled(set *series.Set) bool {
+	switch v.Outcome {
+	case Invalid:
+		return len(set.Faults) > 0 && set.Faults[0].IsTimeout
+	case OutcomeInconclusive:
+		wasStarved := set.StarvedTime(series.Interval{To: set.End}) > 0 || set.LateTicksBySampler[recording.CPUWaitSampler] > 0
+		return wasStarved &&
+			(slices.ContainsFunc(v.Claims, func(c ClaimResult) bool { return c.Status == Inconclusive }) ||
+				slices.ContainsFunc(v.Guards, func(g GuardResult) bool { return g.Status == Inconclusive && !g.IsLasting }))
+	}
+	return false
 }
 
 // overlapDoubt returns why the result of a run that overlapped with others does not count, or "".

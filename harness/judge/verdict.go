@@ -60,8 +60,8 @@ type Verdict struct {
 	NodeLosses []NodeLoss `json:"nodeLosses,omitempty"`
 	// StoppedDeliberately reports that the outcome is invalid only because the run was stopped deliberately.
 	StoppedDeliberately bool `json:"stopped,omitempty"`
-	// NeedsRepeat reports that the outcome is invalid because other runs may have disturbed this one. The first
-	// reason says how.
+	// NeedsRepeat reports that the outcome is invalid or inconclusive because of load or a timeout, so that a
+	// campaign repeats the run. The first reason says how.
 	NeedsRepeat bool `json:"needsRepeat,omitempty"`
 	// RepeatReason is set if this run is the repeat of such a run, and holds that reason.
 	RepeatReason string `json:"repeatReason,omitempty"`
@@ -297,6 +297,9 @@ func (g Guard) eval(set *series.Set) (GuardResult, error) {
 		}
 	}
 	r, err := g.evalLimit(set)
+	if err == nil {
+		g.weighStarvation(set, &r)
+	}
 	if g.TrafficClient != "" && err == nil {
 		g.checkPunctuality(set, &r)
 	}

@@ -41,6 +41,8 @@ func (c ElapsedTimeCheck) Eval(set *series.Set) (Finding, error) {
 	if !ok {
 		f := Finding{Status: StatusBroken, Observed: "never", SampleCount: 1,
 			Reason: fmt.Sprintf("%s was never observed after %s", c.EndCondition, c.StartCondition)}.At(a)
+		waited := series.Interval{From: a.Time, To: in.To}
+		f = f.doubted(StarvationDoubt(set, waited, waited.To-waited.From-c.Max))
 		return CheckGaps(set, in, true, f, c.Series()...), nil
 	}
 	took := b.Time - a.Time
@@ -49,6 +51,7 @@ func (c ElapsedTimeCheck) Eval(set *series.Set) (Finding, error) {
 		f.Status = StatusBroken
 		f.Reason = fmt.Sprintf("it took %s", FormatSeconds(took))
 	}
+	f = WeighDuration(f, set, series.Interval{From: a.Time, To: b.Time}, c.Min, c.Max)
 	return CheckGaps(set, series.Interval{From: in.From, To: b.Time}, true, f, c.Series()...), nil
 }
 

@@ -39,11 +39,11 @@ type Header struct {
 	Attempt       Attempt   `json:"attempt,omitzero"`
 }
 
-// An Attempt describes how a run that is sensitive to load was scheduled.
+// An Attempt describes how a run was scheduled.
 type Attempt struct {
-	// Overlaps is set if other runs could execute at the same time.
+	// Overlaps is set if the run is sensitive to load, and other runs could execute at the same time.
 	Overlaps bool `json:"overlaps,omitempty"`
-	// RepeatReason is set if the run replaces an overlapping one, and says why that did not count.
+	// RepeatReason is set if the run replaces one that load or a timeout spoiled, and says how.
 	RepeatReason string `json:"repeatReason,omitempty"`
 }
 
@@ -97,6 +97,14 @@ const (
 // LivenessSampler names the sampler that writes to the API server to probe kube-controller-manager. Delays
 // of its ticks show that writes were slow.
 const LivenessSampler = "kube-controller-manager"
+
+// CPUWaitMetric counts the seconds for which the run's processes were ready to run, but got no CPU.
+// CPUWaitSampler records it. Delays of its ticks show that Reckon itself stood still. Older recordings
+// have neither.
+const (
+	CPUWaitMetric  = "cpu_wait_seconds_total"
+	CPUWaitSampler = "cpu-wait"
+)
 
 // Record is one observation. Exactly one of the pointers is set.
 type Record struct {
@@ -448,6 +456,8 @@ type RunFailure struct {
 	// "script".
 	FailedPart string `json:"what"`
 	Detail     string `json:"detail"`
+	// IsTimeout is set if the set-up timed out, or a wait on a starved machine. Another attempt may succeed.
+	IsTimeout bool `json:"timeout,omitempty"`
 }
 
 // Trailer is the last line of a recording. A file without one is truncated.

@@ -201,7 +201,7 @@ func historySections(rows []historyRow, changes []history.Change, nouns historyN
 type markKey struct {
 	result                        history.Result
 	mispredicted, failsJob, mixed bool
-	gate, reason                  string
+	gate, reason, repeatReason    string
 }
 
 // addCell appends a cell's data. marks holds the index of each entry of d.Marks.
@@ -213,7 +213,7 @@ func (d *historyData) addCell(c *history.Cell, marks map[markKey]int, dir string
 			out.Results[night] = -1
 			continue
 		}
-		key := markKey{p.Result, p.Mispredicted, p.FailsJob, p.Mixed, p.Gate, p.Reason}
+		key := markKey{p.Result, p.Mispredicted, p.FailsJob, p.Mixed, p.Gate, p.Reason, p.RepeatReason}
 		if _, ok := marks[key]; !ok {
 			marks[key], d.Marks = len(d.Marks), append(d.Marks, markOf(p.CellRecord))
 		}
@@ -248,7 +248,11 @@ func markOf(c *history.CellRecord) resultMark {
 	if c.Gate == history.Undecided {
 		label += ", gate undecided"
 	}
-	mark.Label = Sanitize(withNote(label, c.Reason))
+	label = withNote(label, c.Reason)
+	if c.RepeatReason != "" {
+		label += "; repeated alone, because " + c.RepeatReason
+	}
+	mark.Label = Sanitize(label)
 	return mark
 }
 

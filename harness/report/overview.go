@@ -72,6 +72,9 @@ func overviewOf(vs []judge.Verdict, missing int) overview {
 		totals += "; " + unfinished
 	}
 	out := overview{h.Label(), h.Sentence, []string{totals + "."}}
+	if n := lists.Count(vs, func(v judge.Verdict) bool { return v.RepeatReason != "" }); n > 0 {
+		out.details = append(out.details, "Repeated alone because of load or a timeout: "+count(n, "run")+".")
+	}
 	if text := caveat(worst); text != "" {
 		out.details = append(out.details, text)
 	}

@@ -231,6 +231,9 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 		}
 		c.Explanation = c.Points[last].Reason + "; " + c.Explanation
 	}
+	if c.Points[last].RepeatReason != "" {
+		c.Explanation += "; its last run was repeated alone"
+	}
 	if observed := t.all[t.last].night; observed != last {
 		c.Explanation += "; no conclusive result after " + h.Nights[observed].Label
 	} else if last != len(h.Nights)-1 {

@@ -97,6 +97,8 @@ type CellRecord struct {
 	FailsJob bool `json:"failsJob,omitempty"`
 	// Mixed reports that the repetitions had different conclusive results.
 	Mixed bool `json:"mixed,omitempty"`
+	// RepeatReason says why a run of the cell was repeated alone, if one was.
+	RepeatReason string `json:"repeatReason,omitempty"`
 	// Gate is a gate's result for the cell, such as "less safe", or Undecided. It is empty for a drill.
 	Gate string `json:"gate,omitempty"`
 	// Reason explains a result that fails the job or is not conclusive.

@@ -227,6 +227,11 @@ func (r *Recorder) RecordFault(what, detail string) {
 	r.emit(recording.Record{Fault: &recording.RunFailure{FailedPart: what, Detail: detail}})
 }
 
+// RecordTimeout is like RecordFault for a timeout that another attempt may not have.
+func (r *Recorder) RecordTimeout(what, detail string) {
+	r.emit(recording.Record{Fault: &recording.RunFailure{FailedPart: what, Detail: detail, IsTimeout: true}})
+}
+
 // LogLineRecorder returns a function that records lines of the component's log, truncated to 64 KiB.
 func (r *Recorder) LogLineRecorder(component string) func(line string) {
 	return r.ProcessLogLineRecorder(component, 0)

@@ -293,7 +293,7 @@ func (b *builder) add(f *recording.Record) error {
 	case f.LateTick != nil:
 		b.late(f.ReceivedAt(), f.LateTick)
 	case f.Fault != nil:
-		b.set.Faults = append(b.set.Faults, RunFailure{f.ReceivedAt(), f.Fault.FailedPart, f.Fault.Detail})
+		b.set.Faults = append(b.set.Faults, RunFailure{f.ReceivedAt(), f.Fault.FailedPart, f.Fault.Detail, f.Fault.IsTimeout})
 	}
 	return nil
 }
@@ -430,6 +430,8 @@ func (b *builder) sample(t time.Duration, s *recording.Sample) {
 	switch s.Series {
 	case recording.HeartbeatSeries:
 		b.addHeartbeat(t, s)
+	case recording.CPUWaitMetric:
+		b.set.cpuWait = append(b.set.cpuWait, cpuWaitReading{t, time.Duration(s.Value * float64(time.Second))})
 	case recording.ControllerIdleMetric:
 		b.set.ControllerIdleAt = append(b.set.ControllerIdleAt, t)
 	}

@@ -140,6 +140,7 @@ func (g Gap) Source() string {
 type RunFailure struct {
 	At                 time.Duration
 	FailedPart, Detail string
+	IsTimeout          bool
 }
 
 // Set holds the series, steps, gaps and faults of one recording.
@@ -176,6 +177,8 @@ type Set struct {
 	// LateTicksBySampler counts sampler ticks that came too late, by sampler.
 	LateTicksBySampler map[string]int
 	lateness           []SamplerDelay
+	// cpuWait holds the readings of recording.CPUWaitMetric.
+	cpuWait []cpuWaitReading
 	// End is when the recorder stopped.
 	End time.Duration
 	// RecordCount is the number of records in the recording.

@@ -67,6 +67,8 @@ type Driver struct {
 	// TestAppImage is the test application's container image, on clusters with real pods.
 	TestAppImage string
 	Clock        clock.Clock
+	// CPUWait reads recording.CPUWaitMetric, by which waits are extended. It may be nil.
+	CPUWait func() time.Duration
 	// ReportProgress shows the name of the current step to the user.
 	ReportProgress func(step string)
 	// Versions maps each component under test to its version.
@@ -109,14 +111,15 @@ func (s *Driver) WaitFor(ctx context.Context, what, resource string, limit time.
 // WaitForInNamespace is like WaitFor but watches the given namespace.
 func (s *Driver) WaitForInNamespace(ctx context.Context, namespace, what, resource string, limit time.Duration,
 	match func(v *series.ObjectView) bool) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, ErrNotReached)
+	end := s.newDeadline(limit)
+	ctx, cancel := end.bind(ctx)
 	defer cancel()
 	_, err := s.Recorder.WaitForObject(ctx, resource, namespace, func(state recorder.ObjectState) bool {
 		var v series.ObjectView
 		return json.Unmarshal(state.Body, &v) == nil && match(&v)
 	})
 	if err != nil && errors.Is(context.Cause(ctx), ErrNotReached) {
-		return fmt.Errorf("%s: %w within %s", what, ErrNotReached, limit)
+		return end.expired(fmt.Errorf("%s: %w within %s", what, ErrNotReached, limit))
 	}
 	return err
 }
@@ -126,11 +129,11 @@ func (s *Driver) WaitForInNamespace(ctx context.Context, namespace, what, resour
 // stores the response to its status patch in its informer, overwriting a newer version from the
 // watch (rollout/controller.go:492, v1.8.2).
 func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit time.Duration) error {
-	begin := s.Clock.Now()
+	end := s.newDeadline(limit)
 	if err := s.Recorder.Sync(ctx, resource); err != nil { // the script's last write may not be recorded yet
 		return err
 	}
-	for s.Clock.Since(begin) < limit {
+	for end.left() > 0 {
 		newest := uint64(0)
 		for _, o := range s.Recorder.Objects(resource, s.Namespace) {
 			newest = max(newest, o.ResourceVersion)
@@ -147,7 +150,7 @@ func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit ti
 			return err
 		}
 	}
-	return fmt.Errorf("waiting for %s to stop changing: %w within %s", resource, ErrNotReached, limit)
+	return end.expired(fmt.Errorf("waiting for %s to stop changing: %w within %s", resource, ErrNotReached, limit))
 }
 
 // heartbeatTimeout is how long a component may send no heartbeat before it counts as dead. Even a

@@ -9,6 +9,7 @@ import (
 type Polling struct {
 	// Interval is the pause between two checks.
 	Interval time.Duration
+	// Deadline moves by the time in which the machine is starved.
 	Deadline time.Time
 	// NoLateCheck forbids a check at or after Deadline. Without it, Poll gives up only when a check
 	// that ends after Deadline has failed, so it checks at least once.
@@ -20,15 +21,16 @@ type Polling struct {
 
 // Poll calls done until it returns true or an error, the deadline passes, or ctx ends.
 func (s *Driver) Poll(ctx context.Context, p Polling, done func() (bool, error)) error {
+	end := s.newDeadline(p.Deadline.Sub(s.Clock.Now()))
 	for {
-		if p.NoLateCheck && !s.Clock.Now().Before(p.Deadline) {
-			return p.Timeout()
+		if p.NoLateCheck && end.left() <= 0 {
+			return end.expired(p.Timeout())
 		}
 		if isDone, err := done(); isDone || err != nil {
 			return err
 		}
-		if !p.NoLateCheck && s.Clock.Now().After(p.Deadline) {
-			return p.Timeout()
+		if !p.NoLateCheck && end.left() < 0 {
+			return end.expired(p.Timeout())
 		}
 		if err := s.Sleep(ctx, p.Interval); err != nil {
 			return err

@@ -173,7 +173,7 @@ func selectRun(attempts []engine.RunDir) (out storedRun) {
 		case out.unreadable == nil && !errors.Is(err, fs.ErrNotExist):
 			out.unreadable = fmt.Errorf("cannot read %s of run %s: %w", engine.VerdictFile, filepath.Base(string(dir)), err)
 		}
-		if IsFinalOutcome(out.verdict.Outcome) {
+		if IsFinalOutcome(out.verdict.Outcome) && !out.verdict.NeedsRepeat {
 			break
 		}
 	}
@@ -217,6 +217,8 @@ func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 		return nil, fmt.Sprintf("its verdict cannot be read: %v", err), nil
 	case v.Outcome == judge.Invalid:
 		return nil, "it was invalid: " + strings.Join(v.Reasons, "; "), nil
+	case v.NeedsRepeat:
+		return nil, "load spoiled it: " + strings.Join(v.Reasons, "; "), nil
 	case !IsFinalOutcome(v.Outcome):
 		return nil, fmt.Sprintf("its outcome is %q", v.Outcome), nil
 	}

@@ -58,16 +58,21 @@ func (b *recordBuilder) add(c history.CellRecord, s history.Setup) {
 	if c.Setup < 0 {
 		c.Setup, b.Setups = len(b.Setups), append(b.Setups, s)
 	}
-	const maxReasonLength = 200
-	c.Reason, _, _ = strings.Cut(c.Reason, "\n") // further lines quote a log
-	if text := []rune(c.Reason); len(text) > maxReasonLength {
-		c.Reason = string(text[:maxReasonLength]) + "…"
-	}
+	c.Reason = shortReason(c.Reason)
 	c.Report = cmp.Or(c.Report, filepath.Join(b.Dir, campaign.HTMLReportFile))
 	if _, err := os.Stat(c.Report); err != nil {
 		c.Report = ""
 	}
 	b.Cells = append(b.Cells, c)
+}
+
+func shortReason(reason string) string {
+	const maxLength = 200
+	reason, _, _ = strings.Cut(reason, "\n") // further lines quote a log
+	if text := []rune(reason); len(text) > maxLength {
+		return string(text[:maxLength]) + "…"
+	}
+	return reason
 }
 
 var resultOfWord = map[report.Word]history.Result{
@@ -110,6 +115,7 @@ func (b *recordBuilder) recordCell(cell plan.Cell) (history.CellRecord, []judge.
 		} else {
 			reasons = append(reasons, v.Reasons...)
 		}
+		out.RepeatReason = cmp.Or(out.RepeatReason, shortReason(v.RepeatReason))
 		b.Progress++
 		if campaign.IsFinalOutcome(v.Outcome) {
 			b.Progress++

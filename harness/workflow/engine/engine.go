@@ -95,7 +95,7 @@ type RunResult struct {
 	CleanupErr error
 }
 
-// NeedsRepeat reports whether the run overlapped with others, and has to be repeated alone. r may be nil.
+// NeedsRepeat reports whether load or a timeout spoiled the run, so that it has to be repeated alone. r may be nil.
 func (r *RunResult) NeedsRepeat() bool {
 	return r != nil && r.Run.Verdict.NeedsRepeat && r.CleanupErr == nil
 }
@@ -213,6 +213,8 @@ type run struct {
 	lease *sharedCluster
 	// prometheus is nil unless the run uses Prometheus and has started it.
 	prometheus driver.Prometheus
+	// cpuWait reads recording.CPUWaitMetric while the run is recorded.
+	cpuWait func() time.Duration
 	// namespace holds the drill's objects.
 	namespace string
 	base      time.Time
@@ -376,7 +378,8 @@ func (r *run) invalidBeforeRecording(cause error) error {
 		return fmt.Errorf("%w: %w", ErrInvalidRun, errors.Join(cause, err))
 	}
 	at := r.engine.Clock.Since(r.base)
-	_ = w.Append(recording.Record{ReceivedNS: int64(at), Fault: &recording.RunFailure{FailedPart: "environment", Detail: cause.Error()}})
+	fault := recording.RunFailure{FailedPart: "environment", Detail: cause.Error(), IsTimeout: r.isTimeout(cause)}
+	_ = w.Append(recording.Record{ReceivedNS: int64(at), Fault: &fault})
 	return fmt.Errorf("%w: %w", ErrInvalidRun, errors.Join(cause, w.Close(int64(at))))
 }
 

@@ -150,7 +150,11 @@ func (r *run) close(ctx context.Context, scriptErr error, rec *recorder.Recorder
 			scriptErr = &componentFault{"run", &AbortError{r.aborted}}
 		}
 		r.fault = scriptErr
-		rec.RecordFault(r.faultOf(scriptErr))
+		if r.isTimeout(scriptErr) {
+			rec.RecordTimeout(r.faultOf(scriptErr))
+		} else {
+			rec.RecordFault(r.faultOf(scriptErr))
+		}
 	}
 	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
@@ -161,6 +165,11 @@ func (r *run) close(ctx context.Context, scriptErr error, rec *recorder.Recorder
 		return fmt.Errorf("%w: %w", ErrInvalidRun, err)
 	}
 	return nil
+}
+
+// isTimeout reports whether err ended the run because something took too long. An abort does not count.
+func (r *run) isTimeout(err error) bool {
+	return r.aborted == nil && (errors.Is(err, driver.ErrTimedOut) || errors.Is(err, context.DeadlineExceeded))
 }
 
 // componentFault is an error with the name of the component that failed.
@@ -203,6 +212,8 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 		alive.Interval = sampleInterval // each probe costs two writes, and many such runs share the API server
 	}
 	rec.AddSampler(alive)
+	r.cpuWait = r.cpuWaitCounter(ctx)
+	rec.AddSampler(newCPUWaitSampler(r.cpuWait))
 	if r.engine.HostPodName != "" || r.cell.Attempt.Overlaps {
 		rec.AddSampler(podPauseSampler)
 	}
@@ -298,7 +309,7 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 	disturber := &disturber{run: r, rec: rec, ctx: ctx, fail: fail, begun: map[int]bool{}}
 	st := &driver.Driver{
 		Client: c, TypedClient: kube, Namespace: r.namespace, Capabilities: r.on, Recorder: rec, Readiness: readiness,
-		Clock:          r.engine.Clock,
+		Clock: r.engine.Clock, CPUWait: r.cpuWait,
 		ReportProgress: func(step string) { r.progressf("%s", step); disturber.at(step) }, Versions: r.parts.versions(r.cell),
 	}
 	r.runtime.configureDriver(ctx, fail, rec, st)

@@ -35,6 +35,8 @@ type Batch struct {
 	Queues []Queue
 	// IsPaced is set if runs wait for idle CPU time before they start, because some are sensitive to load.
 	IsPaced bool
+	// BacksOff is set if fewer runs execute at once while the machine is under CPU pressure.
+	BacksOff bool
 }
 
 // ConcurrentRuns returns the largest number of the batch's runs that execute at once.
@@ -75,9 +77,11 @@ func (p *Plan) batchesOn(m machine.Resources) []Batch {
 	// Long runs start first, so that the last ones end at about the same time.
 	slices.SortStableFunc(together, func(a, b Cell) int { return cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec) })
 	if slices.ContainsFunc(together, Cell.IsSensitiveToLoad) {
-		return []Batch{{Queues: pacedQueues(together, m), IsPaced: true}, batchOf(alone, 1)}
+		return []Batch{{Queues: pacedQueues(together, m), IsPaced: true, BacksOff: true}, batchOf(alone, 1)}
 	}
-	return []Batch{batchOf(together, runsThatFit(together, m)), batchOf(alone, 1)}
+	first := batchOf(together, runsThatFit(together, m))
+	first.BacksOff = true
+	return []Batch{first, batchOf(alone, 1)}
 }
 
 func batchOf(cells []Cell, concurrentRuns int) Batch {

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"time"
 
@@ -17,6 +18,10 @@ const (
 	// busyIntervals is how long the machine must be busy without any run until the load counts as that of
 	// other programs.
 	busyIntervals = 3
+	// While processes wait for a CPU for maxPressure of the time, at most runsPerBusyCPU runs execute on each.
+	// More would not end sooner, and would slow each other down until their waits time out.
+	maxPressure    = 0.9
+	runsPerBusyCPU = 2
 )
 
 // A pacer holds runs back while the machine has no CPU time to spare for those that are sensitive to load.
@@ -24,6 +29,8 @@ const (
 type pacer struct {
 	// measure waits for paceInterval, and returns the share of the CPU time that was idle.
 	measure func(context.Context) float64
+	// pressure is machine.CPUPressure.
+	pressure func() float64
 	// turn is full while a run waits to start next, or runs alone.
 	turn chan struct{}
 
@@ -31,7 +38,19 @@ type pacer struct {
 	active, sensitive int
 }
 
-func newPacer() *pacer { return &pacer{measure: measureIdleShare, turn: make(chan struct{}, 1)} }
+func newPacer() *pacer {
+	return &pacer{measure: measureIdleShare, pressure: machine.CPUPressure, turn: make(chan struct{}, 1)}
+}
+
+// backOff waits while the machine is under CPU pressure and enough runs are active, or until ctx ends.
+func (p *pacer) backOff(ctx context.Context, active func() int) {
+	for ctx.Err() == nil && active() >= runsPerBusyCPU*runtime.GOMAXPROCS(0) && p.pressure() >= maxPressure {
+		select {
+		case <-time.After(paceInterval):
+		case <-ctx.Done():
+		}
+	}
+}
 
 func measureIdleShare(ctx context.Context) float64 {
 	before := machine.CurrentUsage()

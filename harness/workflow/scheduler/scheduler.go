@@ -106,6 +106,9 @@ func (r *Scheduler) runQueue(batch plan.Batch, q plan.Queue) {
 		t := r.taskOf(c)
 		for _, n := range r.suite.repetitions(c) {
 			slots <- struct{}{}
+			if batch.BacksOff {
+				r.pacer.backOff(t.ctx, func() int { return len(slots) - 1 })
+			}
 			isAlone, done := !batch.HasOverlap(), func() {}
 			if batch.IsPaced && !isAlone {
 				isAlone, done = r.pacer.admit(t.ctx, c)
@@ -122,7 +125,7 @@ func (r *Scheduler) runQueue(batch plan.Batch, q plan.Queue) {
 
 // finishOrDefer stores a result, unless the run has to be repeated alone.
 func (r *Scheduler) finishOrDefer(t *task, result Result) {
-	if result.Err != nil || !result.Outcome.NeedsRepeat() {
+	if result.Err != nil || !result.Outcome.NeedsRepeat() || t.ctx.Err() != nil {
 		r.finish(t, result)
 		return
 	}

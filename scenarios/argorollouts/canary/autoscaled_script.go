@@ -77,7 +77,7 @@ func (s *hpaScript) createHPA(ctx context.Context) error {
 	what := fmt.Sprintf("an HPA with %d desired replicas", s.Replicas)
 	if err := s.Driver.WaitFor(ctx, what, autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
 		autoscaling.IsStableAt(s.Replicas)); err != nil {
-		return fmt.Errorf("setting up the scenario failed: %v", err)
+		return driver.SetUpError("setting up the scenario failed", err)
 	}
 	return nil
 }

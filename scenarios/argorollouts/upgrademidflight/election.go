@@ -180,9 +180,9 @@ func (k upgradePredictor) judgeLeaderGap(set *series.Set, _ series.Interval) (ju
 	f.Values, f.Unit = judge.RoundToDecimals(1, took.Seconds()), judge.UnitSeconds
 	f.DecidedAt = &p.Time
 	if took < minLeaderGap || took > maxLeaderGap {
-		return markBroken(f, p, "there was no leader for %.3f s", took.Seconds()), nil
+		f = markBroken(f, p, "there was no leader for %.3f s", took.Seconds())
 	}
-	return f, nil
+	return judge.WeighDuration(f, set, series.Interval{From: step.Begin, To: p.Time}, minLeaderGap, maxLeaderGap), nil
 }
 
 // leaderWritesCheck checks that each controller writes only while it is the leader.

@@ -42,10 +42,10 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	}
 	r.AddStep(workload.StepDeploy, r.Create(r.pinToNodes), r.ReadyAfter(workload.V1, neverReady))
 	if p.PDBLimitField != NoPDB {
-		r.AddStep(stepCreatePDB, r.createPDBs)
+		r.AddStep(stepCreatePDB, workload.InvalidateRunOnError(r.createPDBs))
 	}
 	if p.UnreadyPods > 0 {
-		r.AddStep(stepMakePodsUnready, r.makePodsUnready)
+		r.AddStep(stepMakePodsUnready, workload.InvalidateRunOnError(r.makePodsUnready))
 	}
 	if p.drains() {
 		r.AddStep(stepCordon, r.cordon)

@@ -4,13 +4,17 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -90,12 +94,48 @@ func (r *scriptRun) waitPDBsCurrent(ctx context.Context) error {
 	if r.PDBLimitField == NoPDB {
 		return nil
 	}
-	return r.WaitFor(ctx, "an up-to-date PDB status", workload.ResourcePDBs, workload.ControllerTimeout, func(*series.ObjectView) bool {
-		ready := countReady(r.pods())
-		budgets := workload.LatestRecordedObjects[policyv1.PodDisruptionBudget](r.Driver, workload.ResourcePDBs)
-		return len(budgets) == r.PDBCount && !slices.ContainsFunc(budgets, func(b policyv1.PodDisruptionBudget) bool {
-			return b.Status.ObservedGeneration < b.Generation || b.Generation == 0 ||
-				len(b.Status.DisruptedPods) > 0 || int(b.Status.CurrentHealthy) != ready
-		})
+	const what = "an up-to-date PDB status"
+	if r.PDBCount == 1 {
+		return r.WaitFor(ctx, what, workload.ResourcePDBs, workload.ControllerTimeout,
+			func(*series.ObjectView) bool { return r.arePDBsCurrent() })
+	}
+	return r.Poll(ctx, driver.Polling{
+		Interval: resyncInterval, Deadline: r.Clock.Now().Add(workload.ControllerTimeout),
+		Timeout: func() error {
+			return fmt.Errorf("%s: %w within %s", what, driver.ErrNotReached, workload.ControllerTimeout)
+		},
+	}, func() (bool, error) {
+		if r.arePDBsCurrent() {
+			return true, nil
+		}
+		return false, r.resyncPDBs(ctx)
 	})
+}
+
+func (r *scriptRun) pdbs() []policyv1.PodDisruptionBudget {
+	return workload.LatestRecordedObjects[policyv1.PodDisruptionBudget](r.Driver, workload.ResourcePDBs)
+}
+
+func (r *scriptRun) arePDBsCurrent() bool {
+	ready, budgets := countReady(r.pods()), r.pdbs()
+	return len(budgets) == r.PDBCount && !slices.ContainsFunc(budgets, func(b policyv1.PodDisruptionBudget) bool {
+		return b.Status.ObservedGeneration < b.Generation || b.Generation == 0 ||
+			len(b.Status.DisruptedPods) > 0 || int(b.Status.CurrentHealthy) != ready
+	})
+}
+
+// resyncInterval is the time between two calls of resyncPDBs.
+const resyncInterval = 250 * time.Millisecond
+
+// resyncPDBs makes the disruption controller reconcile every PDB, by changing an annotation. If several PDBs
+// select a pod, a change of that pod reconciles an arbitrary one of them, and the others stay out of date
+// (getPdbForPod, pkg/controller/disruption/disruption.go, v1.34.3).
+func (r *scriptRun) resyncPDBs(ctx context.Context) error {
+	body := fmt.Appendf(nil, `{"metadata":{"annotations":{"reckon.dev/resync":%q}}}`, r.Clock.Now().Format(time.RFC3339Nano))
+	for _, b := range r.pdbs() {
+		if err := r.Client.Patch(ctx, &b, client.RawPatch(types.MergePatchType, body)); err != nil {
+			return err
+		}
+	}
+	return nil
 }

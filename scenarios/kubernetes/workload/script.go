@@ -119,10 +119,7 @@ func (s *Script) raiseHistoryLimit(ctx context.Context) error {
 // makes the run invalid instead of counting against the controller, because the test has not begun.
 func InvalidateRunOnError(wait Action) Action {
 	return func(ctx context.Context) error {
-		if err := wait(ctx); err != nil {
-			return fmt.Errorf("setup failed before the test began: %v", err)
-		}
-		return nil
+		return driver.SetUpError("setup failed before the test began", wait(ctx))
 	}
 }
 

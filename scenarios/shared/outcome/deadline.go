@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
 )
 
@@ -130,6 +131,7 @@ func (t *timeline) findMissedDeadline() finding {
 	}
 	out := t.at(&t.moments[first.first], missedDeadlineFinding(stalls))
 	out.since = max(out.since, first.From+first.Deadline)
+	out.doubt = judge.InactivityDoubt(t.set, series.Interval{From: first.From + first.Deadline, To: first.To}, DeadlineGrace/2)
 	return out
 }
 

@@ -216,7 +216,12 @@ type finding struct {
 	source string
 	// skipReason is set if the recording cannot answer the guard.
 	skipReason string
+	// doubt is set if starvation can explain the value.
+	doubt string
 }
+
+// doubtSuffix follows a guard's ID in the name of a series whose description is the finding's doubt.
+const doubtSuffix = ".doubt"
 
 func addGuard(p *judge.Prediction, id string, limits map[string]float64, predicted *finding) {
 	def := guards[id]
@@ -227,6 +232,12 @@ func addGuard(p *judge.Prediction, id string, limits map[string]float64, predict
 				peak.Text = predicted.impact
 			}
 			return judge.Impact{Verb: def.verb, Object: peak.Text, Cumulative: true}
+		},
+		InconclusiveReason: func(set *series.Set) string {
+			if s, err := set.Get(id + doubtSuffix); err == nil {
+				return s.Description
+			}
+			return ""
 		},
 		SkipReason: func(set *series.Set) string {
 			if s, err := set.Get(id); err == nil && len(s.Points) == 0 {
@@ -263,6 +274,9 @@ func addSeries(p *judge.Prediction, find func(*series.Set) map[string]finding) {
 				s.Points = append(s.Points, series.Point{Time: f.since, Value: series.Value{Num: f.value, Text: f.impact}, SourceRef: f.source})
 			}
 			out = append(out, s)
+			if f.doubt != "" {
+				out = append(out, &series.Series{Name: g.ID + doubtSuffix, Description: f.doubt})
+			}
 		}
 		return out
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -76,7 +77,7 @@ func (t *timeline) findStuck() finding {
 	}
 	for _, find := range []func() (*moment, string){t.findLoop, t.findFutileRetry, t.findFinalStall, t.findMissedScaleDown} {
 		if m, where := find(); m != nil {
-			return t.at(m, stuckFinding(where))
+			return t.stuckSince(m, where)
 		}
 	}
 	last := len(t.moments) - 1
@@ -95,7 +96,16 @@ func (t *timeline) findStuck() finding {
 	case slices.ContainsFunc(t.set.GapsOf(Resources(t.Workload), stall), func(g series.Gap) bool { return stall.To-g.To < limit }):
 		return finding{skipReason: "a watch was interrupted near the end of the recording"}
 	}
-	return t.at(first, stuckFinding(final.Detail))
+	return t.stuckSince(first, final.Detail)
+}
+
+// stuckSince returns the finding for a workload that has been stuck from m until the end.
+func (t *timeline) stuckSince(m *moment, where string) finding {
+	f := t.at(m, stuckFinding(where))
+	if stall := (series.Interval{From: m.at, To: t.in.To}); stall.To-stall.From >= StallLimit {
+		f.doubt = judge.InactivityDoubt(t.set, stall, StallLimit/2)
+	}
+	return f
 }
 
 // findLoop returns the start of a loop between positions that lasts until the end.
