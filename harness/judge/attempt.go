@@ -54,6 +54,9 @@ func (v *Verdict) isSpoiled(set *series.Set) bool {
 
 // overlapDoubt returns why the result of a run that overlapped with others does not count, or "".
 func (v *Verdict) overlapDoubt(set *series.Set) string {
+	if v.Requests != nil && v.Outcome == Pass { // its guards are inconclusive if a stall can hide a loss
+		return ""
+	}
 	// The first step sets the workload up. A stall in it matters only if the run broke off.
 	var from time.Duration
 	if len(set.Steps) > 1 && v.Outcome != Invalid {

@@ -28,6 +28,7 @@ func TestOverlappingRunsCountOnlyIfTheMachineKeptUp(t *testing.T) {
 	}{
 		"no stall":                    {overlaps, Verdict{Outcome: Fail}, "other", 15, ""},
 		"a stall may hide harm":       {overlaps, Verdict{Outcome: Pass}, reckon, 15, "Reckon stalled"},
+		"guards that weigh stalls":    {overlaps, Verdict{Outcome: Pass, Requests: &RequestCount{}}, reckon, 15, ""},
 		"a stall may cause harm":      {overlaps, Verdict{Outcome: Fail}, api, 15, "the API server stalled"},
 		"a stall in the set-up":       {overlaps, Verdict{Outcome: Pass}, api, 5, ""},
 		"a set-up that broke off":     {overlaps, Verdict{Outcome: Invalid}, api, 5, "the API server stalled"},

@@ -300,6 +300,9 @@ func (g Guard) eval(set *series.Set) (GuardResult, error) {
 	if err == nil {
 		g.weighStarvation(set, &r)
 	}
+	if g.Notes != nil {
+		r.Notes = append(r.Notes, g.Notes(set)...)
+	}
 	if g.TrafficClient != "" && err == nil {
 		g.checkPunctuality(set, &r)
 	}
