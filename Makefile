@@ -55,7 +55,7 @@ kind-node: build
 # it, and it would analyze all dependencies again. Property tests use a fixed seed; RAPID_SEED=0
 # picks a random one.
 export RAPID_SEED ?= 1
-# Selects the quarter of the recordings that is judged again; 0 to 3 repeats a selection.
+# Selects the sample of the recordings that is judged again; 0 to 7 repeats a selection.
 RECKON_TEST_SAMPLE ?= $(shell git rev-list --count HEAD 2>/dev/null)
 export RECKON_TEST_SAMPLE
 TEST = $(GO) test -vet off -timeout $(if $(filter wide,$(TIER)),4h,1h)

@@ -16,7 +16,7 @@ jobs:
     steps:
     - uses: actions/checkout@v7
       with:
-        # The number of commits selects which quarter of the recordings is judged.
+        # The number of commits selects which eighth of the recordings is judged.
         fetch-depth: 0
         filter: blob:none
     - uses: actions/setup-go@v7

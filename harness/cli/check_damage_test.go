@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -171,6 +172,9 @@ var damages = map[string]damage{
 func TestDamageNeverMakesACheckGreener(t *testing.T) {
 	for reader, files := range repositoriesWithErrors {
 		t.Run(reader, func(t *testing.T) {
+			if !slices.Contains([]string{"plain", "Kustomize", "Application"}, reader) { // the last one renders a chart
+				tier.Long.SkipUnlessEnabled(t)
+			}
 			t.Chdir(t.TempDir())
 			if err := writeTree(".", files); err != nil {
 				t.Fatal(err)

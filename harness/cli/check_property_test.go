@@ -15,11 +15,12 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-// These numbers of repositories keep the test below 20 s. Each rendering starts a process, so plain
-// manifests are much cheaper than the other layouts.
+// The numbers of repositories for each layout. Each rendering starts a process, so plain manifests
+// are much cheaper than the other layouts. The quick test tier takes a fifth of each.
 const (
 	plainRepositories    = 40
 	renderedRepositories = 5
@@ -33,6 +34,9 @@ func TestCheckCommandsAndFixesWork(t *testing.T) {
 		diffs, checked, count := 0, 0, renderedRepositories
 		if layout == "plain" {
 			count = plainRepositories
+		}
+		if !tier.Long.Enabled() {
+			count /= 5
 		}
 		for seed := range count {
 			t.Run(fmt.Sprint(layout, "/", seed), func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
@@ -89,8 +90,11 @@ func TestReleasesDifferAsPredicted(t *testing.T) {
 // are split into two sides.
 func TestHalvesOfOneVersionDoNotDiffer(t *testing.T) {
 	t.Parallel()
-	for _, pattern := range []string{"restart-all-at-once-?", "scale-out-three-to-six-?", "mass-eviction-six-of-eight-?"} {
+	for pattern, lowest := range map[string]tier.Tier{
+		"scale-out-three-to-six-?": tier.Quick, "restart-all-at-once-?": tier.Long, "mass-eviction-six-of-eight-?": tier.Long,
+	} {
 		t.Run(pattern, func(t *testing.T) {
+			lowest.SkipUnlessEnabled(t)
 			t.Parallel()
 			runs := recorded(t, baselines+"istiod/"+pattern)
 			if len(runs) < 5 {
@@ -136,9 +140,13 @@ func oneReleaseAgainstItself(t *testing.T, pairs, noisy *atomic.Int32) {
 	for cell, dirs := range repeated(t) {
 		t.Run(cell, func(t *testing.T) {
 			t.Parallel()
+			runs := map[string][]compare.JudgedRun{}
+			for _, dir := range dirs {
+				runs[dir] = recorded(t, dir)
+			}
 			for i, a := range dirs {
 				for _, b := range dirs[i+1:] {
-					sides, err := compare.Runs("A", recorded(t, a), "B", recorded(t, b), compare.Options{})
+					sides, err := compare.Runs("A", runs[a], "B", runs[b], compare.Options{})
 					if err != nil {
 						t.Fatal(err)
 					}

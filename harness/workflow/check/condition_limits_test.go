@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 func TestAMetricBeyondALimitIsNotChecked(t *testing.T) {
@@ -28,6 +29,9 @@ func TestAMetricBeyondALimitIsNotChecked(t *testing.T) {
 		"many arguments":       {nested + strings.Repeat(" + {{args.min}}", 20), "successCondition: result[0] > 0", 15, "limit of 16 MiB"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "time" {
+				tier.Long.SkipUnlessEnabled(t) // uses up the limit; render's tests reach a shorter one
+			}
 			t.Parallel()
 			other := strings.NewReplacer("cart", "other", "health", "typo").Replace(analysedCart(prometheus("up"), "successCondition: reslut > 0"))
 			r := checkFile(t, analysedCart(prometheus(c.query), c.conditions)+"---\n"+other)

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/kubeproxy"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
@@ -44,6 +45,7 @@ func TestRealRecordingsPass(t *testing.T) {
 // In this recording 18 connections expired in one second, against a mean of 7.3, on a responsive
 // machine. That exceeds the limit from the first 1,000 runs but is within the true 99.9 % range.
 func TestBorderlineResultIsRecheckedWithMoreRuns(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t) // the next test also takes 10,000 runs
 	t.Parallel()
 	enginetest.AssertPass(t, "testdata/a-crowd-by-chance")
 }

@@ -72,17 +72,21 @@ func AssertTamperingBreaks(t *testing.T, name, dir string, alter func(*Recording
 	})
 }
 
-// SampleRecordings returns every fourth recording to keep tests fast, or all recordings in the wide
-// test tier. The sample covers every controller release, because each cell has five consecutive
-// recordings, one per release. RECKON_TEST_SAMPLE selects which quarter is used. The Makefile sets it
-// to the commit count.
+// SampleRecordings returns every eighth recording in the quick test tier, every fourth in the long
+// tier, and all in the wide tier. The sample covers every controller release, because each cell has
+// five consecutive recordings, one per release. RECKON_TEST_SAMPLE selects which part is used. The
+// Makefile sets it to the commit count.
 func SampleRecordings(recordings []string) []string {
 	if tier.Wide.Enabled() {
 		return recordings
 	}
+	stride := 8
+	if tier.Long.Enabled() {
+		stride = 4
+	}
 	var out []string
 	offset, _ := strconv.Atoi(os.Getenv("RECKON_TEST_SAMPLE")) // 0 if unset
-	for i := offset % max(1, min(4, len(recordings))); i < len(recordings); i += 4 {
+	for i := offset % max(1, min(stride, len(recordings))); i < len(recordings); i += stride {
 		out = append(out, recordings[i])
 	}
 	return out
@@ -215,9 +219,14 @@ func (rc *Recording) Save(dir engine.RunDir) {
 // Verdict judges the modified recording.
 func (rc *Recording) Verdict() judge.Verdict {
 	rc.t.Helper()
+	return rc.judgeWith(engine.PredictFromHeader)
+}
+
+func (rc *Recording) judgeWith(predict engine.PredictFunc) judge.Verdict {
+	rc.t.Helper()
 	dir := engine.RunDir(rc.t.TempDir())
 	rc.Save(dir)
-	run, err := engine.Judge(dir, engine.PredictFromHeader)
+	run, err := engine.Judge(dir, predict)
 	rc.must(err)
 	return run.Verdict
 }
@@ -235,10 +244,25 @@ func (rc *Recording) AssertObserved(want map[string]string) {
 	}
 }
 
-// AssertBreaks fails the test unless the recording breaks the claim.
+// predictOnly returns a PredictFunc whose predictions have one claim and no guards.
+func predictOnly(claim string) engine.PredictFunc {
+	return func(h recording.Header) (judge.Prediction, error) {
+		p, err := engine.PredictFromHeader(h)
+		p.Claims = slices.DeleteFunc(slices.Clone(p.Claims), func(c judge.Claim) bool { return c.ID != claim })
+		p.Guards, p.Summarize = nil, nil
+		return p, err
+	}
+}
+
+// AssertBreaks fails the test unless the recording breaks the claim. The quick test tier evaluates
+// only that claim, because a statistical one can take thousands of simulated runs.
 func (rc *Recording) AssertBreaks(claim string) {
 	rc.t.Helper()
-	for _, c := range rc.Verdict().Claims {
+	predict := predictOnly(claim)
+	if tier.Long.Enabled() {
+		predict = engine.PredictFromHeader
+	}
+	for _, c := range rc.judgeWith(predict).Claims {
 		if c.ID != claim {
 			continue
 		}
