@@ -17,12 +17,13 @@ const SequenceArrow = " → "
 type SequenceCheck struct {
 	SeriesName     string
 	ExpectedValues []series.Value
+	// Variations lists, in order, the parts of ExpectedValues that depend on a race.
+	Variations     []Variation
 	LivenessSeries string
 	Window         series.Window
 }
 
 func (c SequenceCheck) Series() []string         { return NonEmpty(c.SeriesName, c.LivenessSeries) }
-func (c SequenceCheck) Predicted() string        { return joinValues(c.ExpectedValues) }
 func (c SequenceCheck) Expected() []series.Value { return c.ExpectedValues }
 func (c SequenceCheck) livenessNames() []string  { return []string{c.LivenessSeries} }
 
@@ -51,6 +52,7 @@ func (c SequenceCheck) compare(set *series.Set, s *series.Series, in series.Inte
 	points := s.Changes(in)
 	got := mapSlice(points, pointValue)
 	f := Finding{Status: StatusHeld, Observed: joinValues(got), Values: got, SampleCount: max(len(points), livenessPoints)}
+	c.ExpectedValues = c.closestTo(got)
 	if slices.Equal(got, c.ExpectedValues) {
 		return CheckGaps(set, in, false, f, c.SeriesName)
 	}

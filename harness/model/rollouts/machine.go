@@ -407,7 +407,10 @@ func (m *Machine) record(p *reconciler, before []ReplicaSet) {
 	row.WeightDecisionBranch, row.DesiredWeight = p.decision.Branch, p.decision.DesiredWeight
 	row.Basis = m.basisOf(p.rule, p.decision.Branch)
 	row.WeightBlockedBy, row.Events, row.Err = p.held, p.events, p.err
-	row.WeightWrittenBeforeSubsets = p.weightFirst
+	row.WeightWrittenBeforeSubsets, row.SizesAfterCleanup = p.weightFirst, p.sizesAfterCleanup
+	if !m.trace.isRacing() {
+		row.Race = m.startRace(before)
+	}
 	if p.held != "" {
 		row.BlockingCheckSource = p.rules.Basis(heldBy[p.held])
 	}

@@ -36,6 +36,8 @@ type reconciler struct {
 	err    string
 	// weightFirst is true if the weight was written before the subsets.
 	weightFirst bool
+	// sizesAfterCleanup becomes Row.SizesAfterCleanup.
+	sizesAfterCleanup PodsByVersion
 
 	removeAbort bool
 	clearPause  bool

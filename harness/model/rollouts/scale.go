@@ -135,7 +135,14 @@ func (p *reconciler) scaleOthers() bool {
 		return false
 	}
 	others := p.others(v)
-	scaled := p.removeUnhealthy(others)
+	scaled, ok := p.removeUnhealthy(v.OtherReplicaSets)
+	if !ok {
+		return false
+	}
+	var cleaned PodsByVersion
+	if scaled {
+		cleaned = byVersion(p.m.world.ReplicaSets, (*ReplicaSet).size, nil)
+	}
 	_, unavailable := v.Spec.surgeAndUnavailable()
 	spare := p.start.podCounts().Available - (v.Spec.Replicas - unavailable)
 	if spare <= 0 {
@@ -158,6 +165,9 @@ func (p *reconciler) scaleOthers() bool {
 			// desired-replicas annotation goes stale. rollout/canary.go:235 (v1.8.2)
 			continue
 		}
+		if was != rs.SpecReplicas {
+			p.sizesAfterCleanup = cleaned
+		}
 		p.resize(&rs, size)
 		spare -= was - size
 		scaled = true
@@ -173,15 +183,21 @@ func (p *reconciler) others(v View) []ReplicaSet {
 }
 
 // removeUnhealthy scales each old ReplicaSet down to its available pods, and reports whether any
-// changed. rollout/replicaset.go:250 (v1.8.2)
-func (p *reconciler) removeUnhealthy(others []ReplicaSet) bool {
-	scaled := false
-	for _, rs := range others {
+// changed. ok is false if a status still counts pods that were scaled down, which ends the scaling of
+// old ReplicaSets in this reconcile. rollout/replicaset.go:250 (v1.8.2)
+func (p *reconciler) removeUnhealthy(others []ReplicaSet) (scaled, ok bool) {
+	for _, rs := range others { // oldest first
+		if rs.SpecReplicas == 0 {
+			continue
+		}
+		if rs.Available > rs.SpecReplicas {
+			return scaled, false
+		}
 		if rs.Available < rs.SpecReplicas && p.resize(&rs, rs.Available) {
 			scaled = true
 		}
 	}
-	return scaled
+	return scaled, true
 }
 
 // otherSize returns the desired size of an old ReplicaSet. It is 0 for a version that was never

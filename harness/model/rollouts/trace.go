@@ -31,12 +31,17 @@ type Row struct {
 	// SizesWhenWeightWritten holds each version's spec.replicas at the moment the weight was written. It can
 	// differ from SizeByVersion, because a reconcile updates routing before it scales.
 	SizesWhenWeightWritten PodsByVersion
-	AvailableByVersion     PodsByVersion
-	StepIndex              int
-	StableVersion          string
-	CurrentVersion         string
-	Abort                  bool
-	Paused                 bool
+	// SizesAfterCleanup holds the sizes between two writes of one reconcile to the same old ReplicaSet: the
+	// first removes its unavailable pods. It is nil if there were no such writes.
+	SizesAfterCleanup PodsByVersion
+	// Race is set in the first row of consecutive reconciles that can take another order.
+	Race               *Race
+	AvailableByVersion PodsByVersion
+	StepIndex          int
+	StableVersion      string
+	CurrentVersion     string
+	Abort              bool
+	Paused             bool
 	// Restarting is true while pods are older than spec.restartAt.
 	Restarting bool
 	// RunningAnalyses is the number of running AnalysisRuns.
@@ -85,11 +90,22 @@ func (t Trace) all() []Row { return append([]Row{t.InitialRow}, t.Rows...) }
 func (t Trace) ValueSequence(of func(Row) int) []int {
 	out := []int{of(t.InitialRow)}
 	for i := range t.Rows {
-		if n := of(t.Rows[i]); n != out[len(out)-1] {
-			out = append(out, n)
-		}
+		out = appendValues(out, &t.Rows[i], of)
 	}
 	return out
+}
+
+// appendValues appends the values that one reconcile writes, unless they repeat the last one.
+func appendValues(values []int, r *Row, of func(Row) int) []int {
+	if r.SizesAfterCleanup != nil {
+		between := *r
+		between.SizeByVersion, between.SizesAfterCleanup = r.SizesAfterCleanup, nil
+		values = appendValues(values, &between, of)
+	}
+	if n := of(*r); n != values[len(values)-1] {
+		return append(values, n)
+	}
+	return values
 }
 
 // WeightSequence returns the successive canary weights.

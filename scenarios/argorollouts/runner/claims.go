@@ -86,13 +86,28 @@ func AppendSourceRefs(refs []string, locations ...sourceref.Basis) []string {
 // NewClaim returns a claim (a checkable prediction) that cites the controller source lines behind the
 // given model rules.
 func (p *RolloutPlan) NewClaim(id, title, sentence string, check judge.Check, rules ...rollouts.Rule) judge.Claim {
+	if c, ok := check.(judge.SequenceCheck); ok && c.Variations != nil {
+		sentence += "; the parts in parentheses depend on whether the controller reconciles before Kubernetes updates a ReplicaSet's status"
+		if !slices.Contains(rules, rollouts.RuleAtDesiredReplicas) {
+			rules = append(slices.Clip(rules), rollouts.RuleAtDesiredReplicas)
+		}
+	}
 	return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: p.SourceRefs(rules...), Check: check}
 }
 
 // SequenceCheck returns a check that, within the window, a recorded time series takes the same values
-// in the same order as in the simulated trace.
+// in the same order as in the simulated trace, or as in another order of one of its races.
 func (p *RolloutPlan) SequenceCheck(trace rollouts.Trace, window series.Window, of string) judge.SequenceCheck {
-	return judge.SequenceCheck{SeriesName: of, ExpectedValues: judge.IntsToValues(trace.ValueSequence(p.modelValue(of))...), Window: window}
+	value := p.modelValue(of)
+	out := judge.SequenceCheck{SeriesName: of, ExpectedValues: judge.IntsToValues(trace.ValueSequence(value)...), Window: window}
+	if p.onlyClaims != nil { // such callers read only the last value, which no race changes
+		return out
+	}
+	for _, v := range trace.Variations(value) {
+		others := lists.Map(v.Others, func(values []int) []series.Value { return judge.IntsToValues(values...) })
+		out.Variations = append(out.Variations, judge.Variation{First: v.First, Last: v.Last, Others: others})
+	}
+	return out
 }
 
 // SequenceClaim claims that the named series takes exactly the simulated values, in order.
@@ -114,7 +129,7 @@ func (p *RolloutPlan) FinalValueClaim(id, title, sentence, of string, rules ...r
 // CanaryWeightsClaim claims that the canary weight takes exactly the simulated values, in order.
 func (p *RolloutPlan) CanaryWeightsClaim() judge.Claim {
 	out := p.SequenceClaim("weights", "Canary weights", "the canary weight follows the predicted sequence", SeriesCanaryWeight)
-	out.Basis = p.WeightSourceRefs(p.Trace)
+	out.Basis = append(p.WeightSourceRefs(p.Trace), out.Basis...)
 	return out
 }
 

@@ -149,7 +149,8 @@ func (p *RolloutPlan) serviceNames() []string {
 // precedes the subsets if WeightWrittenBeforeSubsets is set), and finally scales the ReplicaSets.
 //
 // sure is false if a state may not occur on a real cluster: pods that one reconcile scales down may
-// outlive the routing update of a reconcile that follows immediately.
+// outlive the routing update of a reconcile that follows immediately. That includes the states of every
+// order of a rollouts.Race.
 func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 	l, sure := &trafficLoad{share: make([]float64, len(p.Versions)), available: make([]float64, len(p.Versions))}, true
 	demands, shownRows := p.demandsByRow(), 0
@@ -169,13 +170,8 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 		show(r)
 		l.isIdle = false
 	}
-	mid := p.InitialRow
-	showRow(-1, &mid)
-	for i := range p.Rows {
-		r := &p.Rows[i]
-		if i > 0 && hasSameLoad(&p.Rows[i-1], r) && sure {
-			continue // most reconciles only confirm a state
-		}
+	// showWrites shows the states on the way from mid to r. It returns the available pods on that way.
+	showWrites := func(mid rollouts.Row, r *rollouts.Row, retargets bool) rollouts.PodsByVersion {
 		mid.AvailableByVersion = p.availableBeforeScaling(&mid, r)
 		show(&mid) // pod availability changes before the controller reacts
 		mid.ActiveSelector, mid.CanaryService, mid.StableService = r.ActiveSelector, r.CanaryService, r.StableService
@@ -184,14 +180,32 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 			show(&mid)
 		}
 		mid.Subsets = r.Subsets
-		if i == 0 || !hasSameTargets(&p.Rows[i-1], r) {
+		if retargets {
 			show(&mid)
 		}
-		sure = i+1 == len(p.Rows) || p.Rows[i+1].Trigger != rollouts.TriggerOwnWrite ||
-			slices.Equal(mid.AvailableByVersion, r.AvailableByVersion)
+		return mid.AvailableByVersion
+	}
+	last := &p.InitialRow
+	showRow(-1, last)
+	for i := range p.Rows {
+		r := &p.Rows[i]
+		if i > 0 && hasSameLoad(&p.Rows[i-1], r) && sure {
+			continue // most reconciles only confirm a state
+		}
+		available := showWrites(*last, r, i == 0 || !hasSameTargets(&p.Rows[i-1], r))
+		sure = i+1 == len(p.Rows) || p.Rows[i+1].Trigger != rollouts.TriggerOwnWrite || slices.Equal(available, r.AvailableByVersion)
 		shownRows = i + 1
 		showRow(i, r)
-		mid = *r
+		last = r
+		if r.Race != nil {
+			wasSure := sure
+			sure = false
+			for before, after := range r.Race.Reconciles {
+				showWrites(*before, after, true)
+				show(after)
+			}
+			sure = wasSure
+		}
 	}
 }
 

@@ -1,0 +1,254 @@
+package rollouts
+
+import "slices"
+
+// Limits of the exploration of one Race. Orders beyond them are not predicted, so a run that takes one fails.
+const (
+	// maxPodByPodLag is the largest difference that a ReplicaSet's status also closes one pod at a time.
+	maxPodByPodLag = 6
+	maxRaceStates  = 2000
+	maxSequences   = 32
+)
+
+// A Race starts when the controller resizes a ReplicaSet. Kubernetes then updates that ReplicaSet's
+// status, and the controller's next reconciles can run before or after the update reaches its cache.
+// A Trace shows the order in which the status always comes first. The Race holds all orders.
+//
+// Decisions that read the outdated status include whether the canary has exactly its desired pods
+// (utils/replicaset/canary.go:23) and how far old ReplicaSets may shrink (rollout/canary.go:177,
+// rollout/replicaset.go:250, all v1.8.2).
+type Race struct {
+	start raceState
+	// nodes is filled on first use. nodes[0] is start.
+	nodes []raceNode
+}
+
+// podStatus is a ReplicaSet's status as the controller's cache has it.
+type podStatus struct{ replicas, available int }
+
+// raceState is the actual state, together with the cached status of each ReplicaSet.
+type raceState struct {
+	machine *Machine
+	cached  []podStatus
+}
+
+// raceNode is one state that some order reaches.
+type raceNode struct {
+	raceState
+	row Row
+	// next holds the indexes of the states that can follow. reconciled is the row of a reconcile in this
+	// state, or nil if that changes nothing.
+	next       []int
+	reconciled *Row
+}
+
+// startRace returns the Race that the last reconcile started, or nil if no decision reads the status
+// that it outdated. before holds the ReplicaSets at the start of that reconcile.
+func (m *Machine) startRace(before []ReplicaSet) *Race {
+	if m.spec.BlueGreen != nil || m.spec.PingPong || !m.outdatesStatus(before) {
+		return nil
+	}
+	start := raceState{m.withoutTrace(), make([]podStatus, len(before))}
+	for i, rs := range before {
+		start.cached[i] = podStatus{rs.StatusReplicas, rs.Available}
+	}
+	return &Race{start: start}
+}
+
+// isRacing reports whether the Race of an earlier row covers the last one.
+func (t *Trace) isRacing() bool {
+	for i := len(t.Rows) - 1; i > 0 && t.Rows[i].Trigger == TriggerOwnWrite; i-- {
+		if t.Rows[i-1].Race != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// outdatesStatus reports whether available pods were removed or the stable ReplicaSet was resized.
+func (m *Machine) outdatesStatus(before []ReplicaSet) bool {
+	for i := range before {
+		was, now := &before[i], &m.world.ReplicaSets[i]
+		if now.Available < was.Available || now.StatusReplicas != was.StatusReplicas && now.Version == m.world.Status.StableVersion {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *Machine) withoutTrace() *Machine {
+	c := *m
+	c.world, c.trace, c.before, c.start, c.others = m.World(), nil, nil, nil, nil
+	return &c
+}
+
+// explore finds all states that follow from start.
+func (r *Race) explore() {
+	if r.nodes != nil {
+		return
+	}
+	indexes := map[raceKey]int{}
+	add := func(s raceState, row *Row) int {
+		key := s.key()
+		if _, known := indexes[key]; !known {
+			indexes[key] = len(r.nodes)
+			r.nodes = append(r.nodes, raceNode{raceState: s, row: *row})
+		}
+		return indexes[key]
+	}
+	var first Row
+	r.start.machine.describe(&first, &Row{})
+	add(r.start, &first)
+	for i := 0; i < len(r.nodes) && i < maxRaceStates; i++ {
+		n := r.nodes[i]
+		after, row := n.reconcile(&n.row)
+		if next := add(after, row); next != i {
+			n.next, n.reconciled = append(n.next, next), row
+		}
+		for _, cached := range n.statusUpdates() {
+			n.next = append(n.next, add(raceState{n.machine, cached}, &n.row))
+		}
+		r.nodes[i] = n
+	}
+}
+
+// reconcile returns the state and the row after a reconcile that reads the cached status.
+func (s raceState) reconcile(last *Row) (raceState, *Row) {
+	m := s.machine.withoutTrace()
+	for i, status := range s.cached {
+		m.world.ReplicaSets[i].StatusReplicas, m.world.ReplicaSets[i].Available = status.replicas, status.available
+	}
+	p := &reconciler{m: m, rules: m.rules, start: m.World()}
+	p.reconcile()
+	for i, rs := range s.machine.world.ReplicaSets {
+		m.world.ReplicaSets[i].Available = rs.Available
+	}
+	m.syncPods()
+	row := &Row{Trigger: TriggerOwnWrite, WeightWrittenBeforeSubsets: p.weightFirst, SizesAfterCleanup: p.sizesAfterCleanup, Events: p.events}
+	m.describe(row, last)
+	return raceState{m, s.cached}, row
+}
+
+// statusUpdates returns the contents of the cache after each update that can arrive next.
+func (s raceState) statusUpdates() (out [][]podStatus) {
+	update := func(i int, status podStatus) {
+		cached := slices.Clone(s.cached)
+		cached[i] = status
+		out = append(out, cached)
+	}
+	for i, was := range s.cached {
+		rs := &s.machine.world.ReplicaSets[i]
+		if actual := (podStatus{rs.StatusReplicas, rs.Available}); actual != was {
+			update(i, actual)
+		}
+		if lag := was.available - rs.Available; 1 < lag && lag <= maxPodByPodLag {
+			update(i, podStatus{max(rs.StatusReplicas, was.available-1), was.available - 1})
+		}
+	}
+	return out
+}
+
+// raceKey identifies a raceState.
+type raceKey struct {
+	state State
+	sets  string
+}
+
+// key omits the fields that only report progress, because every status update changes them.
+func (s raceState) key() raceKey {
+	w := &s.machine.world
+	f := fingerprint{bytes: make([]byte, 0, 8*len(w.ReplicaSets))}
+	for _, rs := range w.ReplicaSets {
+		f.number(rs.SpecReplicas, rs.Available)
+		f.until(rs.ScaleDownDeadline, 0)
+		f.until(rs.DesiredReplicasAnnotation, 0)
+	}
+	for _, status := range s.cached {
+		f.number(status.replicas, status.available)
+	}
+	key := raceKey{w.State, string(f.bytes)}
+	status := &key.state.Status
+	status.PodCounts, status.Progress, status.Healthy = StatusPodCounts{}, ProgressingCondition{}, false
+	return key
+}
+
+// Reconciles yields the rows before and after each reconcile of every order. The rows count the pods
+// that are actually available.
+func (r *Race) Reconciles(yield func(before, after *Row) bool) {
+	r.explore()
+	for i := range r.nodes {
+		if n := &r.nodes[i]; n.reconciled != nil && !yield(&n.row, n.reconciled) {
+			return
+		}
+	}
+}
+
+// sequences returns the distinct sequences of one number of the rows, over all orders. Each starts with
+// the value at the start of the Race.
+func (r *Race) sequences(of func(Row) int) [][]int {
+	r.explore()
+	known, visited := make([][][]int, len(r.nodes)), make([]bool, len(r.nodes))
+	var from func(i int) [][]int
+	from = func(i int) [][]int {
+		if visited[i] {
+			return known[i]
+		}
+		visited[i] = true
+		n := &r.nodes[i]
+		var out [][]int
+		head := []int{of(n.row)}
+		if n.next == nil && i < maxRaceStates {
+			out = [][]int{head}
+		}
+		for k, next := range n.next {
+			start := head
+			if k == 0 && n.reconciled != nil {
+				start = appendValues(slices.Clip(head), n.reconciled, of)
+			}
+			for _, rest := range from(next) {
+				whole := slices.Compact(slices.Concat(start, rest))
+				if len(out) < maxSequences && !slices.ContainsFunc(out, func(s []int) bool { return slices.Equal(s, whole) }) {
+					out = append(out, whole)
+				}
+			}
+		}
+		known[i] = out
+		return out
+	}
+	return from(0)
+}
+
+// A Variation is a part of a Trace.ValueSequence that a Race can change.
+type Variation struct {
+	// First and Last are the indexes of the values at the start and at the end of the Race.
+	First, Last int
+	// Others holds the sequences that can replace the values from First to Last. They start and end with
+	// the same values.
+	Others [][]int
+}
+
+// Variations returns the parts of ValueSequence(of) that differ in other orders of the controllers.
+// It leaves out orders that end with another value, because the rest of the trace does not follow from them.
+func (t Trace) Variations(of func(Row) int) (out []Variation) {
+	values := []int{of(t.InitialRow)}
+	for i := 0; i < len(t.Rows); i++ {
+		values = appendValues(values, &t.Rows[i], of)
+		race := t.Rows[i].Race
+		if race == nil {
+			continue
+		}
+		v := Variation{First: len(values) - 1}
+		for ; i+1 < len(t.Rows) && t.Rows[i+1].Trigger == TriggerOwnWrite; i++ {
+			values = appendValues(values, &t.Rows[i+1], of)
+		}
+		v.Last = len(values) - 1
+		v.Others = slices.DeleteFunc(race.sequences(of), func(s []int) bool {
+			return s[len(s)-1] != values[v.Last] || slices.Equal(s, values[v.First:])
+		})
+		if len(v.Others) > 0 {
+			slices.SortFunc(v.Others, slices.Compare)
+			out = append(out, v)
+		}
+	}
+	return out
+}
