@@ -10,7 +10,6 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
-	"reckon.dev/reckon/harness/model/istiod/memmodel"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
@@ -29,15 +28,14 @@ var kedaEvents = map[string]string{
 }
 
 // predict returns the scenario's claims, guard and tables. The values shown assume nominal reaction
-// times, but the claims about connections and memory are checked with the recorded ones.
+// times, but the claims about connections are checked with the recorded ones.
 func (p *KEDAParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.fleet(), in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
 	peaks := simulateBusiestReplica(k.nominal.bands)
-	busiest, _ := peaks.Quantile(0.5)
-	memory, err := newMemoryCheck(p.meshAfter(growthSteps), int(busiest), p.MaxReplicas, in.Guards)
+	memory, err := newMemoryCheck(p.meshAfter(growthSteps), p.MaxReplicas, in.Guards)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
@@ -55,7 +53,7 @@ func (p *KEDAParams) predict(in scenario.PredictionInput) (judge.Prediction, err
 	out.Guards = []judge.Guard{memory.guard()}
 	out.Notes = append(out.Notes,
 		"The memory limit is not enforced: istiod runs without GOMEMLIMIT and is not killed when it exceeds the limit.",
-		"The memory formula was fitted to "+memmodel.MeasurementSetup+".")
+		memoryNote)
 	out.SeriesDefinitions = slices.Concat(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
 		[]series.Definition{desiredReplicasDefinition(), triggerDefinition()}, memory.definitions())
 	out.ComputeExtraSeries = func(set *series.Set) []*series.Series { return append(k.replay.computed(set), highestMemory(set)) }

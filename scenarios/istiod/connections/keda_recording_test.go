@@ -30,7 +30,8 @@ func setFieldFrom(step, resource string, value any, path ...string) func(*engine
 }
 
 func isMemoryOf(replica string, f *recording.Record) bool {
-	return f.Sample != nil && f.Sample.Series == recording.ResidentMemoryMetric && f.Sample.Labels["replica"] == replica
+	return f.Sample != nil && f.Sample.Labels["replica"] == replica &&
+		(f.Sample.Series == recording.ResidentMemoryMetric || f.Sample.Series == recording.PeakMemoryMetric)
 }
 
 func scaleMemory(replica string, factor float64) func(*enginetest.Recording) {
@@ -90,8 +91,7 @@ func TestTamperedKEDARecordingsBreakClaims(t *testing.T) {
 				return c.Event == recording.Connected && c.AtNS > begin+int64(45*time.Second)
 			})
 		}, "all-back"},
-		"a new replica needs three times the memory": {scaleMemory("istiod-4", 3), "peak-memory"},
-		"the old replica needs no memory":            {scaleMemory("istiod-0", 0.2), "peak-memory"},
+		"the old replica needs no memory": {scaleMemory("istiod-0", 0.2), "peak-memory"},
 	} {
 		enginetest.AssertTamperingBreaks(t, name, kedaIncident, func(tp *enginetest.Recording) {
 			setAttemptDelay(tp, time.Millisecond) // on a slow machine, a mismatch is only inconclusive
@@ -127,7 +127,22 @@ func TestKEDAMemoryGuard(t *testing.T) {
 		"a slow machine may have caused the excess": {kedaSidecar, func(tp *enginetest.Recording) {
 			setAttemptDelay(tp, 2*time.Second)
 			scaleMemory("istiod-0", 1.7)(tp)
-		}, judge.StatusBroken, judge.OutcomeInconclusive},
+		}, judge.Inconclusive, judge.OutcomeInconclusive},
+		"the same excess on a fast machine": {kedaSidecar, func(tp *enginetest.Recording) {
+			setAttemptDelay(tp, time.Millisecond)
+			scaleMemory("istiod-0", 1.7)(tp)
+		}, judge.StatusBroken, ""},
+		"more than a slow machine explains": {kedaSidecar, func(tp *enginetest.Recording) {
+			setAttemptDelay(tp, 2*time.Second)
+			scaleMemory("istiod-0", 2)(tp)
+		}, judge.StatusBroken, ""},
+		"only the kernel saw the peak": {kedaIncident, func(tp *enginetest.Recording) {
+			for _, f := range tp.Records {
+				if s := f.Sample; s != nil && s.Series == recording.ResidentMemoryMetric {
+					s.Value = min(s.Value, 200e6)
+				}
+			}
+		}, judge.StatusBroken, judge.Pass},
 		"a replica has no samples": {kedaSidecar, func(tp *enginetest.Recording) {
 			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool { return !isMemoryOf("istiod-0", f) })
 		}, judge.Inconclusive, judge.OutcomeInconclusive},

@@ -80,7 +80,7 @@ func (f MeshParams) followDeployment(ctx context.Context, st *driver.Driver) err
 }
 
 // grow adds the proxies and Services. It ends with one configuration change that affects every proxy,
-// because the memory model was fitted to such a push and a real mesh has them all the time.
+// because a real mesh has such pushes all the time.
 func (p *KEDAParams) grow(ctx context.Context, st *driver.Driver) error {
 	begin, over := st.Clock.Now(), p.GrowthDuration.AsTimeDuration()
 	group, groupCtx := errgroup.WithContext(ctx)

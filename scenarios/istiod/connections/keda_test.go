@@ -14,13 +14,12 @@ func TestKEDAPredictionOfEachSetup(t *testing.T) {
 	for _, c := range []struct {
 		setup, query   string
 		initial, final int
-		isUnsafe       bool
 	}{
-		{SetupIncident, "sum(pilot_xds)", 1, 5, true},
-		{SetupPrescaled, "sum(pilot_xds)", 8, 8, false},
-		{SetupShorterAge, "sum(pilot_xds)", 1, 5, true},
-		{SetupWeightedTrigger, "sum(pilot_xds) * max(pilot_services) / 51", 1, 8, true},
-		{SetupSidecar, "sum(pilot_xds)", 1, 5, false},
+		{SetupIncident, "sum(pilot_xds)", 1, 5},
+		{SetupPrescaled, "sum(pilot_xds)", 8, 8},
+		{SetupShorterAge, "sum(pilot_xds)", 1, 5},
+		{SetupWeightedTrigger, "sum(pilot_xds) * max(pilot_services) / 51", 1, 8},
+		{SetupSidecar, "sum(pilot_xds)", 1, 5},
 	} {
 		p := defaultKEDAParams()
 		p.Setup = c.setup
@@ -32,8 +31,8 @@ func TestKEDAPredictionOfEachSetup(t *testing.T) {
 		if low, high := p.finalReplicas(); p.fleet().Replicas != c.initial || low != c.final || high != c.final || p.query() != c.query {
 			t.Errorf("%s: scales from %d to between %d and %d replicas on %q", c.setup, p.fleet().Replicas, low, high, p.query())
 		}
-		if g := prediction.Guards[0]; g.IsPredictedUnsafe() != c.isUnsafe {
-			t.Errorf("%s: predicted %.0f MB with a limit of %.0f MB", c.setup, *g.PredictedWorst, g.Limit)
+		if g := prediction.Guards[0]; g.PredictedWorst != nil {
+			t.Errorf("%s: predicted %.0f MB, but no formula fits this scenario", c.setup, *g.PredictedWorst)
 		}
 	}
 }

@@ -78,6 +78,11 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 	out.Claims = append(out.Claims, p.memoryClaims(laws)...)
 	out.Tables = p.tables(laws)
 	out.Notes = p.notes()
+	if g := out.Guards[0]; g.PredictedWorst == nil {
+		peak := p.peakMemory(laws)
+		out.Notes = append(out.Notes, fmt.Sprintf("The peak memory is expected to be %.0f MB but may reach %.0f MB, "+
+			"so only a run can check the limit of %.0f MB.", peak.Value, peak.High, g.Limit))
+	}
 	return out
 }
 
@@ -169,14 +174,23 @@ func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 		Limit:  judge.GuardLimit(limits, MemoryGuard, usual),
 		Window: series.Window{FirstStep: StepStartIstiod, LastStep: StepMeasureBurstHeap},
 	}
-	if laws != nil {
-		worst := 0.0
-		for _, q := range []memmodel.MemoryMetric{memmodel.PeakRSSAfterPush, memmodel.PeakRSSAfterBurst} {
-			worst = max(worst, math.Round(laws[q].FittedBytes(p.load())/mega))
-		}
-		g.PredictedWorst = &worst
+	if laws == nil {
+		return g
+	}
+	// Runs have needed 60 % more than the fitted value, so that value alone does not show that a limit is safe.
+	if peak := p.peakMemory(laws); peak.Value > g.Limit || peak.High <= g.Limit {
+		g.PredictedWorst = &peak.Value
 	}
 	return g
+}
+
+// peakMemory returns the expected peak memory of a run and its upper bound, in MB.
+func (p *Params) peakMemory(laws memoryLaws) (peak memmodel.Interval) {
+	for _, q := range []memmodel.MemoryMetric{memmodel.PeakRSSAfterPush, memmodel.PeakRSSAfterBurst} {
+		in := laws[q].Predict(p.load(), trafficcheck.DefaultConfidenceLevel)
+		peak.Value, peak.High = max(peak.Value, math.Round(in.Value/mega)), max(peak.High, math.Ceil(in.High/mega))
+	}
+	return peak
 }
 
 func (p *Params) notes() []string {

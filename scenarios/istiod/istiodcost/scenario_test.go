@@ -90,6 +90,25 @@ func TestMemoryGuardLimit(t *testing.T) {
 	}
 }
 
+// The formula gives 653 MB for this load, and a real run needed 1,043 MB.
+func TestALimitWithinTheErrorOfTheFormulaIsNotPredictedSafe(t *testing.T) {
+	t.Parallel()
+	p := params(func(p *Params) { p.Connections, p.Endpoints, p.ServiceVisibility = 400, 8000, ScopeNamespace })
+	for _, c := range []struct {
+		limit                 float64
+		isPredicted, isUnsafe bool
+	}{{500, true, true}, {1000, false, false}, {1500, true, false}} {
+		got, err := Scenario.Predict(p, scenario.PredictionInput{Guards: map[string]float64{MemoryGuard: c.limit}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		isExplained := strings.Contains(strings.Join(got.Notes, " "), "only a run can check")
+		if g := got.Guards[0]; (g.PredictedWorst != nil) != c.isPredicted || g.IsPredictedUnsafe() != c.isUnsafe || isExplained == c.isPredicted {
+			t.Errorf("limit %g MB: predicted %t, unsafe %t, notes %q", c.limit, g.PredictedWorst != nil, g.IsPredictedUnsafe(), got.Notes)
+		}
+	}
+}
+
 func TestIsUnconstrained(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
