@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/harness/util/scrape"
@@ -44,6 +45,8 @@ type Gap struct {
 	Reason string
 	// Premise is a clause with what an Empty gap assumes about production, if anything.
 	Premise string
+	// HasPlaceholder is true if the gap rests on a value that a later step of the deployment replaces.
+	HasPlaceholder bool
 	// matcher is the one that no series satisfies, if Kind is Empty.
 	matcher string
 }
@@ -65,11 +68,14 @@ const (
 )
 
 func emptyGap(m promql.Matcher, format string, args ...any) *Gap {
-	return &Gap{Kind: Empty, Reason: hashPlaceholders.Replace(fmt.Sprintf(format, args...)), matcher: m.String()}
+	gap := newGap(Empty, format, args...)
+	gap.matcher = m.String()
+	return gap
 }
 
 func newGap(kind GapKind, format string, args ...any) *Gap {
-	return &Gap{Kind: kind, Reason: hashPlaceholders.Replace(fmt.Sprintf(format, args...))}
+	return &Gap{Kind: kind, Reason: describeHashes.Replace(fmt.Sprintf(format, args...)),
+		HasPlaceholder: slices.ContainsFunc(args, func(arg any) bool { return manifest.HasPlaceholder(fmt.Sprint(arg)) })}
 }
 
 // A use is one selector of a query.

@@ -22,8 +22,8 @@ const (
 	StableHash = "stablehash"
 )
 
-// hashPlaceholders rewrites the stand-ins for a reader, who would look for them in the manifests.
-var hashPlaceholders = strings.NewReplacer(LatestHash, "<new pod template hash>", StableHash, "<stable pod template hash>")
+// describeHashes rewrites the stand-ins for a reader, who would look for them in the manifests.
+var describeHashes = strings.NewReplacer(LatestHash, "<new pod template hash>", StableHash, "<stable pod template hash>")
 
 const hashLabel = v1alpha1.DefaultRolloutUniqueLabelKey
 
