@@ -213,8 +213,8 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 }
 
 // HasSameResults reports whether other, a later verdict on the same recording, confirms every result
-// in v. A later release may reword texts, measure durations more precisely and add guards, so it
-// ignores those.
+// in v. A later release may reword texts, measure durations more precisely, add guards and withdraw
+// a guard's prediction, so it ignores those.
 func (v Verdict) HasSameResults(other Verdict) bool {
 	return v.Outcome == other.Outcome && v.Gate == other.Gate && v.RecordCount == other.RecordCount &&
 		slices.EqualFunc(v.Claims, other.Claims, func(x, y ClaimResult) bool {
@@ -225,7 +225,7 @@ func (v Verdict) HasSameResults(other Verdict) bool {
 
 func (g GuardResult) hasSameResult(other GuardResult) bool {
 	return g.ID == other.ID && g.Status == other.Status && g.Limit == other.Limit &&
-		ptr.Equal(g.PredictedWorst, other.PredictedWorst) && ptr.Equal(g.Worst, other.Worst)
+		(other.PredictedWorst == nil || ptr.Equal(g.PredictedWorst, other.PredictedWorst)) && ptr.Equal(g.Worst, other.Worst)
 }
 
 // UnreadableVerdict returns the invalid verdict of a run whose recording cannot be read.

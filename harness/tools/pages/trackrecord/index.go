@@ -33,7 +33,7 @@ const indexTail = `
 
 The repository keeps a run of each cell that a test or a page uses, such as the [catalogue](../catalogue.md) and the
 [track record](../track-record.md). Every later version of Reckon must be able to open and evaluate these recordings.
-The normal tests evaluate a quarter of them, and ` + "`make test-wide`" + ` evaluates all.
+The quick tests evaluate an eighth of them, the long tier a quarter, and ` + "`make test-wide`" + ` all.
 
 ## Update the recordings
 
