@@ -9,7 +9,7 @@ STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' 
 STAMP += -X reckon.dev/reckon/harness/infra/toolchain.defaultModuleProxy=$(shell sed -n 's/^GOPROXY=//p' "$$($(GO) env GOROOT)/go.env")
 COMPONENTS := $(CURDIR)/bin/components
 
-.PHONY: soak snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
+.PHONY: fuzz soak snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # Use the same compiler flags as component builds, so that both share the build cache.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
@@ -89,6 +89,12 @@ SOAK_LOOPS ?= 4
 SOAK_RECKON ?= $(RECKON)
 soak: build
 	$(SHARED) $(GO) run ./harness/tools/soak -reckon $(SOAK_RECKON) -repeat $(SOAK_REPEAT) -loops $(SOAK_LOOPS) $(SOAK_DRILL)
+
+# Runs each fuzz test whose "directory name" matches FUZZ.
+FUZZ ?= .
+FUZZ_TIME ?= 10m
+fuzz:
+	@$(SHARED) .ci/fuzz '$(FUZZ)' $(FUZZ_TIME)
 
 # Runs the concurrent packages with the race detector. It does not cover the programs that they
 # start.

@@ -33,3 +33,21 @@ func TestJQPathsCoverFields(t *testing.T) {
 		}
 	}
 }
+
+func FuzzJQPath(f *testing.F) {
+	f.Add(`.spec.http[] | select(.name == "a|b") | .route[0].weight, .metadata."name"?`)
+	f.Add(`.spec["http"][] | select(.metadata.labels.a != "\"") | del(.route)`)
+	content := embeddedMap(`{metadata: {name: web}, spec: {http: [{name: "a|b", route: [{weight: 1}]}]}}`)
+	field := strings.Fields("spec http 0 route 0 weight")
+	f.Fuzz(func(t *testing.T, expression string) {
+		patterns := parseJQPath(expression)
+		if len(patterns) == 0 || len(patterns) > maxJQAlternatives {
+			t.Errorf("%q gives %d patterns", expression, len(patterns))
+		}
+		for _, p := range append(patterns, parseJSONPointer(expression)) {
+			if _, isPlain := p.plainPath(); isPlain && p.covers(content, field) == MaybeIgnored {
+				t.Errorf("%q has no condition, but its result is open", expression)
+			}
+		}
+	})
+}

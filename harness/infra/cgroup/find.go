@@ -60,7 +60,7 @@ func parseHierarchies(mountinfo, groups string, hasCPU func(dir string) bool) (h
 		if hasCPU(dir) {
 			parents = append(parents, dir)
 		}
-		if dir == v2MountPoint(mounts) || dir == "/" {
+		if dir == v2MountPoint(mounts) || dir == filepath.Dir(dir) {
 			break
 		}
 	}

@@ -65,3 +65,14 @@ func TestParseHierarchiesErrors(t *testing.T) {
 		}
 	}
 }
+
+func FuzzParseHierarchies(f *testing.F) {
+	f.Add(split, "2:cpuacct:/\n1:cpu:/low\n0::/\n")
+	f.Add(unified, "0::/user.slice/user-1.slice/run.scope\n")
+	f.Fuzz(func(t *testing.T, mounts, groups string) {
+		got, err := parseHierarchies(mounts, groups, func(string) bool { return true })
+		if err == nil && (len(got.own) == 0 || len(got.parents) != len(got.own)) {
+			t.Errorf("got %+v", got)
+		}
+	})
+}

@@ -197,3 +197,13 @@ func TestParseLogLines(t *testing.T) {
 		}
 	}
 }
+
+func FuzzParseLogLine(f *testing.F) {
+	f.Add(`I1130 09:59:02.123456       1 proxier.go:649] "SyncProxyRules complete" ipFamily="IPv4" elapsed="35.2ms"`)
+	f.Fuzz(func(t *testing.T, line string) {
+		entry, ok := ParseLogLine(line, time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC))
+		if ok && (entry.Kind == "" || entry.At.Abs() > 183*24*time.Hour) {
+			t.Errorf("%q: %+v", line, entry)
+		}
+	})
+}

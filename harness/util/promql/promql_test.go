@@ -2,6 +2,7 @@ package promql
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 )
@@ -52,6 +53,9 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		if q, err := Parse(text); err == nil && (q.Window < 0 || q.Lookback < 0) {
 			t.Errorf("Parse(%q) = %+v", text, q)
+		}
+		if ratio, ok := ParseErrorRatio(text); ok && slices.Equal(ratio.At(0).Values, ratio.At(0.25).Values) {
+			t.Errorf("%q is no error ratio: it ignores errors", text)
 		}
 	})
 }
