@@ -59,6 +59,10 @@ func (f *Set) classify(all []Object, namespace string) {
 		}
 		normalize(o, namespace) // drops the status before validation, since no user wrote it
 		if o.GetKind() == "Rollout" {
+			o.typed = nil // normalize may have changed the object
+			if typed, err := o.TypedRollout(); err == nil {
+				o.typed = &typedRollout{o.Unstructured, typed}
+			}
 			o.InvalidReason = InvalidReason(*o)
 			o.UnhealthyReason = o.InvalidReason
 		}

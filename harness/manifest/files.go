@@ -65,6 +65,8 @@ type reader struct {
 type file struct {
 	name, realPath string
 	text           []byte
+	// isUnread is set for a file that a search has found. Such files are read in parallel.
+	isUnread bool
 	// namesOnly limits parsing to the metadata of objects that do not affect a workload's
 	// behaviour.
 	namesOnly bool
@@ -77,9 +79,9 @@ type chart struct {
 	from, to int
 }
 
-// parseAll parses the files that were read.
+// parseAll reads the remaining files, and parses all.
 func (r *reader) parseAll() *ParseResult {
-	parallel.For(len(r.files), func(i int) { r.files[i].parse() })
+	parallel.For(len(r.files), func(i int) { r.readAndParse(r.files[i]) })
 	all := &ParseResult{ToolFiles: r.toolFiles}
 	all.KustomizationDirs = r.kustomizations
 	for _, c := range r.charts {
@@ -95,6 +97,16 @@ func (r *reader) parseAll() *ParseResult {
 	}
 	all.Inputs = append(all.Inputs, r.skipped...)
 	return all
+}
+
+func (r *reader) readAndParse(f *file) {
+	if f.isUnread {
+		var err error
+		if f.text, err = r.repo.ReadFile(f.name, maxFoundSize); err != nil {
+			*f = *r.unreadableFile(f.name, err)
+		}
+	}
+	f.parse()
 }
 
 // open reads a path that the user named: a directory, a file of any name, a pipe or standard
@@ -162,9 +174,11 @@ func shippedExample(path string) ([]byte, bool) {
 	return text, err == nil
 }
 
-func (r *reader) add(name, realPath string, text []byte) {
+func (r *reader) add(name, realPath string, text []byte) *file {
+	f := &file{name: filepath.ToSlash(name), realPath: realPath, text: text, namesOnly: r.skipCharts}
 	r.size += bounded.Size(len(text))
-	r.files = append(r.files, &file{name: filepath.ToSlash(name), realPath: realPath, text: text, namesOnly: r.skipCharts})
+	r.files = append(r.files, f)
+	return f
 }
 
 // skip records that a file or directory is not read, and returns the record.
@@ -205,11 +219,12 @@ func (r *reader) readDirectory(name string) error {
 		r.kustomizations = append(r.kustomizations, filepath.ToSlash(name))
 	}
 	hasChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
+	realDir := r.repo.RealPath(name)
 	for _, entry := range entries {
 		if hasChart && r.skipCharts && isChartPart(entry.Name()+map[bool]string{true: "/"}[entry.IsDir()]) {
 			r.skipChartPart(name, filepath.Join(name, entry.Name()), entry)
 		} else {
-			r.visit(filepath.Join(name, entry.Name()), entry)
+			r.visit(filepath.Join(name, entry.Name()), realDir, entry)
 		}
 	}
 	if hasChart {
@@ -268,8 +283,8 @@ func isChartPart(file string) bool {
 
 const reasonExtension = "the name does not end with .yaml, .yml or .json"
 
-// visit reads a file or a directory. It follows links and reads nothing twice.
-func (r *reader) visit(name string, entry fs.DirEntry) {
+// visit reads an entry of the directory with the real path realDir. It follows links and reads nothing twice.
+func (r *reader) visit(name, realDir string, entry fs.DirEntry) {
 	manifest := hasManifestExtension(name)
 	linked := entry.Type()&fs.ModeSymlink != 0
 	if tool := toolOf(filepath.ToSlash(name)); tool != "" && !entry.IsDir() {
@@ -282,10 +297,15 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 		r.skip(name, reasonExtension)
 		return
 	}
-	info, err := r.repo.Stat(name)
+	real := filepath.Join(realDir, entry.Name())
+	info, err := entry.Info()
+	if linked {
+		real = r.repo.RealPath(name)
+		info, err = r.repo.Stat(name)
+	}
 	switch {
 	case err == nil:
-		err = r.readEntry(name, info)
+		err = r.readEntry(name, real, info)
 	case !manifest && !mayBeDirectory(entry.Name(), err):
 		r.skip(name, reasonExtension)
 		return
@@ -294,13 +314,12 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 		return
 	}
 	if err != nil {
-		r.unreadable(name, err)
+		r.files = append(r.files, r.unreadableFile(name, repofs.UnwrapPathError(err)))
 	}
 }
 
 // readEntry reads a file or directory that a search has found, or records why it is skipped.
-func (r *reader) readEntry(name string, info fs.FileInfo) error {
-	real := r.repo.RealPath(name)
+func (r *reader) readEntry(name, real string, info fs.FileInfo) error {
 	switch base := filepath.Base(name); {
 	case r.seen[real]:
 		r.skip(name, "it is read under another name")
@@ -317,11 +336,10 @@ func (r *reader) readEntry(name string, info fs.FileInfo) error {
 		return fmt.Errorf("the manifests together are larger than the limit of %s; read fewer at a time", maxTotalSize)
 	default:
 		r.seen[real] = true
-		text, err := r.repo.ReadFile(name, maxFoundSize)
-		if err != nil {
-			return err
+		r.add(name, real, nil).isUnread = true
+		if size := bounded.Size(info.Size()); size <= maxFoundSize { // larger files are not kept
+			r.size += size
 		}
-		r.add(name, real, text)
 	}
 	return nil
 }
@@ -335,8 +353,8 @@ func mayBeDirectory(link string, err error) bool {
 	return filepath.Ext(link) == ""
 }
 
-func (r *reader) unreadable(name string, err error) {
-	r.files = append(r.files, &file{realPath: r.repo.AbsPath(name), ParseResult: ParseResult{Problems: []Problem{UnreadableFile(name, err)}}})
+func (r *reader) unreadableFile(name string, err error) *file {
+	return &file{realPath: r.repo.AbsPath(name), ParseResult: ParseResult{Problems: []Problem{UnreadableFile(name, err)}}}
 }
 
 // UnreadableFile returns the Problem for a file that could not be read.

@@ -67,6 +67,8 @@ type Object struct {
 	duplicates *[]FieldWarning
 	// unparsed is the document of an object of which only the metadata may have been parsed.
 	unparsed *[]byte
+	// typed is set for a Rollout of a Set that matches its API type.
+	typed *typedRollout
 }
 
 // ContainerLoss describes what a strategic merge patch removed from a Rollout's containers. Without

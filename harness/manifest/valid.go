@@ -9,11 +9,28 @@ import (
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/tree"
 )
+
+// typedRollout caches the conversion of a Rollout, which a check needs several times.
+type typedRollout struct {
+	from    *unstructured.Unstructured
+	rollout *v1alpha1.Rollout
+}
+
+// TypedRollout returns a Rollout in its API type, which the caller must not change. It fails as
+// ConvertUnstructured does.
+func (o Object) TypedRollout() (*v1alpha1.Rollout, error) {
+	if o.typed != nil && o.typed.from == o.Unstructured {
+		return o.typed.rollout, nil
+	}
+	out := &v1alpha1.Rollout{}
+	return out, ConvertUnstructured(o.Object, out)
+}
 
 // InvalidReason returns why a document cannot be read as a Rollout, or "". It finds unrendered
 // templates, Kustomize patches and fields of the wrong type. Package rolloutvalidation finds the
@@ -22,8 +39,8 @@ func InvalidReason(ro Object) string {
 	if isHelmTemplate(ro) {
 		return "it is a Helm template; render it first"
 	}
-	var typed v1alpha1.Rollout
-	if err := ConvertUnstructured(ro.Object, &typed); err != nil {
+	typed, err := ro.TypedRollout()
+	if err != nil {
 		return "it is not valid: " + err.Error()
 	}
 	if typed.Spec.Selector == nil && typed.Spec.WorkloadRef == nil && ro.RenderingID == "" {

@@ -3,10 +3,12 @@ package findings
 import (
 	"fmt"
 	"iter"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
@@ -18,16 +20,17 @@ const AcceptAnnotation = "reckon.dev/accept"
 var acceptComment = regexp.MustCompile(`(?m)#[ \t]*` + regexp.QuoteMeta(AcceptAnnotation) + `:[ \t]*(.*?)[ \t\r]*$`)
 
 // AcceptAnnotated accepts the findings that AcceptAnnotation names, either on the object or in a
-// comment in its manifest or in the file to fix. text returns a file's content. An unknown rule or
+// comment in its manifest or in the file to fix. text returns a file's content, and is called concurrently. An unknown rule or
 // a missing reason accepts nothing and adds a note.
 func (r *Report) AcceptAnnotated(rules []string, text func(file string) string) {
 	s := acceptanceParser{report: r, known: rules, bySource: map[string]map[string]string{}}
+	comments := r.acceptComments(text)
 	accepted := func(f Finding) string {
 		if reason := s.parse("annotation of "+f.WorkloadName, f.AcceptAnnotation)[f.Rule]; reason != "" {
 			return reason
 		}
 		for _, file := range []string{f.Manifest.File, f.FixLocation.File} {
-			if reason := s.file(file, text)[f.Rule]; reason != "" {
+			if reason := s.parse(file, comments[file])[f.Rule]; reason != "" {
 				return reason
 			}
 		}
@@ -36,22 +39,32 @@ func (r *Report) AcceptAnnotated(rules []string, text func(file string) string) 
 	r.Findings, r.Advisories = r.acceptFrom(r.Findings, accepted), r.acceptFrom(r.Advisories, accepted)
 }
 
+// acceptComments returns the joined values of the comments in each file that a finding names.
+func (r *Report) acceptComments(text func(file string) string) map[string]string {
+	out := map[string]string{}
+	for _, list := range [][]Finding{r.Findings, r.Advisories} {
+		for i := range list {
+			out[list[i].Manifest.File], out[list[i].FixLocation.File] = "", ""
+		}
+	}
+	files := slices.Collect(maps.Keys(out))
+	values := make([][]string, len(files))
+	parallel.For(len(files), func(i int) {
+		for _, found := range acceptComment.FindAllStringSubmatch(text(files[i]), -1) {
+			values[i] = append(values[i], strings.Trim(found[1], `"'`))
+		}
+	})
+	for i, file := range files {
+		out[file] = strings.Join(values[i], ";")
+	}
+	return out
+}
+
 // acceptanceParser parses AcceptAnnotation values and caches the reasons by source and rule.
 type acceptanceParser struct {
 	report   *Report
 	known    []string
 	bySource map[string]map[string]string
-}
-
-func (s *acceptanceParser) file(name string, text func(string) string) map[string]string {
-	if _, read := s.bySource[name]; !read {
-		var all []string
-		for _, found := range acceptComment.FindAllStringSubmatch(text(name), -1) {
-			all = append(all, strings.Trim(found[1], `"'`))
-		}
-		s.parse(name, strings.Join(all, ";"))
-	}
-	return s.bySource[name]
 }
 
 // parse maps each rule that text accepts to the user's reason. It parses each source only once.

@@ -123,7 +123,7 @@ func (r *rollout) validateAnalysis(a analysis) []Problem {
 	if all.AnalysisTemplates == nil && len(a.Templates) > 0 {
 		return nil
 	}
-	problems := r.problemsAt(a.field, func() field.ErrorList { return validation.ValidateAnalysisTemplatesWithType(&r.typed, all) })
+	problems := r.problemsAt(a.field, func() field.ErrorList { return validation.ValidateAnalysisTemplatesWithType(r.typed, all) })
 	problems = slices.DeleteFunc(problems, func(p Problem) bool {
 		// {{args.x}} is the template's own syntax, and <nil> is how the controller prints an unset count.
 		return manifest.HasPlaceholder(strings.NewReplacer("{{", "", "<nil>", "").Replace(p.Message))

@@ -63,7 +63,7 @@ func (r *rollout) invalidValue(a analysis, arg v1alpha1.AnalysisRunArgument) str
 	// Paths outside of the metadata may be set only in the cluster.
 	if from := arg.ValueFrom; from != nil && from.FieldRef != nil && strings.HasPrefix(from.FieldRef.FieldPath, "metadata") {
 		var none appsv1.ReplicaSet
-		_, err := analysisutil.BuildArgumentsForRolloutAnalysisRun([]v1alpha1.AnalysisRunArgument{arg}, &none, &none, &r.typed)
+		_, err := analysisutil.BuildArgumentsForRolloutAnalysisRun([]v1alpha1.AnalysisRunArgument{arg}, &none, &none, r.typed)
 		if err != nil && !isPlaceholder(from.FieldRef.FieldPath) {
 			return err.Error()
 		}

@@ -143,7 +143,7 @@ const unknownArgument = "${ARGUMENT}"
 func (r *rollout) arguments(args []v1alpha1.AnalysisRunArgument) []v1alpha1.Argument {
 	return lists.Map(args, func(arg v1alpha1.AnalysisRunArgument) v1alpha1.Argument {
 		var none appsv1.ReplicaSet
-		built, err := analysisutil.BuildArgumentsForRolloutAnalysisRun([]v1alpha1.AnalysisRunArgument{arg}, &none, &none, &r.typed)
+		built, err := analysisutil.BuildArgumentsForRolloutAnalysisRun([]v1alpha1.AnalysisRunArgument{arg}, &none, &none, r.typed)
 		if err != nil || arg.ValueFrom != nil && *built[0].Value == "" {
 			return v1alpha1.Argument{Name: arg.Name, Value: new(unknownArgument)}
 		}

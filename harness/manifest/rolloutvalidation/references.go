@@ -121,7 +121,7 @@ func (r *rollout) services() (out []reference) {
 				}
 			}
 			return r.problemsAt(ref.field, func() field.ErrorList {
-				return validation.ValidateService(validation.ServiceWithType{Service: &service, Type: role}, &r.typed)
+				return validation.ValidateService(validation.ServiceWithType{Service: &service, Type: role}, r.typed)
 			})
 		}
 		out = append(out, ref)
@@ -150,7 +150,7 @@ func (r *rollout) ingresses() (out []reference) {
 				r.routesHavePlaceholder(content["spec"], "name") {
 				return nil
 			}
-			return r.problemsAt(at, func() field.ErrorList { return validation.ValidateIngress(&r.typed, ingressutil.NewIngress(&ingress)) })
+			return r.problemsAt(at, func() field.ErrorList { return validation.ValidateIngress(r.typed, ingressutil.NewIngress(&ingress)) })
 		}
 		out = append(out, ref)
 	}
@@ -200,7 +200,7 @@ func (r *rollout) virtualService(vs v1alpha1.IstioVirtualService, at string) ref
 			location = at + ".routes"
 		}
 		problems := r.problemsAt(location, func() field.ErrorList {
-			return validation.ValidateVirtualService(&r.typed, unstructured.Unstructured{Object: content})
+			return validation.ValidateVirtualService(r.typed, unstructured.Unstructured{Object: content})
 		})
 		for i := range problems {
 			problems[i].Message = fmt.Sprintf("VirtualService %s: %s", ref.Name, afterPrefix(problems[i].Message, ". Error: "))

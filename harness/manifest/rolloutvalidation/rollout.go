@@ -33,6 +33,7 @@ func Validate(f *manifest.Set, o manifest.Object) Result {
 	if err != nil {
 		return Result{Rejections: typeProblems(o, err)}
 	}
+	r.typed = r.typed.DeepCopy() // the controller's validation sets defaults
 	return Result{Rejections: slices.DeleteFunc(r.rejections(), hasStandInName), Panics: r.panics()}
 }
 
@@ -46,7 +47,7 @@ func hasStandInName(p Problem) bool {
 type rollout struct {
 	set    *manifest.Set
 	object manifest.Object
-	typed  v1alpha1.Rollout
+	typed  *v1alpha1.Rollout
 	// workload is the object that supplied the pod template, or nil.
 	workload *manifest.Object
 }
@@ -55,10 +56,11 @@ type rollout struct {
 var errUnreadable = errors.New("the document is not a complete Rollout")
 
 func resolve(f *manifest.Set, o manifest.Object) (*rollout, error) {
-	r := &rollout{set: f, object: o}
-	if err := manifest.ConvertUnstructured(o.Object, &r.typed); err != nil {
+	typed, err := o.TypedRollout()
+	if err != nil {
 		return nil, err
 	}
+	r := &rollout{set: f, object: o, typed: typed}
 	if o.InvalidReason != "" {
 		return nil, errUnreadable
 	}
@@ -78,10 +80,11 @@ func resolve(f *manifest.Set, o manifest.Object) (*rollout, error) {
 		Selector *metav1.LabelSelector  `json:"selector"`
 		Template corev1.PodTemplateSpec `json:"template"`
 	}
-	err := manifest.ConvertUnstructured(content, &workload)
+	err = manifest.ConvertUnstructured(content, &workload)
 	if selector := cmp.Or(spec.Selector, workload.Selector); err == nil && selector != nil {
-		spec.Selector = selector
-		spec.SetResolvedTemplate(workload.Template)
+		r.typed = typed.DeepCopy()
+		r.typed.Spec.Selector = selector
+		r.typed.Spec.SetResolvedTemplate(workload.Template)
 	} else {
 		r.workload = nil
 	}

@@ -53,10 +53,10 @@ const maxProblems = 50
 // validateSpec runs the checks of getRolloutValidationErrors that need no other object
 // (rollout/controller.go:605, v1.9.1).
 func (r *rollout) validateSpec() field.ErrorList {
-	all := validation.ValidateRollout(&r.typed)
+	all := validation.ValidateRollout(r.typed)
 	for _, check := range []func(*v1alpha1.Rollout) error{validation.ValidateRolloutNginxIngressesConfig,
 		validation.ValidateRolloutAlbIngressesConfig, validation.ValidateRolloutVirtualServicesConfig} {
-		if err, ok := errors.AsType[*field.Error](check(&r.typed)); ok {
+		if err, ok := errors.AsType[*field.Error](check(r.typed)); ok {
 			all = append(all, err)
 		}
 	}

@@ -84,8 +84,8 @@ func (of *normalizedSpec) parse() *parsedSpec {
 // normalizeRollout returns a Rollout's normalized spec and replica count. It fails if the object
 // does not match the Rollout API type.
 func normalizeRollout(f *manifest.Set, ro manifest.Object) (of *normalizedSpec, replicas int, err error) {
-	var typed v1alpha1.Rollout
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &typed); err != nil {
+	typed, err := ro.TypedRollout()
+	if err != nil {
 		return nil, 0, err
 	}
 	replicas = 1

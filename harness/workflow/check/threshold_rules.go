@@ -66,8 +66,8 @@ func (w *reportBuilder) checkThreshold(f *manifest.Set, m metricUse, c metricChe
 
 // dilutedShare returns the canary's highest share of the requests that a ratio covers, or 0 if it is unknown.
 func dilutedShare(f *manifest.Set, m metricUse, ratio promql.ErrorRatio) float64 {
-	var ro v1alpha1.Rollout
-	if manifest.ConvertUnstructured(m.rollout.Object, &ro) != nil || ro.Spec.Strategy.Canary == nil {
+	ro, err := m.rollout.TypedRollout()
+	if err != nil || ro.Spec.Strategy.Canary == nil {
 		return 0
 	}
 	canary := ro.Spec.Strategy.Canary
