@@ -1,6 +1,9 @@
 package rollouts
 
-import "slices"
+import (
+	"slices"
+	"sync"
+)
 
 // Limits of the exploration of one Race. Orders beyond them are not predicted, so a run that takes one fails.
 const (
@@ -20,7 +23,8 @@ const (
 type Race struct {
 	start raceState
 	// nodes is filled on first use. nodes[0] is start.
-	nodes []raceNode
+	nodes    []raceNode
+	explored sync.Once
 }
 
 // podStatus is a ReplicaSet's status as the controller's cache has it.
@@ -84,9 +88,6 @@ func (m *Machine) withoutTrace() *Machine {
 
 // explore finds all states that follow from start.
 func (r *Race) explore() {
-	if r.nodes != nil {
-		return
-	}
 	indexes := map[raceKey]int{}
 	add := func(s raceState, row *Row) int {
 		key := s.key()
@@ -175,7 +176,7 @@ func (s raceState) key() raceKey {
 // Reconciles yields the rows before and after each reconcile of every order. The rows count the pods
 // that are actually available.
 func (r *Race) Reconciles(yield func(before, after *Row) bool) {
-	r.explore()
+	r.explored.Do(r.explore)
 	for i := range r.nodes {
 		if n := &r.nodes[i]; n.reconciled != nil && !yield(&n.row, n.reconciled) {
 			return
@@ -186,7 +187,7 @@ func (r *Race) Reconciles(yield func(before, after *Row) bool) {
 // sequences returns the distinct sequences of one number of the rows, over all orders. Each starts with
 // the value at the start of the Race.
 func (r *Race) sequences(of func(Row) int) [][]int {
-	r.explore()
+	r.explored.Do(r.explore)
 	known, visited := make([][][]int, len(r.nodes)), make([]bool, len(r.nodes))
 	var from func(i int) [][]int
 	from = func(i int) [][]int {

@@ -277,9 +277,10 @@ func (s *Executor) waitForStop(ctx context.Context, ahead []rollouts.MoveResult,
 	})
 }
 
-// sameState reports whether two rows are equal apart from their time.
+// sameState reports whether two rows are equal apart from their time, which a Race holds too.
 func sameState(a, b rollouts.Row) bool {
 	a.AtSeconds, b.AtSeconds = 0, 0
+	a.Race, b.Race = nil, nil
 	return reflect.DeepEqual(a, b)
 }
 
