@@ -93,7 +93,7 @@ func TestReview(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{rollout + "  replicas: 1\n  replicas: 2\n", hpa, scaledByKeda, asJSON("cart"),
-		"kind: List\nitems:\n- " + asJSON("cart")} {
+		"kind: List\nitems:\n- " + asJSON("cart"), "items:\n- a\nkind: List\nitems:\nb: c"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

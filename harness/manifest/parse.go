@@ -306,6 +306,9 @@ func (d document) splitList() (header []byte, items []document) {
 			begin, dash = document{now, d.text[at:]}, indent
 		case within && (indent > 0 || line[0] == '#' || line[0] == '\n'):
 		case string(bytes.TrimSpace(line)) == "items:" && indent == 0:
+			if dash >= 0 { // the key occurs twice, which only the whole document shows
+				return nil, nil
+			}
 			within = true
 		default:
 			end(at)
