@@ -433,6 +433,26 @@ func TestPageLinksToTheWorstRunIfItsReportExists(t *testing.T) {
 	}
 }
 
+func TestARepeatedRunIsShown(t *testing.T) {
+	t.Parallel()
+	results, summary := t.TempDir(), filepath.Join(t.TempDir(), "history.jsonl")
+	writeCampaign(t, results, 1, campaign.Manifest{}, recorded(noWindow, "v1.8.3"))
+	file := must(filepath.Glob(filepath.Join(results, "runs", "2026*", engine.VerdictFile)))[0]
+	repeated := bytes.Replace(must(os.ReadFile(file)), []byte("{"), []byte(`{"repeatReason": "the set-up timed out",`), 1)
+	if err := os.WriteFile(file, repeated, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	load(t, summary, results)
+	h := load(t, summary) // the summary file keeps the reason
+	var page strings.Builder
+	if err := report.WriteHistoryHTML(&page, h, results); err != nil {
+		t.Fatal(err)
+	}
+	if got := h.Cells[0].Explanation; !strings.Contains(got, "repeated alone") || !strings.Contains(page.String(), "because the set-up timed out") {
+		t.Errorf("the explanation (%s) or the page hides the repeat", got)
+	}
+}
+
 // BenchmarkYear loads, analyzes and renders 365 nights of 500 cells. One cell in 20 is flaky.
 func BenchmarkYear(b *testing.B) {
 	r := rand.New(rand.NewPCG(1, 2))

@@ -3,8 +3,10 @@ package scheduler
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -90,6 +92,42 @@ func TestPacing(t *testing.T) {
 				r.runQueue(plan.Batch{Queues: []plan.Queue{q}, IsPaced: true}, q)
 				if got != c.want {
 					t.Errorf("got  %s\nwant %s", got, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestRunsBackOffUnderCPUPressure(t *testing.T) {
+	limit := runsPerBusyCPU * runtime.GOMAXPROCS(0)
+	for name, c := range map[string]struct {
+		backsOff bool
+		pressure float64
+		want     int
+	}{
+		"under pressure":           {true, maxPressure, limit},
+		"below it":                 {true, maxPressure - 0.1, limit + 3},
+		"the user set the maximum": {false, 1, limit + 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var first, all atomic.Int32
+				start := time.Now()
+				r := newScheduler(t.Context(), &Suite{RunCell: func(context.Context, plan.Cell, int) (*engine.RunResult, error) {
+					if time.Since(start) < 10*time.Second {
+						first.Add(1)
+					}
+					all.Add(1)
+					time.Sleep(10 * time.Second)
+					return nil, nil
+				}})
+				r.pacer.pressure = func() float64 { return c.pressure }
+				cell := plan.Cell{Name: "a", Repetitions: limit + 3}
+				r.add(cell)
+				q := plan.Queue{Cells: []plan.Cell{cell}, ConcurrentRuns: limit + 3}
+				r.runQueue(plan.Batch{Queues: []plan.Queue{q}, BacksOff: c.backsOff}, q)
+				if int(first.Load()) != c.want || int(all.Load()) != limit+3 {
+					t.Errorf("%d of %d runs started at once, want %d of %d", first.Load(), all.Load(), c.want, limit+3)
 				}
 			})
 		})

@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/shared/outcome"
@@ -197,5 +198,28 @@ func TestUnanswerableGuardsAreSkipped(t *testing.T) {
 	}
 	if want := []string{outcome.GuardStuck, judge.ControllerPanicGuard, outcome.GuardErrorLoop}; !slices.Equal(skipped, want) {
 		t.Errorf("skipped %v, want %v", skipped, want)
+	}
+}
+
+func TestStuckIsInDoubtOnlyIfStarvedControllersWereSilent(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		isStarved, isSilent bool
+		want                judge.Status
+	}{{true, false, judge.StatusBroken}, {false, true, judge.StatusBroken}, {true, true, judge.Inconclusive}} {
+		rec := enginetest.Load(t, stuck)
+		for second := -20; second < 10; second++ { // the Rollout is stuck from 9 s before the quiet period
+			at := time.Duration(second) * time.Second
+			if !c.isSilent || second < -10 {
+				insert(rec, at, recording.Record{Sample: new(recorder.NewHeartbeatSample("argo-rollouts", 21+second))})
+			}
+			if c.isStarved {
+				insert(rec, at, recording.Record{Sample: &recording.Sample{Series: recording.CPUWaitMetric, Value: float64(20 + second)}})
+			}
+		}
+		guards := rec.Verdict().Guards
+		if got := guards[slices.IndexFunc(guards, func(g judge.GuardResult) bool { return g.ID == outcome.GuardStuck })]; got.Status != c.want {
+			t.Errorf("%+v: got %s: %s", c, got.Status, got.Why)
+		}
 	}
 }
