@@ -74,6 +74,9 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 	if len(points) > c.Max {
 		return f.At(points[c.Max]), nil
 	}
+	if c.Max == UnboundedCount { // a script waits for a fixed number of events, but not for those of a loop
+		f = weighRate(f, set, in, float64(len(points)), float64(c.Min))
+	}
 	return CheckGaps(set, in, false, f, c.SeriesName), nil
 }
 

@@ -65,7 +65,7 @@ func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
 	case by < c.Min, by > c.Max:
 		f.Status = StatusBroken
 		f.Reason = fmt.Sprintf("%s went from %.6g to %.6g", c.SeriesName, first.Value.Num, last.Value.Num)
-		f = f.At(last)
+		f = weighRate(f.At(last), set, in, by, c.Min)
 	}
 	return CheckGaps(set, in, true, f, c.SeriesName), nil
 }

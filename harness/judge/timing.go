@@ -41,6 +41,15 @@ func WeighDuration(f Finding, set *series.Set, measured series.Interval, low, hi
 	return f.doubted(why)
 }
 
+// weighRate returns f, the finding on whether something happened at least needed times in the interval. It
+// makes f inconclusive if the count would have been reached without starvation.
+func weighRate(f Finding, set *series.Set, in series.Interval, count, needed float64) Finding {
+	if count >= needed {
+		return f
+	}
+	return f.doubted(StarvationDoubt(set, in, time.Duration(float64(in.To-in.From)*(1-count/needed))))
+}
+
 // standstillAt returns by how much a standstill of Reckon can have delayed a record that it received at t.
 func standstillAt(set *series.Set, t time.Duration) (longest time.Duration) {
 	const catchUpTime = 200 * time.Millisecond

@@ -55,6 +55,11 @@ func TestStarvationExcusesOnlyWhatItExplains(t *testing.T) {
 			t.Errorf("%s: got %s (%s), want %s", name, f.Status, f.Reason, c.want)
 		}
 	}
+	for count, want := range map[float64]Status{3: Inconclusive, 2: StatusBroken, 0: StatusBroken} {
+		if f := weighRate(Finding{Status: StatusBroken}, set, series.Interval{From: 9 * s, To: 15 * s}, count, 5); f.Status != want {
+			t.Errorf("%g of 5 events with half of the time lost is %s, want %s", count, f.Status, want)
+		}
+	}
 	for limit, want := range map[float64]Status{4: Inconclusive, 2: StatusBroken} {
 		r := GuardResult{Status: StatusBroken, Unit: UnitSeconds, Limit: limit, Worst: new(6.0), AtSec: new(9.0)}
 		Guard{}.weighStarvation(set, &r)
