@@ -409,7 +409,7 @@ func (m *Machine) record(p *reconciler, before []ReplicaSet) {
 	row.WeightBlockedBy, row.Events, row.Err = p.held, p.events, p.err
 	row.WeightWrittenBeforeSubsets, row.SizesAfterCleanup = p.weightFirst, p.sizesAfterCleanup
 	if !m.trace.isRacing() {
-		row.Race = m.startRace(before)
+		row.Race = m.startRace(p, before)
 	}
 	if p.held != "" {
 		row.BlockingCheckSource = p.rules.Basis(heldBy[p.held])

@@ -22,7 +22,10 @@ const (
 // rollout/replicaset.go:250, all v1.8.2).
 type Race struct {
 	start raceState
-	// nodes is filled on first use. nodes[0] is start.
+	// conflicted is the other state in which the Race can start, if its reconcile resizes a ReplicaSet that it
+	// has just created. If Kubernetes writes the first status in between, the resize and the reconcile fail.
+	conflicted *raceState
+	// nodes is filled on first use. It begins with start, and conflicted if that is set.
 	nodes    []raceNode
 	explored sync.Once
 }
@@ -46,17 +49,26 @@ type raceNode struct {
 	reconciled *Row
 }
 
-// startRace returns the Race that the last reconcile started, or nil if no decision reads the status
-// that it outdated. before holds the ReplicaSets at the start of that reconcile.
-func (m *Machine) startRace(before []ReplicaSet) *Race {
-	if m.spec.BlueGreen != nil || m.spec.PingPong || !m.outdatesStatus(before) {
+// startRace returns the Race that the reconcile p started, or nil if the order makes no difference.
+// before holds the ReplicaSets at the start of that reconcile.
+func (m *Machine) startRace(p *reconciler, before []ReplicaSet) *Race {
+	last := len(m.world.ReplicaSets) - 1
+	mayConflict := p.hasCreated && m.world.ReplicaSets[last].SpecReplicas > 0
+	if m.spec.BlueGreen != nil || m.spec.PingPong || !mayConflict && !m.outdatesStatus(before) {
 		return nil
 	}
-	start := raceState{m.withoutTrace(), make([]podStatus, len(before))}
+	cached := make([]podStatus, len(before))
 	for i, rs := range before {
-		start.cached[i] = podStatus{rs.StatusReplicas, rs.Available}
+		cached[i] = podStatus{rs.StatusReplicas, rs.Available}
 	}
-	return &Race{start: start}
+	out := &Race{start: raceState{m.withoutTrace(), cached}}
+	if mayConflict {
+		failed := m.withoutTrace()
+		failed.world.Status, failed.world.ReplicaSets[last].SpecReplicas = p.start.Status, 0
+		failed.syncPods()
+		out.conflicted = &raceState{failed, cached}
+	}
+	return out
 }
 
 // isRacing reports whether the Race of an earlier row covers the last one.
@@ -97,9 +109,13 @@ func (r *Race) explore() {
 		}
 		return indexes[key]
 	}
-	var first Row
-	r.start.machine.describe(&first, &Row{})
-	add(r.start, &first)
+	for _, start := range []*raceState{&r.start, r.conflicted} {
+		if start != nil {
+			var row Row
+			start.machine.describe(&row, &Row{})
+			add(*start, &row)
+		}
+	}
 	for i := 0; i < len(r.nodes) && i < maxRaceStates; i++ {
 		n := r.nodes[i]
 		after, row := n.reconcile(&n.row)
@@ -185,8 +201,8 @@ func (r *Race) Reconciles(yield func(before, after *Row) bool) {
 }
 
 // sequences returns the distinct sequences of one number of the rows, over all orders. Each starts with
-// the value at the start of the Race.
-func (r *Race) sequences(of func(Row) int) [][]int {
+// first, the value at the start of the Race.
+func (r *Race) sequences(of func(Row) int, first int) [][]int {
 	r.explored.Do(r.explore)
 	known, visited := make([][][]int, len(r.nodes)), make([]bool, len(r.nodes))
 	var from func(i int) [][]int
@@ -206,17 +222,26 @@ func (r *Race) sequences(of func(Row) int) [][]int {
 			if k == 0 && n.reconciled != nil {
 				start = appendValues(slices.Clip(head), n.reconciled, of)
 			}
-			for _, rest := range from(next) {
-				whole := slices.Compact(slices.Concat(start, rest))
-				if len(out) < maxSequences && !slices.ContainsFunc(out, func(s []int) bool { return slices.Equal(s, whole) }) {
-					out = append(out, whole)
-				}
-			}
+			out = addSequences(out, start, from(next))
 		}
 		known[i] = out
 		return out
 	}
-	return from(0)
+	if r.conflicted == nil {
+		return from(0)
+	}
+	return addSequences(nil, []int{first}, slices.Concat(from(0), from(1)))
+}
+
+// addSequences adds start followed by each of rests to a set of sequences.
+func addSequences(set [][]int, start []int, rests [][]int) [][]int {
+	for _, rest := range rests {
+		whole := slices.Compact(slices.Concat(start, rest))
+		if len(set) < maxSequences && !slices.ContainsFunc(set, func(s []int) bool { return slices.Equal(s, whole) }) {
+			set = append(set, whole)
+		}
+	}
+	return set
 }
 
 // A Variation is a part of a Trace.ValueSequence that a Race can change.
@@ -233,17 +258,20 @@ type Variation struct {
 func (t Trace) Variations(of func(Row) int) (out []Variation) {
 	values := []int{of(t.InitialRow)}
 	for i := 0; i < len(t.Rows); i++ {
+		v := Variation{First: len(values) - 1}
 		values = appendValues(values, &t.Rows[i], of)
 		race := t.Rows[i].Race
 		if race == nil {
 			continue
 		}
-		v := Variation{First: len(values) - 1}
+		if race.conflicted == nil { // all orders begin with this row
+			v.First = len(values) - 1
+		}
 		for ; i+1 < len(t.Rows) && t.Rows[i+1].Trigger == TriggerOwnWrite; i++ {
 			values = appendValues(values, &t.Rows[i+1], of)
 		}
 		v.Last = len(values) - 1
-		v.Others = slices.DeleteFunc(race.sequences(of), func(s []int) bool {
+		v.Others = slices.DeleteFunc(race.sequences(of, values[v.First]), func(s []int) bool {
 			return s[len(s)-1] != values[v.Last] || slices.Equal(s, values[v.First:])
 		})
 		if len(v.Others) > 0 {

@@ -36,6 +36,8 @@ type reconciler struct {
 	err    string
 	// weightFirst is true if the weight was written before the subsets.
 	weightFirst bool
+	// hasCreated is true if the last ReplicaSet was created in this reconcile.
+	hasCreated bool
 	// sizesAfterCleanup becomes Row.SizesAfterCleanup.
 	sizesAfterCleanup PodsByVersion
 
@@ -110,6 +112,7 @@ func (p *reconciler) findNew(endsEarly bool) {
 		}
 		w.ReplicaSets = append(w.ReplicaSets, ReplicaSet{Version: w.TemplateVersion, CreatedAtSeconds: w.NowSeconds})
 		rs = &w.ReplicaSets[len(w.ReplicaSets)-1]
+		p.hasCreated = true
 		p.event(EventNewReplicaSetCreated, rs.Version)
 	}
 	for _, other := range w.ReplicaSets {

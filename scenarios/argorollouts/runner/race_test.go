@@ -35,3 +35,14 @@ func TestARaceAllowsOnlyItsOrders(t *testing.T) {
 		enginetest.AssertTamperingBreaks(t, name, dir, alter, "weights")
 	}
 }
+
+// In this recording, Kubernetes wrote the status of a new ReplicaSet before the controller resized it to 2.
+func TestTheFirstResizeOfAReplicaSetMayConflict(t *testing.T) {
+	t.Parallel()
+	const dir = real + "v1.8.2-first-resize-conflicts"
+	enginetest.AssertPass(t, dir)
+	atOne := where(recording.ResourceReplicaSets, func(v *series.ObjectView) bool {
+		return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == "v4" && *v.Spec.Replicas == 1
+	})
+	enginetest.AssertTamperingBreaks(t, "a size of neither order", dir, atOne.setFrom("5: update and scale 3", 3, "spec", "replicas"), "size-v4")
+}
