@@ -42,6 +42,8 @@ const (
 	// controller's reconciles are failing. A failed reconcile writes no status, so only waiting shows
 	// whether the pod gets traffic.
 	firstPodReactionTime = 5 * time.Second
+	// maxBackoff is the controller's longest delay of a reconcile after failed ones.
+	maxBackoff = 10 * time.Second
 	// pollInterval is how often the recorded state is compared with the expected state.
 	pollInterval = 50 * time.Millisecond
 )
@@ -320,6 +322,11 @@ func (s *Executor) waitUntilIdle(ctx context.Context) error {
 	case observed:
 		return s.waiter().Await(ctx, func() bool { return false })
 	}
+	if s.mayEndInBackoff() {
+		if err := s.Driver.Sleep(ctx, maxBackoff); err != nil {
+			return err
+		}
+	}
 	for _, resource := range []string{recording.ResourceRollouts, recording.ResourceReplicaSets, recording.ResourceServices} {
 		if resource == recording.ResourceServices && s.IsHotLooping() {
 			continue
@@ -329,4 +336,18 @@ func (s *Executor) waitUntilIdle(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// mayEndInBackoff reports whether the last move interrupts a series of failed reconciles, which then starts
+// again. The backoff of the first series can delay the second (see skipBackoff), and no object shows that.
+func (p *RolloutPlan) mayEndInBackoff() bool {
+	n := len(p.MoveResults)
+	if n < 2 {
+		return false
+	}
+	before, last := &p.MoveResults[n-2], &p.MoveResults[n-1]
+	if before.FinalRow.Err == "" || last.FinalRow.Err == "" {
+		return false
+	}
+	return slices.ContainsFunc(p.Rows[before.TraceLength:last.TraceLength], func(r rollouts.Row) bool { return r.Err == "" })
 }
