@@ -176,11 +176,30 @@ func (h SharedHost) hiddenErrors(limit float64) func(*series.Set) string {
 	}
 }
 
-// hiddenLatency returns a function that reports stalls so frequent that a slow pod could hide behind them.
+// starvedLatency returns why the responses above the limit do not count, if starvation can explain each of
+// them. The kernel can starve the pods and still run the client on time, which Filter does not see.
+func (h SharedHost) starvedLatency(set *series.Set, limit time.Duration) (why string) {
+	_, filtered := h.binsInWindow(set)
+	for _, b := range filtered {
+		took := slowest(b)
+		if took <= limit {
+			continue
+		}
+		why = judge.StarvationDoubt(set, series.Interval{From: b.Span().From, To: b.Span().To + took}, took-limit)
+		if why == "" || h.WorkPerRequest > limit {
+			return ""
+		}
+		why += fmt.Sprintf(", which may explain a response time of %d ms", took.Milliseconds())
+	}
+	return why
+}
+
+// hiddenLatency returns a function that reports stalls so frequent that a slow pod could hide behind them, or
+// starvation that explains why the limit was exceeded.
 func (h SharedHost) hiddenLatency(limit float64) func(*series.Set) string {
 	return func(set *series.Set) string {
 		if judge.Exceeds(h.worst(set, h.latencySeries()), limit) {
-			return ""
+			return h.starvedLatency(set, time.Duration(limit*float64(time.Millisecond)))
 		}
 		recorded, _ := h.binsInWindow(set)
 		above := 0

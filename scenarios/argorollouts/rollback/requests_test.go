@@ -162,3 +162,19 @@ func TestClientRacesDoNotCountAsErrors(t *testing.T) {
 		t.Errorf("errors reached %g %%, and %g %% without the races", worst(v), worst(before))
 	}
 }
+
+// In this recording, the start of ten pods delayed responses to 504 ms while the client stayed on time.
+func TestLatencyIsInDoubtOnlyIfThePodsWereStarved(t *testing.T) {
+	t.Parallel()
+	for isStarved, want := range map[bool]judge.Status{true: judge.Inconclusive, false: judge.StatusBroken} {
+		rec := enginetest.Load(t, "testdata/requests/starved-pods")
+		rec.KeepRecordsWhere(func(_ int, r *recording.Record) bool {
+			return isStarved || r.Sample == nil || r.Sample.Series != recording.CPUWaitMetric
+		})
+		v := rec.Verdict()
+		got := v.Guards[slices.IndexFunc(v.Guards, func(g judge.GuardResult) bool { return g.ID == "latency" })]
+		if got.Status != want || v.NeedsRepeat != isStarved {
+			t.Errorf("starved: %t; got %s (%s), repeated: %t", isStarved, got.Status, got.Why, v.NeedsRepeat)
+		}
+	}
+}
