@@ -11,8 +11,8 @@ import (
 // This file decides when load puts a result on time in doubt. The doubt is local: it needs time that was lost
 // in the interval concerned, and enough of it to change the result.
 
-// StarvationDoubt returns why a limit on time that was missed by excess does not count, or "" if it counts
-// because the run lost less than that in the interval.
+// StarvationDoubt returns why starvation may explain that a duration missed its limit by excess. It returns
+// "" if the run lost less time than that in the interval.
 func StarvationDoubt(set *series.Set, in series.Interval, excess time.Duration) string {
 	lost := set.StarvedTime(in)
 	if lost == 0 || lost < excess {

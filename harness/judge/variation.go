@@ -55,6 +55,9 @@ func describeOption(values []series.Value) string {
 
 // closestTo returns got if the check allows it, and else the allowed sequence that starts most like it.
 func (c SequenceCheck) closestTo(got []series.Value) []series.Value {
+	if c.Variations == nil {
+		return c.ExpectedValues
+	}
 	candidates := [][]series.Value{nil}
 	for _, options := range c.parts() {
 		var longer [][]series.Value

@@ -104,6 +104,7 @@ func (r *reader) readAndParse(f *file) {
 		var err error
 		if f.text, err = r.repo.ReadFile(f.name, maxFoundSize); err != nil {
 			*f = *r.unreadableFile(f.name, err)
+			return
 		}
 	}
 	f.parse()

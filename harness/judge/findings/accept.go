@@ -20,8 +20,8 @@ const AcceptAnnotation = "reckon.dev/accept"
 var acceptComment = regexp.MustCompile(`(?m)#[ \t]*` + regexp.QuoteMeta(AcceptAnnotation) + `:[ \t]*(.*?)[ \t\r]*$`)
 
 // AcceptAnnotated accepts the findings that AcceptAnnotation names, either on the object or in a
-// comment in its manifest or in the file to fix. text returns a file's content, and is called concurrently. An unknown rule or
-// a missing reason accepts nothing and adds a note.
+// comment in its manifest or in the file to fix. text returns a file's content, and is called
+// concurrently. An unknown rule or a missing reason accepts nothing and adds a note.
 func (r *Report) AcceptAnnotated(rules []string, text func(file string) string) {
 	s := acceptanceParser{report: r, known: rules, bySource: map[string]map[string]string{}}
 	comments := r.acceptComments(text)

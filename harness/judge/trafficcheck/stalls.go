@@ -179,6 +179,9 @@ func (h SharedHost) hiddenErrors(limit float64) func(*series.Set) string {
 // starvedLatency returns why the responses above the limit do not count, if starvation can explain each of
 // them. The kernel can starve the pods and still run the client on time, which Filter does not see.
 func (h SharedHost) starvedLatency(set *series.Set, limit time.Duration) (why string) {
+	if h.WorkPerRequest > limit { // too slow on any machine
+		return ""
+	}
 	_, filtered := h.binsInWindow(set)
 	for _, b := range filtered {
 		took := slowest(b)
@@ -186,7 +189,7 @@ func (h SharedHost) starvedLatency(set *series.Set, limit time.Duration) (why st
 			continue
 		}
 		why = judge.StarvationDoubt(set, series.Interval{From: b.Span().From, To: b.Span().To + took}, took-limit)
-		if why == "" || h.WorkPerRequest > limit {
+		if why == "" {
 			return ""
 		}
 		why += fmt.Sprintf(", which may explain a response time of %d ms", took.Milliseconds())

@@ -7,7 +7,8 @@ import (
 
 // Limits of the exploration of one Race. Orders beyond them are not predicted, so a run that takes one fails.
 const (
-	// maxPodByPodLag is the largest difference that a ReplicaSet's status also closes one pod at a time.
+	// maxPodByPodLag limits the states of a Race. If a ReplicaSet loses up to this many available pods,
+	// its status may drop one pod at a time. If it loses more, the status drops in one update.
 	maxPodByPodLag = 6
 	maxRaceStates  = 2000
 	maxSequences   = 32
@@ -25,8 +26,9 @@ type Race struct {
 	// conflicted is the other state in which the Race can start, if its reconcile resizes a ReplicaSet that it
 	// has just created. If Kubernetes writes the first status in between, the resize and the reconcile fail.
 	conflicted *raceState
-	// nodes is filled on first use. It begins with start, and conflicted if that is set.
+	// nodes and roots are filled on first use. roots holds the indexes of start and conflicted in nodes.
 	nodes    []raceNode
+	roots    []int
 	explored sync.Once
 }
 
@@ -113,7 +115,7 @@ func (r *Race) explore() {
 		if start != nil {
 			var row Row
 			start.machine.describe(&row, &Row{})
-			add(*start, &row)
+			r.roots = append(r.roots, add(*start, &row))
 		}
 	}
 	for i := 0; i < len(r.nodes) && i < maxRaceStates; i++ {
@@ -227,10 +229,11 @@ func (r *Race) sequences(of func(Row) int, first int) [][]int {
 		known[i] = out
 		return out
 	}
-	if r.conflicted == nil {
-		return from(0)
+	var out [][]int
+	for _, root := range r.roots {
+		out = addSequences(out, []int{first}, from(root))
 	}
-	return addSequences(nil, []int{first}, slices.Concat(from(0), from(1)))
+	return out
 }
 
 // addSequences adds start followed by each of rests to a set of sequences.
