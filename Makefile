@@ -9,7 +9,7 @@ STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' 
 STAMP += -X reckon.dev/reckon/harness/infra/toolchain.defaultModuleProxy=$(shell sed -n 's/^GOPROXY=//p' "$$($(GO) env GOROOT)/go.env")
 COMPONENTS := $(CURDIR)/bin/components
 
-.PHONY: fuzz soak snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
+.PHONY: fuzz soak snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint lint-macos bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # Use the same compiler flags as component builds, so that both share the build cache.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
@@ -136,8 +136,11 @@ unit:
 lint:
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
 	$(SHARED) $(GO) vet ./...
-	$(SHARED) GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 	$(SHARED) $(GO) tool staticcheck ./...
+
+# Not part of lint, because it compiles all dependencies a second time.
+lint-macos:
+	$(SHARED) GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 
 bench: TIER = long
 bench: components

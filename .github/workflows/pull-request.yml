@@ -32,6 +32,6 @@ jobs:
           ~/.cache/reckon/pins
         key: components-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('go.mod', 'harness/infra/toolchain/**') }}
         restore-keys: components-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-
-    - run: make lint
+    - run: make lint lint-macos
     - run: make test
       if: ${{ !cancelled() }}
