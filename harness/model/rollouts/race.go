@@ -284,3 +284,18 @@ func (t Trace) Variations(of func(Row) int) (out []Variation) {
 	}
 	return out
 }
+
+// PeakRange returns the lowest and the highest maximum of ValueSequence(of) over the orders in Variations.
+func (t Trace) PeakRange(of func(Row) int) (low, high int) {
+	values, done := t.ValueSequence(of), 0
+	high = slices.Max(values)
+	for _, v := range t.Variations(of) {
+		lowest := slices.Max(values[v.First : v.Last+1])
+		for _, other := range v.Others {
+			lowest, high = min(lowest, slices.Max(other)), max(high, slices.Max(other))
+		}
+		low = max(low, lowest, slices.Max(values[done:v.First+1]))
+		done = v.Last
+	}
+	return max(low, slices.Max(values[done:])), high
+}

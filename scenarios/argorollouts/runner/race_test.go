@@ -46,3 +46,16 @@ func TestTheFirstResizeOfAReplicaSetMayConflict(t *testing.T) {
 	})
 	enginetest.AssertTamperingBreaks(t, "a size of neither order", dir, atOne.setFrom("5: update and scale 3", 3, "spec", "replicas"), "size-v4")
 }
+
+// In this recording, the same conflict kept the peak at 6 pods. Without it, the peak is 8.
+func TestARaceLimitsThePeakOfDesiredPods(t *testing.T) {
+	t.Parallel()
+	const dir = real + "v1.8.2-conflict-lowers-the-peak"
+	enginetest.AssertPass(t, dir)
+	third := where(recording.ResourceReplicaSets, func(v *series.ObjectView) bool {
+		return v.Spec.Template.Metadata.Labels[recording.VersionLabel] == "v3" && *v.Spec.Replicas > 0
+	})
+	for name, size := range map[string]int{"below both orders": 0, "above both orders": 4} {
+		enginetest.AssertTamperingBreaks(t, name, dir, third.setFrom("3: update and scale 3 at once", size, "spec", "replicas"), "most-pods")
+	}
+}

@@ -32,12 +32,8 @@ func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 		pauses = []rollouts.Rule{rollouts.RuleBlueGreenPause, rollouts.RuleBlueGreenPauseCompleted,
 			rollouts.RuleFastTrack, rollouts.RuleScaleUpPreviewCheckPoint}
 	}
-	maxPods := float64(p.peakDesiredPods())
 	out = append(out,
-		p.NewClaim("most-pods", "Peak desired pods", "the desired pods of all ReplicaSets together peak at the predicted number",
-			judge.BoundCheck{SeriesName: SeriesTotalPods, Extreme: judge.ExtremumMax, Low: maxPods, High: maxPods,
-				Unit: "pods", Window: p.ClaimWindow()},
-			p.ReplicaCountRules()...),
+		p.peakPodsClaim("most-pods"),
 		p.SequenceClaim("paused", "Pauses", "the Rollout pauses and resumes in the predicted order (1 = paused)", SeriesPaused, pauses...),
 		p.AbortStatusClaim("abort"),
 		stable,
@@ -49,13 +45,26 @@ func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 	return slices.Concat(out, p.analysisAndRestartClaims(), p.experimentClaims(), p.steadyStateClaims())
 }
 
-// peakDesiredPods returns the highest sum of all ReplicaSet sizes. A blue-green reconcile scales the new
-// ReplicaSet up before it scales old ones down, so its peak can lie between two rows.
-func (p *RolloutPlan) peakDesiredPods() int {
-	peak := slices.Max(p.ValueSequence(rollouts.Row.TotalDesiredPods))
-	if !p.isBlueGreen() {
-		return peak
+// peakPodsClaim claims the highest sum of all ReplicaSet sizes. That is a range if a race can change it.
+func (p *RolloutPlan) peakPodsClaim(id string) judge.Claim {
+	if !p.WantsClaim(id) {
+		return judge.Claim{ID: id}
 	}
+	low, high := p.PeakRange(rollouts.Row.TotalDesiredPods)
+	if p.isBlueGreen() {
+		low = p.blueGreenPeak()
+		high = low
+	}
+	return p.NewClaim(id, "Peak desired pods", "the desired pods of all ReplicaSets together peak at the predicted number",
+		judge.BoundCheck{SeriesName: SeriesTotalPods, Extreme: judge.ExtremumMax, Low: float64(low), High: float64(high),
+			Unit: "pods", Window: p.ClaimWindow()},
+		p.ReplicaCountRules()...)
+}
+
+// blueGreenPeak returns the highest sum of all ReplicaSet sizes. A blue-green reconcile scales the new
+// ReplicaSet up before it scales old ones down, so the peak can lie between two rows.
+func (p *RolloutPlan) blueGreenPeak() int {
+	peak := slices.Max(p.ValueSequence(rollouts.Row.TotalDesiredPods))
 	before := p.InitialRow.SizeByVersion
 	for i := range p.Rows {
 		after, pods := p.Rows[i].SizeByVersion, 0
