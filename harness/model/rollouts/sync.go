@@ -168,11 +168,17 @@ func (p *reconciler) patch() {
 }
 
 // patchScaled stores the status after a scaling event. Upstream's syncReplicasOnly starts from a
-// copy of the status instead of an empty one, so it preserves a pending promote.
+// copy of the status instead of an empty one, so it preserves a pending promote, and the pause that
+// an abort has not removed yet.
 func (p *reconciler) patchScaled() {
 	p.patch()
-	if was := p.start.Status; was.ControllerPause && !was.Paused {
-		p.m.world.Status.ControllerPause = true
+	s, was := &p.m.world.Status, &p.start.Status
+	if was.ControllerPause && !was.Paused {
+		s.ControllerPause = true
+	}
+	if s.Abort {
+		s.Paused, s.ControllerPause, s.PausedAt = was.Paused, was.ControllerPause, was.PausedAt
+		s.Inconclusive, s.OnlyInconclusive = was.Inconclusive, was.OnlyInconclusive
 	}
 }
 
