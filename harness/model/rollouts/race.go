@@ -285,7 +285,8 @@ func (t Trace) Variations(of func(Row) int) (out []Variation) {
 	return out
 }
 
-// PeakRange returns the lowest and the highest maximum of ValueSequence(of) over the orders in Variations.
+// PeakRange returns the range in which the maximum of ValueSequence(of) can lie. It is low if every Race
+// takes the order with the lowest peak, and high if each takes the order with the highest.
 func (t Trace) PeakRange(of func(Row) int) (low, high int) {
 	values, done := t.ValueSequence(of), 0
 	high = slices.Max(values)

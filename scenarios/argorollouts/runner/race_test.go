@@ -47,7 +47,8 @@ func TestTheFirstResizeOfAReplicaSetMayConflict(t *testing.T) {
 	enginetest.AssertTamperingBreaks(t, "a size of neither order", dir, atOne.setFrom("5: update and scale 3", 3, "spec", "replicas"), "size-v4")
 }
 
-// In this recording, the same conflict kept the peak at 6 pods. Without it, the peak is 8.
+// In this recording, the first resize of a new ReplicaSet failed with a conflict, which kept the peak at
+// 6 pods. Without the conflict, the peak is 8.
 func TestARaceLimitsThePeakOfDesiredPods(t *testing.T) {
 	t.Parallel()
 	const dir = real + "v1.8.2-conflict-lowers-the-peak"

@@ -51,8 +51,8 @@ func (p *RolloutPlan) peakPodsClaim(id string) judge.Claim {
 		return judge.Claim{ID: id}
 	}
 	low, high := p.PeakRange(rollouts.Row.TotalDesiredPods)
-	if p.isBlueGreen() {
-		low = p.blueGreenPeak()
+	if p.isBlueGreen() { // has no races, so low and high are equal
+		low = max(low, p.peakWithinReconciles())
 		high = low
 	}
 	return p.NewClaim(id, "Peak desired pods", "the desired pods of all ReplicaSets together peak at the predicted number",
@@ -61,10 +61,9 @@ func (p *RolloutPlan) peakPodsClaim(id string) judge.Claim {
 		p.ReplicaCountRules()...)
 }
 
-// blueGreenPeak returns the highest sum of all ReplicaSet sizes. A blue-green reconcile scales the new
-// ReplicaSet up before it scales old ones down, so the peak can lie between two rows.
-func (p *RolloutPlan) blueGreenPeak() int {
-	peak := slices.Max(p.ValueSequence(rollouts.Row.TotalDesiredPods))
+// peakWithinReconciles returns the highest sum of all ReplicaSet sizes between two rows, if each reconcile
+// scales the new ReplicaSet up before it scales old ones down. A blue-green reconcile does that.
+func (p *RolloutPlan) peakWithinReconciles() (peak int) {
 	before := p.InitialRow.SizeByVersion
 	for i := range p.Rows {
 		after, pods := p.Rows[i].SizeByVersion, 0
