@@ -1,6 +1,7 @@
 package rollouts
 
 import (
+	"math"
 	"slices"
 	"sync"
 )
@@ -299,4 +300,54 @@ func (t Trace) PeakRange(of func(Row) int) (low, high int) {
 		done = v.Last
 	}
 	return max(low, slices.Max(values[done:])), high
+}
+
+// HasDecisiveRace reports whether the orders of a Race in the current phase lead to different ReplicaSet sizes
+// or weights. The rest of the trace then holds for only some of them. Orders that differ only until pods become
+// ready do not count, unless those pods are still unavailable now.
+func (p *Simulator) HasDecisiveRace() bool {
+	if p.Machine.trace == nil {
+		return false
+	}
+	first := 0
+	for _, stop := range slices.Backward(p.stops) {
+		if stop.PhaseTitle != p.PhaseTitle {
+			first = stop.TraceLength
+			break
+		}
+	}
+	return slices.ContainsFunc(p.Machine.trace.Rows[first:], func(r Row) bool { return r.Race != nil && r.Race.isDecisive(p.Machine) })
+}
+
+func (r *Race) isDecisive(later *Machine) bool {
+	r.explored.Do(r.explore)
+	var ends []*Machine
+	for i := range min(len(r.nodes), maxRaceStates) {
+		if n := &r.nodes[i]; n.next == nil {
+			ends = append(ends, n.machine)
+		}
+	}
+	if len(ends) < 2 {
+		return false
+	}
+	first := ends[0].rowWhenReady(later)
+	return slices.ContainsFunc(ends[1:], func(end *Machine) bool {
+		row := end.rowWhenReady(later)
+		return row.CanaryWeight != first.CanaryWeight || !slices.Equal(row.SizeByVersion, first.SizeByVersion)
+	})
+}
+
+// rowWhenReady returns the state in which m settles once all pods are ready, except those that later still lacks.
+func (m *Machine) rowWhenReady(later *Machine) (row Row) {
+	p := Simulator{Machine: m.withoutTrace(), ReadyLimits: map[string]int{}}
+	for _, rs := range later.ReplicaSets() {
+		p.ReadyLimits[rs.Version] = math.MaxInt
+		if rs.Available < rs.SpecReplicas {
+			p.ReadyLimits[rs.Version] = rs.Available
+		}
+	}
+	p.Machine.OnStateChange(func(*World) {}) // a machine needs a trace or a callback
+	p.ApplyUnrecorded(RolloutMove{})
+	p.Machine.describe(&row, &Row{})
+	return row
 }

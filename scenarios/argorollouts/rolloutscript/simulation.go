@@ -163,6 +163,8 @@ func (c *Simulation) runPhases(phases []ScriptPhase) {
 			c.gap = runner.LoopGap(l.param(), l.firstIndex, l.Move)
 			c.gap.EndsInLoop = len(l.laterMoves) == 0
 		}
+		c.endPredictionIf(c.simulator.HasDecisiveRace(),
+			"the result depends on whether the controller reconciles before Kubernetes updates a ReplicaSet's status")
 		c.phases = append(c.phases, phaseEnd{l, maps.Clone(c.lost), c.IsTransient(), c.Machine().IsControllerDown()})
 	}
 }
