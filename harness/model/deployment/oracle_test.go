@@ -125,11 +125,19 @@ func buildOracle(t *testing.T, release string) string {
 	return program
 }
 
-func oracleInput(v View) any {
+// oracleInput returns a view with the field names of the oracle.
+func oracleInput(v View) map[string]any {
+	var sets []map[string]any
+	for _, r := range v.ReplicaSets {
+		sets = append(sets, map[string]any{
+			"Name": r.Name, "Created": r.CreationTime, "Replicas": r.Replicas, "Pods": r.StatusReplicas, "Available": r.Available,
+			"Running": r.ExistingPods, "Desired": r.DesiredReplicasAnnotation, "Max": r.MaxReplicasAnnotation,
+		})
+	}
 	return map[string]any{
 		"Replicas": v.Spec.Replicas, "Surge": v.Spec.Surge.String(), "Unavailable": v.Spec.Unavailable.String(),
 		"Recreate": v.Spec.UsesRecreateStrategy, "Paused": v.Spec.Paused, "Template": v.Spec.TemplateVersion, "Status": v.StatusReplicas,
-		"Sets": v.ReplicaSets,
+		"Sets": sets,
 	}
 }
 
