@@ -21,6 +21,11 @@ func (p *RollingUpdateParams) runScript(ctx context.Context, st *driver.Driver) 
 	w := p.NewScript(st, workload.ScriptTimeout(p.expectedDuration()))
 	w.App = p.AppConfig(p.DeploymentParams, p.PodStartupTime.AsTimeDuration())
 	w.AddDeployStep()
+	if p.ChangeDuringUpdate == duringUpdateRollover {
+		// The controller scales old ReplicaSets down in the order of their creation times, which are whole
+		// seconds, and then of their names. This wait takes over a second, so v1 is always older than v2.
+		w.AddActions(w.WaitIdle)
+	}
 	w.StartRequests(p.serving())
 	readiness := w.KeepReady(workload.V2, p.HoldAtReadyPods)
 	if p.ChangeDuringUpdate == duringUpdateNothing {
