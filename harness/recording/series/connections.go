@@ -72,6 +72,8 @@ type ConnectionAttempt struct {
 	// AcceptedAt is when the replica accepted the connection.
 	AcceptedAt time.Duration
 	Admitted   bool
+	// GRPCCode is the gRPC status code of an attempt that was not admitted.
+	GRPCCode string
 }
 
 // Disconnection is a period in which a proxy had no connection.
@@ -207,7 +209,7 @@ func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording
 	if c.AcceptedNS > 0 && c.Replica != "" {
 		a.fleet.Attempts = append(a.fleet.Attempts, ConnectionAttempt{
 			Replica: c.Replica, From: t - time.Duration(c.AttemptDurationNS), AcceptedAt: t - admission, To: t,
-			Admitted: c.Event == recording.Connected,
+			Admitted: c.Event == recording.Connected, GRPCCode: c.GRPCCode,
 		})
 	}
 	switch c.Event {

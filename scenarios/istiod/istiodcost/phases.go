@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/grpc/codes"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/istiod/memmodel"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // phase holds the resources that one replica used during one part of a run.
@@ -154,7 +157,8 @@ func (a pushCountCheck) judge(set *series.Set, _ series.Interval) (judge.Finding
 	f.Values = judge.RoundToDecimals(0, all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.SampleCount, f.DecidedAt = len(all), &all[burst].end
 	for i, want := range a.want() {
-		if all[i].clusters != want && f.Status == judge.StatusHeld {
+		most := want + float64(a.repeatedStreams(set, all[i]))
+		if (all[i].clusters < want || all[i].clusters > most) && f.Status == judge.StatusHeld {
 			f.Status = judge.StatusBroken
 			f.Reason = fmt.Sprintf("%s had sent %.0f CDS responses by the end of phase %q; "+
 				"expected %.0f (one per proxy for each connection or push)",
@@ -162,6 +166,19 @@ func (a pushCountCheck) judge(set *series.Set, _ series.Interval) (judge.Finding
 		}
 	}
 	return f, nil
+}
+
+// repeatedStreams returns how many more streams than proxies the replica had served by the end of a phase. An
+// overloaded istiod misses keepalive pings, so that proxies connect again. It may have answered each of these
+// streams, except for those that its request limit rejected.
+func (a pushCountCheck) repeatedStreams(set *series.Set, p phase) int {
+	if set.ConnectionHistory == nil {
+		return 0
+	}
+	streams := lists.Count(set.ConnectionHistory.Attempts, func(c series.ConnectionAttempt) bool {
+		return c.Replica == p.replica && c.AcceptedAt <= p.end && c.GRPCCode != codes.ResourceExhausted.String()
+	})
+	return max(0, streams-a.proxies)
 }
 
 // table returns the resource use of each phase.

@@ -185,9 +185,24 @@ func (r *fakeRun) without(gone func(f recording.Record) bool) *fakeRun {
 	return r
 }
 
+// withFailedAttempt adds an attempt that the second replica accepted and that ended with a gRPC code.
+func (r *fakeRun) withFailedAttempt(code string) *fakeRun {
+	for _, f := range r.facts {
+		if c := f.Connection; c != nil && c.Event == recording.Connected {
+			c.AttemptDurationNS, c.AcceptedNS = 2, 1
+		}
+	}
+	i := slices.IndexFunc(r.facts, func(f recording.Record) bool { return f.Connection != nil && f.Connection.Replica == second })
+	failed := *r.facts[i].Connection
+	failed.Event, failed.GRPCCode = recording.Rejected, code
+	r.facts = slices.Insert(r.facts, i, recording.Record{ReceivedNS: r.facts[i].ReceivedNS, Connection: &failed})
+	return r
+}
+
 func TestDeviationsBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	twice := func(v float64) float64 { return 2 * v }
+	plus := func(n float64) func(float64) float64 { return func(v float64) float64 { return v + n } }
 	for name, c := range map[string]struct {
 		run    *fakeRun
 		change func(*Params)
@@ -204,9 +219,15 @@ func TestDeviationsBreakTheirClaims(t *testing.T) {
 			func(p *Params) { p.MemoryLimitMiB = 512 }, []string{"burst"}},
 		"half of one that is held back": {typical().replaced(recording.PeakMemoryMetric, second, func(v float64) float64 { return v / 2 }),
 			func(p *Params) { p.MemoryLimitMiB = 512 }, nil},
-		"one proxy is pushed to twice": {typical().replaced("pilot_xds_pushes", first, func(v float64) float64 { return v + 1 }),
+		"one proxy is pushed to twice": {typical().replaced("pilot_xds_pushes", first, plus(1)),
 			nil, []string{"answers"}},
-		"one proxy gets nothing of a second": {typical().replaced("pilot_xds_pushes", second, func(v float64) float64 { return v - 1 }),
+		"one proxy gets nothing of a second": {typical().replaced("pilot_xds_pushes", second, plus(-1)),
+			nil, []string{"answers"}},
+		"a stream that broke is answered too": {typical().withFailedAttempt("Unavailable").replaced("pilot_xds_pushes", second, plus(1)),
+			nil, nil},
+		"a stream that broke is answered twice": {typical().withFailedAttempt("Unavailable").replaced("pilot_xds_pushes", second, plus(2)),
+			nil, []string{"answers"}},
+		"a rejected stream is answered": {typical().withFailedAttempt("ResourceExhausted").replaced("pilot_xds_pushes", second, plus(1)),
 			nil, []string{"answers"}},
 		"istiod does not know the mesh": {typical().replaced("pilot_services", first, func(float64) float64 { return 1 }),
 			nil, []string{"services"}},
