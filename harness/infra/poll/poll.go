@@ -4,6 +4,7 @@ package poll
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"time"
@@ -26,6 +27,17 @@ func Sleep(ctx context.Context, d time.Duration) error {
 		return nil
 	}
 }
+
+// TimeoutErrorf returns an error with the formatted text that matches context.DeadlineExceeded. A campaign
+// repeats a run that such an error made invalid.
+func TimeoutErrorf(format string, args ...any) error {
+	return timeoutError(fmt.Sprintf(format, args...))
+}
+
+type timeoutError string
+
+func (e timeoutError) Error() string      { return string(e) }
+func (timeoutError) Is(target error) bool { return target == context.DeadlineExceeded }
 
 // PreferContextCause replaces a non-nil err with the context's cause if ctx has ended.
 func PreferContextCause(ctx context.Context, err error) error {

@@ -147,7 +147,7 @@ func (r *Recorder) addWatches() error {
 func (r *Recorder) Start(ctx context.Context) error {
 	context.AfterFunc(ctx, r.cancel)
 	startCtx, cancel := context.WithTimeoutCause(r.ctx, r.cfg.StartTimeout,
-		fmt.Errorf("not ready within %s", r.cfg.StartTimeout))
+		fmt.Errorf("not ready within %s: %w", r.cfg.StartTimeout, context.DeadlineExceeded))
 	defer cancel()
 
 	results := make(chan error, len(r.watches)+len(r.cfg.Samplers))

@@ -14,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -53,7 +54,7 @@ const clusterSetupTimeout = 4 * time.Minute
 // setUpCluster loads the images and installs the controllers' cluster-wide parts.
 func (s *podRuntime) setUpCluster(ctx context.Context, c cluster.Cluster) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, clusterSetupTimeout,
-		fmt.Errorf("cluster setup did not finish within %s", clusterSetupTimeout))
+		poll.TimeoutErrorf("cluster setup did not finish within %s", clusterSetupTimeout))
 	defer cancel()
 	loader, ok := c.(cluster.ImageLoader)
 	if !ok {

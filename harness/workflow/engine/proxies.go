@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/infra/component/istio"
+	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
@@ -104,7 +105,7 @@ func (p *proxies) Connect(ctx context.Context, of driver.ProxyConfig) error {
 	}
 	p.spec, p.total = &of, of.Proxies
 	limit := of.RampUp + admissionLimit
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("istiod did not accept all %d proxies within %s", of.Proxies, limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, poll.TimeoutErrorf("istiod did not accept all %d proxies within %s", of.Proxies, limit))
 	defer cancel()
 	return w.await(ctx, p.tracker.reached(p.total, p.total))
 }
@@ -122,7 +123,7 @@ func (p *proxies) Grow(ctx context.Context, more int, over time.Duration) error 
 	}
 	p.total += more
 	ctx, cancel := context.WithTimeoutCause(ctx, over+beginLimit,
-		fmt.Errorf("the %d additional proxies did not all start within %s", more, over+beginLimit))
+		poll.TimeoutErrorf("the %d additional proxies did not all start within %s", more, over+beginLimit))
 	defer cancel()
 	return waitClosed(ctx, p.tracker.reached(p.total, 0))
 }
@@ -292,7 +293,7 @@ func (f *fleetPods) start(ctx context.Context, args []string, w *trafficReader) 
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, scheduleLimit,
-		fmt.Errorf("the proxy simulator's pod was not scheduled within %s", scheduleLimit))
+		poll.TimeoutErrorf("the proxy simulator's pod was not scheduled within %s", scheduleLimit))
 	defer cancel()
 	if f.node, err = f.client.AwaitNodeName(ctx, f.pods[0].pod); err != nil {
 		return err

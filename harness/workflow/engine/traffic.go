@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/infra/component/istio"
+	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -53,7 +54,7 @@ func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) er
 	if s.pod, err = startPod(ctx, s.client, s.podOf(load), w); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, sendingTimeout, fmt.Errorf("no request was sent within %s", sendingTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, sendingTimeout, poll.TimeoutErrorf("no request was sent within %s", sendingTimeout))
 	defer cancel()
 	return s.pod.await(ctx, s.pod.tap.Started())
 }

@@ -146,7 +146,7 @@ const readyTimeout = 4 * time.Minute
 func (c *Cluster) boot(ctx context.Context) error {
 	ctx, stop := c.cancelOnFailure(ctx)
 	defer stop()
-	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("the cluster did not become ready within %s", readyTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, poll.TimeoutErrorf("the cluster did not become ready within %s", readyTimeout))
 	defer cancel()
 	var err error
 	if c.probe, err = newProbes(c); err != nil {

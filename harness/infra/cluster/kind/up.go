@@ -109,7 +109,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h ho
 const readyTimeout = 6 * time.Minute
 
 func (c *Cluster) boot(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("the cluster did not become ready within %s", readyTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, poll.TimeoutErrorf("the cluster did not become ready within %s", readyTimeout))
 	defer cancel()
 	log := &logger{progress: c.cfg.OnProgress}
 	c.kind = c.engine.provider(log)

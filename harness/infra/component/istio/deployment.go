@@ -25,6 +25,7 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/util/text"
 )
 
@@ -83,7 +84,8 @@ func (d *ManagedDeployment) Deploy(ctx context.Context, spec component.IstiodSpe
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, deployTimeout, fmt.Errorf("the istiod rollout did not finish within %s", deployTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, deployTimeout,
+		poll.TimeoutErrorf("the istiod rollout did not finish within %s", deployTimeout))
 	defer cancel()
 	if err := d.istio.Upgrade(ctx, c); err != nil {
 		return err

@@ -27,9 +27,9 @@ const (
 	// of consecutive failures before a replica is marked unready.
 	probeTimeout     = 5 * time.Second
 	failureThreshold = 3
-	// readyTimeout limits a replica's startup. It takes one second on an idle machine, and ten when
-	// twenty replicas start together on two cores.
-	readyTimeout = 90 * time.Second
+	// readyTimeout only catches a hung startup. One replica starts in a second on an idle machine, but
+	// twenty-four that start together on two busy cores can take more than 90 s.
+	readyTimeout = 5 * time.Minute
 	// terminationGrace matches the default termination grace period of pods.
 	terminationGrace = 30 * time.Second
 	// failureLines is the number of log lines quoted in an error about a replica.

@@ -413,6 +413,9 @@ func TestDeployTimeoutQuotesLog(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "istiod-0 was not Ready within") || !strings.Contains(err.Error(), "this is istiod-0") {
 		t.Errorf("error %v", err)
 	}
+	if !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("the error is not a timeout, so a campaign would not repeat the run: %v", err)
+	}
 }
 
 func TestInvalidProcessOperations(t *testing.T) {

@@ -202,7 +202,7 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 		case <-tick.C():
 		case <-overdue:
 			p.mu.Lock()
-			p.fail(fmt.Errorf("%s was not Ready within %s; last log lines:\n%s", r.name, p.readyTimeout,
+			p.fail(poll.TimeoutErrorf("%s was not Ready within %s; last log lines:\n%s", r.name, p.readyTimeout,
 				strings.Join(r.process.LogTail(failureLines), "\n")))
 			p.mu.Unlock()
 			return
