@@ -46,7 +46,7 @@ func (v *Verdict) isSpoiled(set *series.Set) bool {
 	case OutcomeInconclusive:
 		wasStarved := set.StarvedTime(series.Interval{To: set.End}) > 0 || set.LateTicksBySampler[recording.CPUWaitSampler] > 0
 		return wasStarved &&
-			(slices.ContainsFunc(v.Claims, func(c ClaimResult) bool { return c.Status == Inconclusive }) ||
+			(slices.ContainsFunc(v.Claims, func(c ClaimResult) bool { return c.Status == Inconclusive && !c.IsLasting }) ||
 				slices.ContainsFunc(v.Guards, func(g GuardResult) bool { return g.Status == Inconclusive && !g.IsLasting }))
 	}
 	return false

@@ -288,6 +288,8 @@ type Finding struct {
 	Unit string
 	// Reason explains a broken or inconclusive finding, in one sentence.
 	Reason string
+	// IsLasting is true if the finding is inconclusive, and repeating the run cannot change that.
+	IsLasting bool
 	// DecidedAt is when the recorder received the state that determined the result, or nil if no
 	// single state did.
 	DecidedAt *time.Duration

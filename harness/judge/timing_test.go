@@ -74,7 +74,7 @@ func TestOnlySpoiledRunsAreRepeated(t *testing.T) {
 	fault := func(isTimeout bool) *series.Set {
 		return starvedSet(t, recording.Record{Fault: &recording.RunFailure{FailedPart: "script", IsTimeout: isTimeout}})
 	}
-	unclear := []ClaimResult{{Status: Inconclusive}}
+	unclear, lasting := []ClaimResult{{Status: Inconclusive}}, []ClaimResult{{Status: Inconclusive, IsLasting: true}}
 	for name, c := range map[string]struct {
 		verdict      Verdict
 		set          *series.Set
@@ -86,6 +86,7 @@ func TestOnlySpoiledRunsAreRepeated(t *testing.T) {
 		"a crash":                  {Verdict{Outcome: Invalid}, fault(false), "", false},
 		"inconclusive and starved": {Verdict{Outcome: OutcomeInconclusive, Claims: unclear}, starvedSet(t), "", true},
 		"inconclusive while idle":  {Verdict{Outcome: OutcomeInconclusive, Claims: unclear}, &series.Set{}, "", false},
+		"inconclusive for good":    {Verdict{Outcome: OutcomeInconclusive, Claims: lasting}, starvedSet(t), "", false},
 		"failed and starved":       {Verdict{Outcome: Fail, Claims: unclear}, starvedSet(t), "", false},
 		"passed and starved":       {Verdict{Outcome: Pass}, starvedSet(t), "", false},
 	} {

@@ -95,6 +95,8 @@ type ClaimResult struct {
 	AtSec       *float64 `json:"atSeconds,omitempty"`
 	Objects     []string `json:"objects,omitempty"`
 	Samples     int      `json:"samples"`
+	// IsLasting is true if the result is inconclusive, and repeating the run cannot change that.
+	IsLasting bool `json:"lasting,omitempty"`
 	// Detail is an optional breakdown of Observed, such as the segments of a trafficcheck.TrafficShareCheck.
 	Detail *Table `json:"detail,omitempty"`
 	// Expected and Values hold the prediction and the observation as comparable values, and Unit is
@@ -161,7 +163,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 			ID: c.ID, Title: c.Title, DisplayUnit: p.ClaimUnit(c),
 			Sentence: c.Sentence, Basis: c.Basis, Predicted: c.Check.Predicted(), Observed: f.Observed,
 			Status: f.Status, Why: f.Reason, AtSec: roundPtr(f.DecidedAt), Objects: f.EvidenceRefs,
-			Samples: f.SampleCount, Detail: f.Detail,
+			Samples: f.SampleCount, IsLasting: f.IsLasting, Detail: f.Detail,
 			Expected: expectedOrText(c.Check), Values: f.valuesOrText(), Unit: f.Unit,
 		})
 		for _, d := range f.Disagreements {

@@ -2,6 +2,7 @@ package exit
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -114,7 +115,8 @@ func (s Summary) inconclusiveReason() string {
 
 // staysInconclusive reports whether repeating an inconclusive run cannot help.
 func staysInconclusive(v judge.Verdict) bool {
-	return lists.Count(v.Guards, func(g judge.GuardResult) bool { return g.IsLasting }) > 0
+	return slices.ContainsFunc(v.Guards, func(g judge.GuardResult) bool { return g.IsLasting }) ||
+		slices.ContainsFunc(v.Claims, func(c judge.ClaimResult) bool { return c.IsLasting })
 }
 
 func (s Summary) total() int { return len(s.Verdicts) + s.Missing }

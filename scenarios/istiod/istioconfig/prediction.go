@@ -106,6 +106,7 @@ func (c listCheck) judge(set *series.Set, _ series.Interval) (judge.Finding, err
 	switch {
 	case len(problems) > 0:
 		f.Status, f.Observed = c.status, fmt.Sprintf("%d %s", len(problems), c.noun)
+		f.IsLasting = c.status == judge.Inconclusive // the problems are in the manifests
 		f.Reason = f.Observed + ": " + suggest.List(problems, listedNames)
 		f.Detail = &judge.Table{Title: f.Observed, Head: []string{"problem"}}
 		for _, problem := range problems {
