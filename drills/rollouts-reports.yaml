@@ -1,4 +1,5 @@
 # Reproductions of upstream issues. Numbers in labels are issues of argoproj/argo-rollouts.
+# The drill exits with 1, because issue 4832 makes the controller panic.
 apiVersion: reckon/v1
 kind: Drill
 metadata:

@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -78,6 +79,35 @@ func TestWideScriptFinishesTheNightAfterAFailure(t *testing.T) {
 		ranLastStep := strings.Contains(string(calls), "run rollback-proxy")
 		if code := cmd.ProcessState.ExitCode(); code != c.want || !strings.Contains(string(out)+string(calls), c.text) || ranLastStep != (code != 2) {
 			t.Errorf("%+v: exit code %d\n%s\n%s", c, code, out, calls)
+		}
+	}
+}
+
+func TestWideScriptAcceptsOnlyTheReproducedPanic(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("jq"); err != nil {
+		t.Skip("jq is not installed")
+	}
+	const reckon = `#!/bin/sh
+[ "$2" = rollouts-reports ] || exit 0
+mkdir -p "$4/runs/1" && echo "$VERDICT" >"$4/runs/1/verdict.json"
+exit 1
+`
+	const verdict = `{"outcome": "fail", "claims": [{"status": %q}], "guards": [{"id": "controller-panic", "status": %q}]}`
+	for _, c := range []struct {
+		claim, panicGuard string
+		want              int
+	}{{"held", "broken", 0}, {"broken", "broken", 1}, {"held", "held", 1}} {
+		dir := t.TempDir()
+		files := map[string]string{".ci/wide": readFromRepository(t, ".ci/wide"), "bin/reckon": reckon, "bin/make": "#!/bin/sh\n"}
+		if err := writeTree(dir, files); err != nil {
+			t.Fatal(err)
+		}
+		cmd := exec.CommandContext(t.Context(), "bash", "-c", "chmod +x bin/* && bash .ci/wide sun")
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + dir + "/bin:" + os.Getenv("PATH"), "VERDICT=" + fmt.Sprintf(verdict, c.claim, c.panicGuard)}
+		out, _ := cmd.CombinedOutput()
+		if code := cmd.ProcessState.ExitCode(); code != c.want {
+			t.Errorf("%+v: exit code %d\n%s", c, code, out)
 		}
 	}
 }
