@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,7 +29,11 @@ func TestReconcileMatchesRealController(t *testing.T) {
 	// Test one release of each minor version.
 	for _, release := range []string{"v1.31.4", "v1.32.3", "v1.33.4", pinned, "v1.35.4", "v1.36.3", "v1.37.2"} {
 		t.Run(release, func(t *testing.T) {
-			agreesWith(t, buildOracle(t, release))
+			views := randomViews()
+			if release == "v1.31.4" {
+				views = slices.DeleteFunc(views, dividesByZero)
+			}
+			agreesWith(t, buildOracle(t, release), views)
 		})
 	}
 }
@@ -36,8 +41,15 @@ func TestReconcileMatchesRealController(t *testing.T) {
 // pinned is the release whose requirements are committed.
 const pinned = "v1.34.3"
 
-func agreesWith(t *testing.T, oracle string) {
-	views := randomViews()
+// dividesByZero reports whether a release before v1.32 can divide by zero when it scales the ReplicaSets in
+// proportion. That needs a ReplicaSet with pods whose max-replicas annotation is missing or 0.
+func dividesByZero(v View) bool {
+	return slices.ContainsFunc(v.ReplicaSets, func(r ReplicaSet) bool {
+		return r.Replicas > 0 && (r.MaxReplicasAnnotation == 0 || r.MaxReplicasAnnotation == NoAnnotation && v.StatusReplicas == 0)
+	})
+}
+
+func agreesWith(t *testing.T, oracle string, views []View) {
 	var in bytes.Buffer
 	for _, v := range views {
 		if err := json.NewEncoder(&in).Encode(oracleInput(v)); err != nil {
