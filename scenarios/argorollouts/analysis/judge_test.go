@@ -151,6 +151,7 @@ func TestReasonsFollowTheEvidence(t *testing.T) {
 	unmixed := changeQueries(func(q *recording.Query) { q.MixesVersions = false })
 	longWindow := changeQueries(func(q *recording.Query) { q.Text = strings.ReplaceAll(q.Text, "[1m]", "[30m]") })
 	const errorCount = "sum(delta(request_errors_total[10s]))"
+	const errorRate = "sum(rate(request_errors_total[20m]))"
 	countErrors := edit(`"query":"(\\.|[^"\\])*"`, `"query":"`+errorCount+`"`)
 	for want, alterations := range map[string][]alteration{
 		"the query averages it with the stable version (metric requests measured 0.98)": nil,
@@ -165,6 +166,8 @@ func TestReasonsFollowTheEvidence(t *testing.T) {
 		"no Prometheus metric looks at errors":                                          {edit(`,response_code!~\\"5\.\.\\"`, "")},
 		"the range window of 10 s has too few samples at a scrape interval of 15 s (": {countErrors,
 			changeQueries(func(q *recording.Query) { q.Text = errorCount })},
+		"the range window of 20 min is longer than the": {unmixed, edit(`"query":"(\\.|[^"\\])*"`, `"query":"`+errorRate+`"`),
+			changeQueries(func(q *recording.Query) { q.Text = errorRate })},
 		"no analysis ran": {func(rc *enginetest.Recording) {
 			rc.KeepRecordsWhere(func(_ int, r *recording.Record) bool {
 				return r.Object == nil || r.Object.Resource != recording.ResourceAnalysisRuns

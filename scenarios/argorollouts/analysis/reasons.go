@@ -248,7 +248,7 @@ func (u *recordedUpdate) dilutionOf(m recordedMetric) string {
 	query, _ := u.rules.Expand(last.Text)
 	if scrapeInterval, _ := u.scrape.Intervals(); m.Count == 1 && age < scrapeInterval {
 		causes = append(causes, fmt.Sprintf("the only measurement is taken %s after the update starts", formatSimulated(age)))
-	} else if query.Window > age && isAverage(last.Text) {
+	} else if query.Window > age && (isAverage(last.Text) || perSecond.MatchString(last.Text)) {
 		causes = append(causes, fmt.Sprintf("the range window of %s is longer than the %s that the update had lasted",
 			formatSimulated(query.Window), formatSimulated(age)))
 	}
@@ -259,6 +259,8 @@ var (
 	quotedText = regexp.MustCompile(`"[^"]*"|'[^']*'`)
 	// averaging matches a division, a mean, a quantile, or a recording rule, which may have one of these.
 	averaging = regexp.MustCompile(`/|avg|quantile|[a-z]:[a-z]`)
+	// perSecond matches a rate, which is a mean over its range window.
+	perSecond = regexp.MustCompile(`\brate\s*\(`)
 )
 
 // isAverage reports whether healthy requests can dilute the result of a query. They do not change a count of errors.
