@@ -106,7 +106,7 @@ func TestGateFindsPatchedControllers(t *testing.T) {
 					t.Errorf("%s found: %v\n%s", scenario, found, out)
 				}
 			}
-			for _, want := range []string{"FAILED", "not as predicted"} {
+			for _, want := range []string{"FAILED", "changed unexpectedly in 1 of 4 test cases"} {
 				if !strings.Contains(out, want) {
 					t.Errorf("no %q in\n%s", want, out)
 				}
