@@ -27,6 +27,8 @@ const markerNamespace = "reckon-sync"
 const (
 	// syncInterval is how often istiod's metrics and push status are read during a Sync.
 	syncInterval = 25 * time.Millisecond
+	// markerInterval is how long a Sync waits for the proxies before it advances the marker again.
+	markerInterval = 5 * time.Second
 	// syncTimeout limits the wait for evidence that never comes, such as the event for a write that
 	// changed nothing.
 	syncTimeout = 10 * time.Minute
@@ -99,16 +101,41 @@ func (s *Session) settle(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(32)
-	for _, p := range s.proxies {
-		group.Go(func() error { return p.AwaitCurrent(groupCtx, version) })
-	}
-	if err := group.Wait(); err != nil {
+	if err := s.awaitVersion(ctx, version); err != nil {
 		return err
 	}
 	s.events, err = s.countEvents(ctx)
 	return err
+}
+
+// awaitVersion waits until every proxy has received everything up to a version, and advances the marker again
+// if that takes long. The marker's proxy can report the version of a push with only endpoints, if istiod merged
+// that with the push before. The other proxies never report such a version, so they need a later one
+// (pushConnectionDelta, pilot/pkg/xds/delta.go:155, 1.31).
+func (s *Session) awaitVersion(ctx context.Context, version xdsclient.PushVersion) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	done := make(chan error, 1)
+	go func() {
+		group, groupCtx := errgroup.WithContext(ctx)
+		group.SetLimit(32)
+		for _, p := range s.proxies {
+			group.Go(func() error { return p.AwaitCurrent(groupCtx, version) })
+		}
+		done <- group.Wait()
+	}()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(markerInterval):
+			if _, err := s.advanceMarker(ctx); err != nil {
+				cancel()
+				<-done
+				return err
+			}
+		}
+	}
 }
 
 // advanceMarker returns the version of the push that has the marker's next host. A push publishes the
