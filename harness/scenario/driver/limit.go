@@ -69,8 +69,9 @@ func (d deadline) expired(err error) error {
 	if lost <= 0 || lost <= maxExtension*d.limit {
 		return err
 	}
+	took := d.driver.Clock.Since(d.begin)
 	return timeoutError(fmt.Sprintf("the machine was starved of CPU for %s of %s: %v",
-		lost.Round(time.Second), d.driver.Clock.Since(d.begin).Round(time.Second), err))
+		min(lost, took).Round(time.Second), took.Round(time.Second), err))
 }
 
 // bind returns a context that ends at the deadline, with the cause ErrNotReached.
