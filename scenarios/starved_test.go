@@ -50,3 +50,15 @@ func TestProxyBacklogIsInconclusive(t *testing.T) {
 		}
 	}
 }
+
+// In this recording, the HPA scaled a second time before the script had finished waiting for the first.
+func TestAScriptThatFallsBehindTheHPAIsRepeated(t *testing.T) {
+	rc := enginetest.Load(t, "testdata/canary-autoscaled-overloaded")
+	if v := rc.Verdict(); v.Outcome != judge.OutcomeInconclusive || !v.NeedsRepeat {
+		t.Errorf("%s, and NeedsRepeat is %t: %q", v.Outcome, v.NeedsRepeat, v.Reasons)
+	}
+	rc.KeepRecordsWhere(func(_ int, r *recording.Record) bool { return r.Sample == nil || r.Sample.Series != recording.CPUWaitMetric })
+	if v := rc.Verdict(); v.Outcome != judge.Fail {
+		t.Errorf("without starvation: %s: %q", v.Outcome, v.Reasons)
+	}
+}

@@ -138,6 +138,9 @@ type Prediction struct {
 	// ComputeExtraSeries optionally derives more series from a recording, for example by running a model with
 	// the recorded event times. A series that cannot be computed is returned without points.
 	ComputeExtraSeries func(set *series.Set) []*series.Series
+	// ExplainMismatch optionally returns why load may have broken a claim at the given time, or "". Such a
+	// claim is inconclusive.
+	ExplainMismatch func(set *series.Set, at time.Duration) string
 	// MeasureReconvergence optionally returns the time to reconverge after each move.
 	MeasureReconvergence func(set *series.Set) []Reconvergence
 	// MeasureNodeLosses optionally returns what each lost node or zone did to the workload.

@@ -159,6 +159,9 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		if err != nil {
 			return Verdict{}, fmt.Errorf("claim %s: %w", c.ID, err)
 		}
+		if f.Status == StatusBroken && f.DecidedAt != nil && p.ExplainMismatch != nil {
+			f = f.doubted(p.ExplainMismatch(set, *f.DecidedAt))
+		}
 		v.Claims = append(v.Claims, ClaimResult{
 			ID: c.ID, Title: c.Title, DisplayUnit: p.ClaimUnit(c),
 			Sentence: c.Sentence, Basis: c.Basis, Predicted: c.Check.Predicted(), Observed: f.Observed,

@@ -3,6 +3,7 @@ package canary
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/hpa"
@@ -44,6 +45,7 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 		plan.SequenceClaim("replicas", "Rollout replicas", "spec.replicas follows the predicted sequence", runner.SeriesReplicas,
 			rollouts.RuleScaleStatus, rollouts.RuleScalingEvent))
 	out.Claims = slices.Concat(out.Claims, earlyWeightClaims(plan), hpaClaims(plan, k))
+	out.ExplainMismatch = func(set *series.Set, at time.Duration) string { return lateStepDoubt(plan, set, at) }
 	// The HPA counts the pods of both versions as the current size, so it can overshoot.
 	worst := float64(max(0, slices.Max(plan.ValueSequence(func(r rollouts.Row) int { return r.Replicas }))-p.neededReplicas()))
 	out.Guards = append(out.Guards, judge.Guard{
@@ -55,6 +57,28 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 		{Series: runner.SeriesReplicas, Label: "spec.replicas"},
 		{Series: autoscaling.SeriesDesiredReplicas, Label: "desired by the HPA"},
 	}}}, out.Chart.Panels...)
+}
+
+// lateStepDoubt returns why a mismatch at the given time may be caused by load, or "". The HPA scales on its own
+// timer, so on a starved machine it can act before the step that waits for it has begun.
+func lateStepDoubt(p *runner.RolloutPlan, set *series.Set, at time.Duration) string {
+	desired, err := set.Get(autoscaling.SeriesDesiredReplicas)
+	if err != nil {
+		return ""
+	}
+	phases := p.Phases()
+	for i := 1; i < len(phases); i++ {
+		move, before, step := phases[i].FirstMove(), set.Step(phases[i-1].Title), set.Step(phases[i].Title)
+		if move.Kind != rollouts.MoveSetReplicas || before == nil || step == nil || at < before.Begin || at > step.End {
+			continue
+		}
+		if point, ok := desired.At(step.Begin); ok && int(point.Value.Num) == move.Count && move.Count != phases[i].InitialRow.Replicas {
+			if why := judge.StarvationDoubt(set, series.Interval{From: before.Begin, To: step.Begin}, 0); why != "" {
+				return fmt.Sprintf("the HPA scaled before step %q began, and %s", step.Name, why)
+			}
+		}
+	}
+	return ""
 }
 
 func excessImpact(peak judge.Peak) judge.Impact {
