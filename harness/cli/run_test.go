@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -46,6 +47,9 @@ func TestInterruptLeavesNothing(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			c.tier.SkipUnlessEnabled(t)
+			if slices.Contains(c.signals, syscall.SIGHUP) && signal.Ignored(syscall.SIGHUP) {
+				t.Skip("the tests run under nohup, so Reckon ignores a hang-up")
+			}
 			p := newSandbox(t)
 			args := slices.Clone(c.args)
 			for i := range args {
