@@ -57,7 +57,9 @@ func TestAScriptThatFallsBehindTheHPAIsRepeated(t *testing.T) {
 	if v := rc.Verdict(); v.Outcome != judge.OutcomeInconclusive || !v.NeedsRepeat {
 		t.Errorf("%s, and NeedsRepeat is %t: %q", v.Outcome, v.NeedsRepeat, v.Reasons)
 	}
-	rc.KeepRecordsWhere(func(_ int, r *recording.Record) bool { return r.Sample == nil || r.Sample.Series != recording.CPUWaitMetric })
+	rc.KeepRecordsWhere(func(_ int, r *recording.Record) bool {
+		return r.Sample == nil || r.Sample.Series != recording.CPUWaitMetric
+	})
 	if v := rc.Verdict(); v.Outcome != judge.Fail {
 		t.Errorf("without starvation: %s: %q", v.Outcome, v.Reasons)
 	}
