@@ -18,6 +18,8 @@ import (
 	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
+var invalidExample = regexp.MustCompile(`Argo Rollouts rejects this Rollout|a value that begins with \{\{ needs quotes`)
+
 // Every Rollout in the examples of Argo Rollouts runs on the real controller, and behaves as predicted
 // as far as it is predicted.
 func TestUpstreamExamplesRun(t *testing.T) {
@@ -32,7 +34,7 @@ func TestUpstreamExamplesRun(t *testing.T) {
 			cmd := p.run("scenario:rollout", "--rollout", reference, "--set", "script=[update, promote, abort, retry]",
 				"--set", "quiet=5s", "--fail-on", "mispredicted")
 			switch code := cmd.wait(); {
-			case code == 2 && strings.Contains(cmd.stderrText(), "Argo Rollouts rejects this Rollout"):
+			case code == 2 && invalidExample.MatchString(cmd.stderrText()):
 				t.Skipf("the example is invalid as published: %s", cmd.stderrText())
 			case code != 0:
 				t.Fatalf("exit code %d\nstdout:\n%s\nstderr:\n%s", code, cmd.stdout.String(), cmd.stderrText())

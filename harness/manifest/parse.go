@@ -448,9 +448,16 @@ func splitLine(err error) (line int, text string) {
 	return line, text
 }
 
+// unquotedBraces matches a line with a value that begins with {{, which YAML reads as a mapping in a mapping.
+var unquotedBraces = regexp.MustCompile(`^[^#"']*[:-] +\{\{`)
+
 func (d document) problem(file string, err error) Problem {
 	line, text := splitLine(err)
-	if strings.HasPrefix(text, "yaml: ") {
+	if strings.HasPrefix(text, "yaml: invalid map key") { // this error has no line, and prints a Go value
+		if i := slices.IndexFunc(bytes.Split(d.text, []byte("\n")), unquotedBraces.Match); i >= 0 {
+			line, text = i+1, "yaml: a value that begins with {{ needs quotes, unless this is a template to render first"
+		}
+	} else if strings.HasPrefix(text, "yaml: ") {
 		for _, at := range []int{line, line - 1, 1} { // the parser may report the line after the cause
 			if why := strictyaml.SyntaxHint(d.text, at); why != "" {
 				line, text = at, text+why

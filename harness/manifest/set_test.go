@@ -138,6 +138,8 @@ func TestWithoutARolloutThereIsNoFleet(t *testing.T) {
 			"x.yaml:1: yaml: mapping values are not allowed in this context; a comment begins with #"},
 		"a web page's": {"apiVersion:\u00a0v1\nkind: List\n",
 			"x.yaml:1: yaml: mapping values are not allowed in this context; the line has a no-break space"},
+		"an unquoted argument": {"apiVersion: argoproj.io/v1alpha1\nkind: AnalysisTemplate\nmetadata:\n  name: {{args.name}}\n",
+			"x.yaml:4: yaml: a value that begins with {{ needs quotes"},
 		"small letters": {strings.Replace(rollout, "Rollout", "rollout", 1), `unknown kind "rollout", did you mean "Rollout"?`},
 	} {
 		if _, err := read(t, map[string]string{"x.yaml": c.text}); err == nil || !strings.Contains(err.Error(), c.want) {
