@@ -112,7 +112,8 @@ func TestASamplerThatNeverSucceedsKeepsTheScriptFromStarting(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = r.Start(t.Context())
-		if err == nil || !strings.Contains(err.Error(), "sampler dead: not ready within 30s (last error: refused)") {
+		const want = "sampler dead: not ready within 30s: context deadline exceeded (last error: refused)"
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), want) {
 			t.Errorf("Start: %v", err)
 		}
 		if err := r.Stop(context.Background()); err != nil {

@@ -204,7 +204,7 @@ func TestAttemptsThatWereAccepted(t *testing.T) {
 	refused.Replica, refused.AttemptDurationNS, refused.AcceptedNS = "i1", int64(2*s), int64(s)
 	connected.AttemptDurationNS, connected.AcceptedNS = int64(s), int64(s/4)
 	set := read(t, 10_000, series.MeshDefinitions(), f.Records...)
-	want := []series.ConnectionAttempt{{Replica: "i1", To: 2 * s, AcceptedAt: s},
+	want := []series.ConnectionAttempt{{Replica: "i1", To: 2 * s, AcceptedAt: s, GRPCCode: "ResourceExhausted"},
 		{Replica: "i0", From: 4 * s, To: 5 * s, AcceptedAt: 4*s + s/4, Admitted: true}}
 	if diff := cmp.Diff(want, set.ConnectionHistory.Attempts); diff != "" {
 		t.Error(diff)
