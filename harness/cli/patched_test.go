@@ -98,14 +98,8 @@ func TestGateFindsPatchedControllers(t *testing.T) {
 		t.Run(fork.name, func(t *testing.T) {
 			gate := p.start("gate", "argo-rollouts", patchedVersion, patchedSources(t, fork.patch)+"@"+patchedVersion, "--drill", drill,
 				"--baselines="+filepath.Join(p.results, "runs"), "--results", t.TempDir())
-			code := gate.wait()
+			gate.expectExit(1)
 			out := gate.stdout.String()
-			switch {
-			case code == 3 && strings.Contains(out, "the machine was starved of CPU"):
-				t.Skipf("the machine is too busy to tell a state that never comes from a late one:\n%s", out)
-			case code != 1:
-				t.Errorf("exit code %d, want 1\nstdout:\n%s\nstderr:\n%s", code, out, gate.stderrText())
-			}
 			for _, scenario := range scenarios {
 				found := strings.Contains(out, "UNEXPECTED CHANGE  "+scenario+"[")
 				if found != (scenario == fork.changes) {
