@@ -112,14 +112,14 @@ func (s *Driver) WaitFor(ctx context.Context, what, resource string, limit time.
 func (s *Driver) WaitForInNamespace(ctx context.Context, namespace, what, resource string, limit time.Duration,
 	match func(v *series.ObjectView) bool) error {
 	end := s.newDeadline(limit)
-	ctx, cancel := end.bind(ctx)
+	limited, cancel := end.bind(ctx)
 	defer cancel()
-	_, err := s.Recorder.WaitForObject(ctx, resource, namespace, func(state recorder.ObjectState) bool {
+	_, err := s.Recorder.WaitForObject(limited, resource, namespace, func(state recorder.ObjectState) bool {
 		var v series.ObjectView
 		return json.Unmarshal(state.Body, &v) == nil && match(&v)
 	})
-	if err != nil && errors.Is(context.Cause(ctx), ErrNotReached) {
-		return end.expired(fmt.Errorf("%s: %w within %s", what, ErrNotReached, limit))
+	if err != nil && errors.Is(context.Cause(limited), ErrNotReached) {
+		return end.expired(ctx, fmt.Errorf("%s: %w within %s", what, ErrNotReached, limit))
 	}
 	return err
 }
@@ -134,10 +134,7 @@ func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit ti
 		return err
 	}
 	for end.left() > 0 {
-		newest := uint64(0)
-		for _, o := range s.Recorder.Objects(resource, s.Namespace) {
-			newest = max(newest, o.ResourceVersion)
-		}
+		newest := s.newestVersion(resource)
 		quiet, cancel := context.WithTimeoutCause(ctx, d, ErrNotReached)
 		_, err := s.Recorder.WaitForObject(quiet, resource, s.Namespace,
 			func(o recorder.ObjectState) bool { return o.ResourceVersion > newest })
@@ -150,7 +147,17 @@ func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit ti
 			return err
 		}
 	}
-	return end.expired(fmt.Errorf("waiting for %s to stop changing: %w within %s", resource, ErrNotReached, limit))
+	return end.expired(ctx, fmt.Errorf("waiting for %s to stop changing: %w within %s", resource, ErrNotReached, limit))
+}
+
+// newestVersion returns the highest resource version of the recorded objects of the resources.
+func (s *Driver) newestVersion(resources ...string) (newest uint64) {
+	for _, resource := range resources {
+		for _, o := range s.Recorder.Objects(resource, s.Namespace) {
+			newest = max(newest, o.ResourceVersion)
+		}
+	}
+	return newest
 }
 
 // heartbeatTimeout is how long a component may send no heartbeat before it counts as dead. Even a

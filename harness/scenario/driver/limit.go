@@ -5,17 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"reckon.dev/reckon/harness/infra/poll"
 )
-
-// ErrTimedOut matches the error of a wait that says nothing about the controller, because the test had not
-// begun or the machine was starved. It ends the script, and a campaign repeats the run.
-var ErrTimedOut = errors.New("timed out")
-
-// A timeoutError matches ErrTimedOut, and does not match ErrNotReached.
-type timeoutError string
-
-func (e timeoutError) Error() string      { return string(e) }
-func (timeoutError) Is(target error) bool { return target == ErrTimedOut }
 
 // SetUpError returns the error of a wait in the set-up in a form that makes the run invalid, instead of
 // counting against the controller. It returns nil if err is nil.
@@ -24,7 +16,7 @@ func SetUpError(what string, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, ErrNotReached):
-		return timeoutError(what + ": " + err.Error())
+		return poll.TimeoutErrorf("%s: %v", what, err)
 	}
 	return fmt.Errorf("%s: %w", what, err)
 }
@@ -63,15 +55,14 @@ func (d deadline) left() time.Duration {
 }
 
 // expired returns the error of a wait that has passed its deadline: err, unless the controller got less time
-// than the limit.
-func (d deadline) expired(err error) error {
-	lost := d.lost()
-	if lost <= 0 || lost <= maxExtension*d.limit {
+// than the limit. A controller that loops starves a small machine by itself, and more time would not help it.
+func (d deadline) expired(ctx context.Context, err error) error {
+	lost, took := d.lost(), d.driver.Clock.Since(d.begin)
+	if lost <= 0 || lost <= maxExtension*d.limit || d.driver.isControllerLooping(ctx) {
 		return err
 	}
-	took := d.driver.Clock.Since(d.begin)
-	return timeoutError(fmt.Sprintf("the machine was starved of CPU for %s of %s: %v",
-		min(lost, took).Round(time.Second), took.Round(time.Second), err))
+	return poll.TimeoutErrorf("the machine was starved of CPU for %s of %s: %v",
+		min(lost, took).Round(time.Second), took.Round(time.Second), err)
 }
 
 // bind returns a context that ends at the deadline, with the cause ErrNotReached.

@@ -24,13 +24,13 @@ func (s *Driver) Poll(ctx context.Context, p Polling, done func() (bool, error))
 	end := s.newDeadline(p.Deadline.Sub(s.Clock.Now()))
 	for {
 		if p.NoLateCheck && end.left() <= 0 {
-			return end.expired(p.Timeout())
+			return end.expired(ctx, p.Timeout())
 		}
 		if isDone, err := done(); isDone || err != nil {
 			return err
 		}
 		if !p.NoLateCheck && end.left() < 0 {
-			return end.expired(p.Timeout())
+			return end.expired(ctx, p.Timeout())
 		}
 		if err := s.Sleep(ctx, p.Interval); err != nil {
 			return err

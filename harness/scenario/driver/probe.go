@@ -1,6 +1,11 @@
 package driver
 
-import "context"
+import (
+	"context"
+	"time"
+
+	"reckon.dev/reckon/harness/recording"
+)
 
 // A Probe queries a controller now, instead of waiting for its next heartbeat. It blocks or fails
 // while the controller is frozen, and it takes longer on a starved machine.
@@ -18,4 +23,30 @@ type Activity struct {
 	Reconciles, Failures int
 	// Timers counts the items that were ever added to a work queue with a delay.
 	Timers int
+}
+
+// A controller loops if it reconciles each Rollout minLoopReconciles times within loopPeriod, to no effect.
+const (
+	loopPeriod        = 3 * time.Second
+	minLoopReconciles = 10
+)
+
+// isControllerLooping reports whether the controller under test keeps reconciling, while no Rollout,
+// ReplicaSet or pod changes. It takes loopPeriod. A controller that does not answer is not looping.
+func (s *Driver) isControllerLooping(ctx context.Context) bool {
+	if s.ProbeController == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, heartbeatTimeout)
+	defer cancel()
+	workload := []string{recording.ResourceRollouts, recording.ResourceReplicaSets, recording.ResourcePods}
+	version := s.newestVersion(workload...)
+	before, err := s.ProbeController(ctx)
+	if err != nil || s.Sleep(ctx, loopPeriod) != nil {
+		return false
+	}
+	after, err := s.ProbeController(ctx)
+	rollouts := max(1, len(s.Recorder.Objects(recording.ResourceRollouts, s.Namespace)))
+	return err == nil && after.Reconciles-before.Reconciles >= minLoopReconciles*rollouts &&
+		s.newestVersion(workload...) == version
 }

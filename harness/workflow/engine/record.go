@@ -169,7 +169,7 @@ func (r *run) close(ctx context.Context, scriptErr error, rec *recorder.Recorder
 
 // isTimeout reports whether err ended the run because something took too long. An abort does not count.
 func (r *run) isTimeout(err error) bool {
-	return r.aborted == nil && (errors.Is(err, driver.ErrTimedOut) || errors.Is(err, context.DeadlineExceeded))
+	return r.aborted == nil && errors.Is(err, context.DeadlineExceeded)
 }
 
 // componentFault is an error with the name of the component that failed.
