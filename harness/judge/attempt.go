@@ -52,6 +52,12 @@ func (v *Verdict) isSpoiled(set *series.Set) bool {
 	return false
 }
 
+// StaysInconclusive reports whether a check is inconclusive for a reason that a repeat of the run cannot remove.
+func (v Verdict) StaysInconclusive() bool {
+	return slices.ContainsFunc(v.Guards, func(g GuardResult) bool { return g.IsLasting }) ||
+		slices.ContainsFunc(v.Claims, func(c ClaimResult) bool { return c.IsLasting })
+}
+
 // overlapDoubt returns why the result of a run that overlapped with others does not count, or "".
 func (v *Verdict) overlapDoubt(set *series.Set) string {
 	if v.Requests != nil && v.Outcome == Pass { // its guards are inconclusive if a stall can hide a loss
@@ -72,7 +78,7 @@ func (v *Verdict) overlapDoubt(set *series.Set) string {
 	if s, ok := firstStall(delaysOf(recording.LivenessSampler)); ok {
 		return fmt.Sprintf("the machine was too busy for several runs at once: starting at %s, the API server %s", FormatSeconds(s.From), s)
 	}
-	if v.Outcome != OutcomeInconclusive || slices.ContainsFunc(v.Guards, func(g GuardResult) bool { return g.IsLasting }) {
+	if v.Outcome != OutcomeInconclusive || v.StaysInconclusive() {
 		return ""
 	}
 	if i := slices.IndexFunc(v.Guards, func(g GuardResult) bool { return g.Status == Inconclusive }); i >= 0 {

@@ -2,7 +2,6 @@ package exit
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -102,7 +101,7 @@ func (s Summary) inconclusiveReason() string {
 	const advice = "; check that the script gives each fault something to act on"
 	inconclusive := lists.Filter(s.Verdicts, hasOutcome(judge.OutcomeInconclusive))
 	switch n := lists.Count(inconclusive, func(v judge.Verdict) bool { return len(v.IneffectiveFaults()) > 0 }); {
-	case len(inconclusive) > 0 && lists.Count(inconclusive, staysInconclusive) == len(inconclusive):
+	case len(inconclusive) > 0 && lists.Count(inconclusive, judge.Verdict.StaysInconclusive) == len(inconclusive):
 		return "the test cannot decide" + s.inRuns(len(inconclusive)) + ", and another run would not either; the result gives the reason"
 	case n == 0 || n < len(inconclusive):
 		return "too little was observed to decide" + s.inRuns(len(inconclusive)) + "; repeat the run, unless its result gives another remedy"
@@ -111,12 +110,6 @@ func (s Summary) inconclusiveReason() string {
 	default:
 		return "a fault did not take effect" + s.inRuns(n) + advice
 	}
-}
-
-// staysInconclusive reports whether repeating an inconclusive run cannot help.
-func staysInconclusive(v judge.Verdict) bool {
-	return slices.ContainsFunc(v.Guards, func(g judge.GuardResult) bool { return g.IsLasting }) ||
-		slices.ContainsFunc(v.Claims, func(c judge.ClaimResult) bool { return c.IsLasting })
 }
 
 func (s Summary) total() int { return len(s.Verdicts) + s.Missing }
