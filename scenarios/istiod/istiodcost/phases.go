@@ -163,6 +163,9 @@ func (a pushCountCheck) judge(set *series.Set, _ series.Interval) (judge.Finding
 			f.Reason = fmt.Sprintf("%s had sent %.0f CDS responses by the end of phase %q; "+
 				"expected %.0f (one per proxy for each connection or push)",
 				all[i].replica, all[i].clusters, all[i].name, want)
+			if most > want {
+				f.Reason += fmt.Sprintf(", and at most %.0f more for repeated connections", most-want)
+			}
 		}
 	}
 	return f, nil

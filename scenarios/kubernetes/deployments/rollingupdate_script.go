@@ -23,8 +23,8 @@ func (p *RollingUpdateParams) runScript(ctx context.Context, st *driver.Driver) 
 	w.AddDeployStep()
 	if p.ChangeDuringUpdate == duringUpdateRollover {
 		// The controller scales old ReplicaSets down in the order of their creation times, which are whole
-		// seconds, and then of their names. This wait takes over a second, so v1 is always older than v2.
-		w.AddActions(w.WaitIdle)
+		// seconds, and then of their names. The pause makes v1 older than v2.
+		w.AddActions(w.Pause(time.Second))
 	}
 	w.StartRequests(p.serving())
 	readiness := w.KeepReady(workload.V2, p.HoldAtReadyPods)
