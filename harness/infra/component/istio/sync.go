@@ -113,23 +113,32 @@ func (s *Session) settle(ctx context.Context) error {
 // that with the push before. The other proxies never report such a version, so they need a later one
 // (pushConnectionDelta, pilot/pkg/xds/delta.go:155, 1.31).
 func (s *Session) awaitVersion(ctx context.Context, version xdsclient.PushVersion) error {
+	awaitProxies := func(ctx context.Context) error {
+		group, ctx := errgroup.WithContext(ctx)
+		group.SetLimit(32)
+		for _, p := range s.proxies {
+			group.Go(func() error { return p.AwaitCurrent(ctx, version) })
+		}
+		return group.Wait()
+	}
+	return awaitWithRetrigger(ctx, awaitProxies, func(ctx context.Context) error {
+		_, err := s.advanceMarker(ctx)
+		return err
+	})
+}
+
+// awaitWithRetrigger calls await, and calls trigger after each markerInterval until await returns or trigger fails.
+func awaitWithRetrigger(ctx context.Context, await, trigger func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)
-	go func() {
-		group, groupCtx := errgroup.WithContext(ctx)
-		group.SetLimit(32)
-		for _, p := range s.proxies {
-			group.Go(func() error { return p.AwaitCurrent(groupCtx, version) })
-		}
-		done <- group.Wait()
-	}()
+	go func() { done <- await(ctx) }()
 	for {
 		select {
 		case err := <-done:
 			return err
 		case <-time.After(markerInterval):
-			if _, err := s.advanceMarker(ctx); err != nil {
+			if err := trigger(ctx); err != nil {
 				cancel()
 				<-done
 				return err
