@@ -185,27 +185,26 @@ func canary(t *testing.T, controller *argorollouts.DeployedController) {
 		t.Fatal(err)
 	}
 	awaitHealthy(t, client, 1)
-	weights, err := client.Dynamic.Resource(virtualServices).Namespace("drill").Watch(t.Context(), metav1.ListOptions{})
+	weights, err := client.Dynamic.Resource(virtualServices).Namespace("drill").Watch(await.Context(t), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	seen := make(chan []int64)
-	go func() {
-		var all []int64
-		for e := range weights.ResultChan() {
-			if o, ok := e.Object.(*unstructured.Unstructured); ok { // other events come from stopping the watch
-				all = append(all, canaryWeight(t, o))
-			}
-		}
-		seen <- slices.Compact(all)
-	}()
+	defer weights.Stop()
 	update(t, client, "2")
-	awaitHealthy(t, client, 2)
-	time.Sleep(time.Second) // the last event may not have arrived yet
-	weights.Stop()
-	if got := <-seen; !slices.Equal(got, []int64{0, 20, 60, 100, 0}) {
-		t.Errorf("canary weights %v", got)
+	want := []int64{0, 20, 60, 100, 0}
+	var got []int64
+	for e := range weights.ResultChan() {
+		if o, ok := e.Object.(*unstructured.Unstructured); ok { // other events report that the watch ended
+			got = slices.Compact(append(got, canaryWeight(t, o)))
+		}
+		if len(got) == len(want) || !slices.Equal(got, want[:len(got)]) {
+			break
+		}
 	}
+	if !slices.Equal(got, want) {
+		t.Errorf("canary weights %v, want %v", got, want)
+	}
+	awaitHealthy(t, client, 2)
 }
 
 // canaryWeight returns the weight of the canary route, or -1 if there is none.
@@ -225,9 +224,25 @@ func canaryWeight(t *testing.T, o *unstructured.Unstructured) int64 {
 	return -1
 }
 
+// update changes the pod template, and waits until the controller has seen that. The controller misses a
+// change that races with its own last write (see driver.Driver.WaitUnchanged), so update keeps touching the Rollout.
 func update(t *testing.T, client *incluster.Client, version string) {
 	t.Helper()
-	patch := fmt.Sprintf(`{"spec":{"template":{"metadata":{"annotations":{"version":%q}}}}}`, version)
+	const touchInterval = 5 * time.Second
+	patchRollout(t, client, fmt.Sprintf(`{"spec":{"template":{"metadata":{"annotations":{"version":%q}}}}}`, version))
+	touched := time.Now()
+	await.Until(t, "the controller sees the update", func() bool {
+		if time.Since(touched) > touchInterval {
+			touched = time.Now()
+			patchRollout(t, client, fmt.Sprintf(`{"metadata":{"annotations":{"touched":"%d"}}}`, touched.Unix()))
+		}
+		ro := getRollout(t, client)
+		return ro.Status.ObservedGeneration == fmt.Sprint(ro.Generation)
+	})
+}
+
+func patchRollout(t *testing.T, client *incluster.Client, patch string) {
+	t.Helper()
 	_, err := client.Dynamic.Resource(rollouts).Namespace("drill").Patch(t.Context(), "demo",
 		"application/merge-patch+json", []byte(patch), metav1.PatchOptions{})
 	if err != nil {
@@ -235,29 +250,26 @@ func update(t *testing.T, client *incluster.Client, version string) {
 	}
 }
 
+func getRollout(t *testing.T, client *incluster.Client) (ro v1alpha1.Rollout) {
+	t.Helper()
+	o, err := client.Dynamic.Resource(rollouts).Namespace("drill").Get(t.Context(), "demo", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &ro); err != nil {
+		t.Fatal(err)
+	}
+	return ro
+}
+
 // awaitHealthy waits until the given revision is fully rolled out.
 func awaitHealthy(t *testing.T, client *incluster.Client, revision int) {
 	t.Helper()
-	ctx := await.Context(t)
-	for {
-		o, err := client.Dynamic.Resource(rollouts).Namespace("drill").Get(ctx, "demo", metav1.GetOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var ro v1alpha1.Rollout
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &ro); err != nil {
-			t.Fatal(err)
-		}
-		if ro.Annotations["rollout.argoproj.io/revision"] == fmt.Sprint(revision) && ro.Status.Phase == v1alpha1.RolloutPhaseHealthy &&
-			ro.Status.ObservedGeneration == fmt.Sprint(ro.Generation) && ro.Status.StableRS == ro.Status.CurrentPodHash {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatalf("revision %d is not healthy: %+v", revision, ro.Status)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+	await.Until(t, fmt.Sprintf("revision %d is healthy", revision), func() bool {
+		ro := getRollout(t, client)
+		return ro.Annotations["rollout.argoproj.io/revision"] == fmt.Sprint(revision) && ro.Status.Phase == v1alpha1.RolloutPhaseHealthy &&
+			ro.Status.ObservedGeneration == fmt.Sprint(ro.Generation) && ro.Status.StableRS == ro.Status.CurrentPodHash
+	})
 }
 
 // logs follows a talker pod's log over a connection that breaks repeatedly, and the controller's
