@@ -78,7 +78,9 @@ func Parse(text []byte, first int) (*Source, error) {
 		} else if err != nil {
 			return out, err
 		}
-		out.documents = append(out.documents, root.Content...)
+		// An empty document, as after a final "---", sets nothing, and its line is not in the text.
+		isEmpty := func(node *yaml.Node) bool { return node.Tag == "!!null" }
+		out.documents = append(out.documents, slices.DeleteFunc(root.Content, isEmpty)...)
 	}
 }
 

@@ -73,6 +73,7 @@ func TestFieldsHaveTheirLines(t *testing.T) {
 		"one's own before it":       {"x: &x\n  y: 1\n  w: 1\nz:\n  <<: *x\n  w: 2\n", "z.w", 6, 2, true},
 		"the first of a list":       {"x: &x {y: 1}\nv: &v\n  y: 2\n  u: 2\nz:\n  <<: [*x, *v]\n", "z.u", 4, 2, true},
 		"the last of documents":     {"a: 1\n---\na: 2\n---\nb: 1\n", "a", 3, 1, true},
+		"an empty last document":    {"a: 1\n---\n", "a", 1, 1, true},
 		"null decides":              {"a:\n  b:\n", "a.b.c", 2, 2, true},
 		"a mapping in itself":       {"a: &a\n  <<: *a\n  b: 1\n", "a.c", 1, 1, false},
 		"before what is broken":     {"a: 1\n---\na: [\n", "a", 1, 1, true},
@@ -154,7 +155,7 @@ func TestEveryFieldIsFound(t *testing.T) {
 // FuzzFind checks that Find returns a line within the text for any text and path.
 func FuzzFind(f *testing.F) {
 	for _, text := range []string{rollout, "a: &a [*a]\n", "a: &a\n  <<: [*a, *a]\n", "{\"a\": [1, {}]}",
-		"? [a]\n: b\n", "- - - a\n", "a: b: c", "\xff", "a: !!binary x\n", "%YAML 9\n---\n"} {
+		"? [a]\n: b\n", "- - - a\n", "a: b: c", "\xff", "a: !!binary x\n", "%YAML 9\n---\n", "---"} {
 		f.Add([]byte(text), "spec.strategy.canary.steps[1].pause")
 		f.Add([]byte(text), "a.b.c")
 	}
