@@ -376,6 +376,7 @@ func FuzzImport(f *testing.F) {
 		f.Add(texts[0])
 	}
 	f.Add("Time,a,b,c\n1,20,30,\n16,,30,4\n31,,2,40")
+	f.Add(`time="2026-03-01T14:00:00Z" msg="Rollout updated to revision 3" rollout=a namespace=` + "\x80")
 	opts := importer.Options{ArgoRolloutsVersion: "v1.9.2", ConnectionAge: time.Hour}
 	f.Fuzz(func(t *testing.T, text string) {
 		if _, _, err := importer.Import(files(text), opts, ""); err == nil {
