@@ -1,6 +1,7 @@
 package moves
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -112,12 +113,14 @@ func nodeGroups(nodes []corev1.Node, byZone bool) (out []nodeGroup) {
 	return out
 }
 
-// selectGroup returns the group with the index or name in operand. Without one, it returns the first
-// of the groups that run the most pods.
+// selectGroup returns the group with the index or name in operand. Without one, it returns the group that
+// runs the most pods. Of several, it takes the one that hurts a version most, so that chance decides less.
 func selectGroup(groups []nodeGroup, operand string, pods []corev1.Pod) (nodeGroup, error) {
 	if operand == "" && len(groups) > 0 {
-		count := func(g nodeGroup) int { return len(podsOn(pods, g.nodes)) }
-		return slices.MaxFunc(groups, func(a, b nodeGroup) int { return count(a) - count(b) }), nil
+		return slices.MaxFunc(groups, func(a, b nodeGroup) int {
+			onA, onB := podsOn(pods, a.nodes), podsOn(pods, b.nodes)
+			return cmp.Or(len(onA)-len(onB), cmp.Compare(largestShare(onA, pods), largestShare(onB, pods)))
+		}), nil
 	}
 	for i, g := range groups {
 		if operand == g.name || operand == strconv.Itoa(i) {
@@ -126,6 +129,15 @@ func selectGroup(groups []nodeGroup, operand string, pods []corev1.Pod) (nodeGro
 	}
 	return nodeGroup{}, fmt.Errorf("%q not found; expected an index from 0 to %d, or one of %s", operand, len(groups)-1,
 		strings.Join(lists.Map(groups, func(g nodeGroup) string { return g.name }), ", "))
+}
+
+// largestShare returns the largest fraction of one ReplicaSet's pods that is in some.
+func largestShare(some, all []corev1.Pod) (share float64) {
+	for _, pod := range some {
+		isSibling := func(p corev1.Pod) bool { return p.GenerateName == pod.GenerateName }
+		share = max(share, float64(lists.Count(some, isSibling))/float64(lists.Count(all, isSibling)))
+	}
+	return share
 }
 
 func podsOn(pods []corev1.Pod, nodes []string) []corev1.Pod {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestSelectGroup(t *testing.T) {
@@ -35,5 +36,19 @@ func TestSelectGroup(t *testing.T) {
 		if got != c.want {
 			t.Errorf("operand %q, by zone %t: got %s, want %s", c.operand, c.byZone, got, c.want)
 		}
+	}
+}
+
+func TestOfEquallyFullNodesTheOneThatHurtsAVersionMostIsSelected(t *testing.T) {
+	t.Parallel()
+	var pods []corev1.Pod
+	for node, sets := range map[string][]string{"a": {"v1-", "v1-"}, "b": {"v1-", "v2-"}, "c": {"v1-", "v1-"}, "d": {"v3-"}} {
+		for _, set := range sets {
+			pods = append(pods, corev1.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: set}, Spec: corev1.PodSpec{NodeName: node}})
+		}
+	}
+	nodes := []corev1.Node{*nodeNamed("a"), *nodeNamed("b"), *nodeNamed("c"), *nodeNamed("d")}
+	if group, err := selectGroup(nodeGroups(nodes, false), "", pods); err != nil || group.name != "b" {
+		t.Errorf("got %q, %v; want b", group.name, err)
 	}
 }
