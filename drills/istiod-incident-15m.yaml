@@ -4,7 +4,7 @@ apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod-incident-15m
-  summary: losing 19 of 24 istiods, in real time (25 minutes)
+  summary: losing 19 of 24 istiods, in real time (35 minutes)
 spec:
   cluster: {provider: embedded}
   scenarios:
