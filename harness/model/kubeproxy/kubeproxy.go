@@ -96,6 +96,20 @@ func (r ServiceHistory) RoutingRules() ([]RoutingRules, error) {
 	return out, nil
 }
 
+// maxHandlingDelay is how long after logging a change a starved kube-proxy may still be storing it.
+const maxHandlingDelay = 250 * time.Millisecond
+
+// LongestRacingSync returns the duration of the longest sync in the interval that began just after a change
+// was logged. A sync usually takes under 0.1 s. A much longer one was starved, and may have missed that change.
+func (r ServiceHistory) LongestRacingSync(from, to time.Duration) (longest time.Duration) {
+	for _, w := range r.successfulSyncs() {
+		if w.done >= from && w.begin <= to && len(r.notificationTimes(w.begin-maxHandlingDelay, w.begin)) > 0 {
+			longest = max(longest, w.done-w.begin)
+		}
+	}
+	return longest
+}
+
 // ruleSync is one call of syncProxyRules, which picks up pending endpoint changes when it starts
 // (pkg/proxy/iptables/proxier.go:653, v1.37.2).
 type ruleSync struct{ begin, writes, done time.Duration }

@@ -265,6 +265,14 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 				return true
 			})
 		}, "EndpointSlice changes from", restartOfPods},
+		"kube-proxy was starved during its syncs": {func(tp *enginetest.Recording) {
+			filterKubeProxyLog(tp, func(f *recording.Record, _ kubeproxy.LogEntry) bool {
+				if before, _, isSync := strings.Cut(f.Log.Line, "elapsed="); isSync {
+					f.Log.Line = before + `elapsed="1.2s"`
+				}
+				return true
+			})
+		}, "one sync took 1.2 s", restartOfPods},
 		"there is no proxy": {func(tp *enginetest.Recording) {
 			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool { return f.Replica == nil && f.Connection == nil })
 		}, "has no proxy connections", scaleOut},

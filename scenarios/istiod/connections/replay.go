@@ -125,9 +125,12 @@ func (r *replay) compareWithRecheck(at comparison) (judge.Finding, error) {
 // unless a slow machine or chance could explain the mismatch. A run has eight statistical claims,
 // so up to 1 % of runs miss one even if the model is right.
 func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) {
-	var longest time.Duration
+	var longest, longestSync time.Duration
 	for _, a := range r.bands.Plan.Attempts {
 		longest = max(longest, a.MaxDuration())
+	}
+	if service := r.of.ConnectionHistory.ServiceHistory; service != nil {
+		longestSync = service.LongestRacingSync(r.window.From, r.window.To)
 	}
 	switch {
 	case longest > slowAttempt:
@@ -135,6 +138,9 @@ func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) 
 			longest.Seconds(), why)
 	case chance:
 		return judge.Inconclusive, "the deviation is small enough to be random, so run the drill again: " + why
+	case longestSync > maxLateness:
+		return judge.Inconclusive, fmt.Sprintf("the machine was too slow to tell which pods were in kube-proxy's rules (one sync took %.1f s): %s",
+			longestSync.Seconds(), why)
 	}
 	return judge.StatusBroken, why
 }
