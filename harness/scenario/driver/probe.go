@@ -31,16 +31,19 @@ const (
 	minLoopReconciles = 10
 )
 
+// loopCheckTimeout bounds the check for a loop. Even on a busy machine, a probe takes only seconds.
+const loopCheckTimeout = 30 * time.Second
+
 // isControllerLooping reports whether the controller under test keeps reconciling, while no Rollout,
 // ReplicaSet or pod changes. It takes loopPeriod. A controller that does not answer is not looping.
 func (s *Driver) isControllerLooping(ctx context.Context) bool {
 	if s.ProbeController == nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, heartbeatTimeout)
+	ctx, cancel := context.WithTimeout(ctx, loopCheckTimeout)
 	defer cancel()
-	workload := []string{recording.ResourceRollouts, recording.ResourceReplicaSets, recording.ResourcePods}
-	version := s.newestVersion(workload...)
+	resources := []string{recording.ResourceRollouts, recording.ResourceReplicaSets, recording.ResourcePods}
+	version := s.newestVersion(resources...)
 	before, err := s.ProbeController(ctx)
 	if err != nil || s.Sleep(ctx, loopPeriod) != nil {
 		return false
@@ -48,5 +51,5 @@ func (s *Driver) isControllerLooping(ctx context.Context) bool {
 	after, err := s.ProbeController(ctx)
 	rollouts := max(1, len(s.Recorder.Objects(recording.ResourceRollouts, s.Namespace)))
 	return err == nil && after.Reconciles-before.Reconciles >= minLoopReconciles*rollouts &&
-		s.newestVersion(workload...) == version
+		s.newestVersion(resources...) == version
 }
