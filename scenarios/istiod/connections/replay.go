@@ -34,6 +34,9 @@ const (
 	// slowAttempt is the longest delay that the machine may add to a connection attempt. A slower
 	// attempt ends in a different sample than it would on an idle machine.
 	slowAttempt = sampleInterval
+	// slowSync is the longest sync of kube-proxy whose rules count as known. If a sync that races with
+	// a change takes longer, the rules are uncertain for most of a sample.
+	slowSync = sampleInterval / 2
 )
 
 // replay runs the connection model with the replica and proxy start and stop times of one
@@ -123,22 +126,23 @@ func (r *replay) compareWithRecheck(at comparison) (judge.Finding, error) {
 
 // mismatchStatus returns the status of a claim that does not match the model. The claim is broken,
 // unless a slow machine or chance could explain the mismatch. A run has eight statistical claims,
-// so up to 1 % of runs miss one even if the model is right.
+// so up to 1 % of runs miss one even if the model is right. Chance is named before a slow sync,
+// because the recording does not show whether that sync really missed a change.
 func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) {
-	var longest, longestSync time.Duration
+	var longestAttempt, longestSync time.Duration
 	for _, a := range r.bands.Plan.Attempts {
-		longest = max(longest, a.MaxDuration())
+		longestAttempt = max(longestAttempt, a.MaxDuration())
 	}
 	if service := r.of.ConnectionHistory.ServiceHistory; service != nil {
 		longestSync = service.LongestRacingSync(r.window.From, r.window.To)
 	}
 	switch {
-	case longest > slowAttempt:
+	case longestAttempt > slowAttempt:
 		return judge.Inconclusive, fmt.Sprintf("the machine was too slow for a reliable result (one connection attempt took %.1f s): %s",
-			longest.Seconds(), why)
+			longestAttempt.Seconds(), why)
 	case chance:
 		return judge.Inconclusive, "the deviation is small enough to be random, so run the drill again: " + why
-	case longestSync > maxLateness:
+	case longestSync > slowSync:
 		return judge.Inconclusive, fmt.Sprintf("the machine was too slow to tell which pods were in kube-proxy's rules (one sync took %.1f s): %s",
 			longestSync.Seconds(), why)
 	}
