@@ -25,6 +25,16 @@ type actor struct {
 	addStartRequests, addStopRequests func()
 }
 
+// waitBeforeFirstMove waits until the workload is idle, and for at least a second, because
+// ReplicaSets are ordered by their creation time in whole seconds.
+func (a actor) waitBeforeFirstMove(ctx context.Context) error {
+	begin := a.Clock.Now()
+	if err := a.waitIdle(ctx); err != nil {
+		return err
+	}
+	return a.Sleep(ctx, time.Second-a.Clock.Since(begin))
+}
+
 // moveStep returns the name of the step that makes the script's i-th move.
 func moveStep(script moves.Script, i int) string { return fmt.Sprintf("%d %s", i+1, script[i]) }
 
@@ -49,7 +59,7 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 	}
 	if len(c.phases) > 0 {
 		r.AddStep(workload.StepDeploy, install, r.waitDeployed)
-		r.AddActions(r.waitIdle) // ReplicaSets are ordered by creation time, in whole seconds
+		r.AddActions(r.waitBeforeFirstMove)
 	} else {
 		r.AddStep(workload.StepDeploy, install, workload.InvalidateRunOnError(func(ctx context.Context) error {
 			if err := r.observeSetUp(ctx, isPaused(s)); err != nil {
