@@ -149,7 +149,7 @@ func Import(files []File, opts Options, reckon string) (recording.Header, []byte
 	}
 	files = slices.DeleteFunc(slices.Clone(files), File.empty)
 	for i := range files {
-		// A recording is JSON, which cannot hold other bytes than UTF-8.
+		// A recording is JSON, so its text must be valid UTF-8.
 		files[i].Text = bytes.ToValidUTF8(normalizeNewlines(files[i].Text), []byte("\uFFFD"))
 	}
 	a, err := map[InputKind]func([]File, Options) (parsedInput, error){KindControllerLog: readLog,

@@ -114,7 +114,7 @@ func nodeGroups(nodes []corev1.Node, byZone bool) (out []nodeGroup) {
 }
 
 // selectGroup returns the group with the index or name in operand. Without one, it returns the group that
-// runs the most pods. Of several, it takes the one that hurts a version most, so that chance decides less.
+// runs the most pods. On a tie, it takes the one that hurts a version most, so that chance decides less.
 func selectGroup(groups []nodeGroup, operand string, pods []corev1.Pod) (nodeGroup, error) {
 	if operand == "" && len(groups) > 0 {
 		return slices.MaxFunc(groups, func(a, b nodeGroup) int {
@@ -131,7 +131,8 @@ func selectGroup(groups []nodeGroup, operand string, pods []corev1.Pod) (nodeGro
 		strings.Join(lists.Map(groups, func(g nodeGroup) string { return g.name }), ", "))
 }
 
-// largestShare returns the largest fraction of one ReplicaSet's pods that is in some.
+// largestShare returns the largest fraction of one ReplicaSet's pods that is in some. GenerateName
+// identifies a pod's owner.
 func largestShare(some, all []corev1.Pod) (share float64) {
 	for _, pod := range some {
 		isSibling := func(p corev1.Pod) bool { return p.GenerateName == pod.GenerateName }
