@@ -185,26 +185,36 @@ func canary(t *testing.T, controller *argorollouts.DeployedController) {
 		t.Fatal(err)
 	}
 	awaitHealthy(t, client, 1)
-	weights, err := client.Dynamic.Resource(virtualServices).Namespace("drill").Watch(await.Context(t), metav1.ListOptions{})
+	services := client.Dynamic.Resource(virtualServices).Namespace("drill")
+	weights, err := services.Watch(await.Context(t), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer weights.Stop()
 	update(t, client, "2")
-	want := []int64{0, 20, 60, 100, 0}
+	awaitHealthy(t, client, 2)
+	// The controller resets the weight one reconcile after it has promoted the canary.
+	var last *unstructured.Unstructured
+	await.Until(t, "the canary has no traffic", func() bool {
+		if last, err = services.Get(t.Context(), "demo", metav1.GetOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		return canaryWeight(t, last) == 0
+	})
 	var got []int64
 	for e := range weights.ResultChan() {
-		if o, ok := e.Object.(*unstructured.Unstructured); ok { // other events report that the watch ended
-			got = slices.Compact(append(got, canaryWeight(t, o)))
+		o, ok := e.Object.(*unstructured.Unstructured)
+		if !ok {
+			t.Fatalf("the watch failed after the weights %v: %v", got, e.Object)
 		}
-		if len(got) == len(want) || !slices.Equal(got, want[:len(got)]) {
+		got = slices.Compact(append(got, canaryWeight(t, o)))
+		if o.GetResourceVersion() == last.GetResourceVersion() {
 			break
 		}
 	}
-	if !slices.Equal(got, want) {
+	if want := []int64{0, 20, 60, 100, 0}; !slices.Equal(got, want) {
 		t.Errorf("canary weights %v, want %v", got, want)
 	}
-	awaitHealthy(t, client, 2)
 }
 
 // canaryWeight returns the weight of the canary route, or -1 if there is none.
@@ -265,8 +275,14 @@ func getRollout(t *testing.T, client *incluster.Client) (ro v1alpha1.Rollout) {
 // awaitHealthy waits until the given revision is fully rolled out.
 func awaitHealthy(t *testing.T, client *incluster.Client, revision int) {
 	t.Helper()
+	var ro v1alpha1.Rollout
+	defer func() {
+		if t.Failed() {
+			t.Logf("last status of the Rollout: %+v", ro.Status)
+		}
+	}()
 	await.Until(t, fmt.Sprintf("revision %d is healthy", revision), func() bool {
-		ro := getRollout(t, client)
+		ro = getRollout(t, client)
 		return ro.Annotations["rollout.argoproj.io/revision"] == fmt.Sprint(revision) && ro.Status.Phase == v1alpha1.RolloutPhaseHealthy &&
 			ro.Status.ObservedGeneration == fmt.Sprint(ro.Generation) && ro.Status.StableRS == ro.Status.CurrentPodHash
 	})
