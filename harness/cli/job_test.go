@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"reckon.dev/reckon/harness/infra/cluster/kind"
 	"reckon.dev/reckon/harness/infra/component/componenttest"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
@@ -29,6 +30,7 @@ import (
 // with the Role that Reckon prints.
 type jobFixture struct {
 	*shop
+	nodes *kind.Cluster
 	image string
 	proxy *tcpProxy
 }
@@ -38,19 +40,25 @@ func newJobFixture(t *testing.T) *jobFixture {
 	t.Setenv("RECKON", tier.ReckonPathForKind(t))
 	th, dir := &liveCluster{sandbox: newSandbox(t), admin: nodes.RESTConfig()}, t.TempDir()
 	th.client = th.clientAs("kubectl")
-	y := &jobFixture{shop: &shop{liveCluster: th, t: t, namespace: "ci", kubeconfig: filepath.Join(dir, "kubeconfig"),
+	y := &jobFixture{nodes: nodes, shop: &shop{liveCluster: th, t: t, namespace: "ci", kubeconfig: filepath.Join(dir, "kubeconfig"),
 		trust: filepath.Join(dir, "trust.yaml"), cache: dir}}
-	built := th.start("build", "--for", "scaling", "--image", filepath.Join(dir, "image.tar"))
-	built.expectExit(0)
-	words := strings.Fields(built.stdout.String())
-	y.image, y.proxy = words[len(words)-1], newTCPProxy(t, strings.TrimPrefix(th.admin.Host, "https://"))
-	y.must(nodes.LoadImages(t.Context(), filepath.Join(dir, "image.tar")))
+	y.image, y.proxy = y.loadImageFor("scaling"), newTCPProxy(t, strings.TrimPrefix(th.admin.Host, "https://"))
 	y.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: y.namespace,
 		Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}})
 	y.create(&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "reckon", Namespace: y.namespace}})
 	y.login(y.proxy.url())
 	y.grant("run", "scaling", "-n", y.namespace)
 	return y
+}
+
+// loadImageFor builds the image for a drill, loads it into the nodes and returns its name.
+func (y *jobFixture) loadImageFor(drill string) string {
+	archive := filepath.Join(y.t.TempDir(), "image.tar")
+	built := y.testSandbox().start("build", "--for", drill, "--image", archive)
+	built.expectExit(0)
+	y.must(y.nodes.LoadImages(y.t.Context(), archive))
+	words := strings.Fields(built.stdout.String())
+	return words[len(words)-1]
 }
 
 func (y *jobFixture) must(err error) {
@@ -128,8 +136,23 @@ func TestACampaignAsAJob(t *testing.T) {
 	c.signal(syscall.SIGINT)
 	y.expectEnd(c, exit.CodeAborted)
 
+	y.testScorecard()
 	y.testLostLogs()
 	y.testLostPods()
+}
+
+// testScorecard runs "reckon test" as a Job, with the image of its generated drill.
+func (y *jobFixture) testScorecard() {
+	test := []string{"test", saveFile(y.t, filepath.Join(y.t.TempDir(), "web.yaml"), smallDeployment), "--all", "--question", "update,drain"}
+	printed := y.testSandbox().start(append(test, "--print-drill")...)
+	printed.expectExit(0)
+	image := y.loadImageFor(saveFile(y.t, filepath.Join(y.cache, "generated.yaml"), printed.stdout.String()))
+	c := y.testSandbox().start(append(test, "--on", "stage", "--job-namespace", y.namespace, "--image", image, "--shards", "2", "--cpu", "900m",
+		"--kubeconfig", y.kubeconfig, "--trust", y.trust, "--results", y.t.TempDir(), "-o", "json")...)
+	y.expectEnd(c, exit.CodePass, "2 shards")
+	if got := answersIn(y.t, c.stdout.String()); got != "safe safe" {
+		y.t.Errorf("answers %q, want safe twice", got)
+	}
 }
 
 // testLostLogs truncates one pod's log and rotates another's while the connection is down.
