@@ -280,7 +280,8 @@ func newClusterDown(a *app) *cobra.Command {
 
 func (a *app) clusterDown(ctx context.Context, args []string) error {
 	all, err := a.allClusters(ctx)
-	if err != nil {
+	isReadable := len(args) == 1 && slices.Contains(namesOf(all), args[0])
+	if err != nil && !isReadable {
 		return exit.UsageError(err)
 	}
 	chosen, err := chooseCluster(all, args)
@@ -331,20 +332,19 @@ func namesOf(clusters []cluster.Summary) []string {
 	return lists.Map(clusters, func(c cluster.Summary) string { return c.Name })
 }
 
+// allClusters returns the clusters that can be read, and an error for the others.
 func (a *app) allClusters(ctx context.Context) ([]cluster.Summary, error) {
 	providers, err := a.providers()
 	if err != nil {
 		return nil, err
 	}
 	clusters := []cluster.Summary{}
+	var errs []error
 	for _, p := range providers {
 		some, err := p.List(ctx)
-		if err != nil {
-			return nil, err
-		}
-		clusters = append(clusters, some...)
+		clusters, errs = append(clusters, some...), append(errs, err)
 	}
-	return clusters, nil
+	return clusters, errors.Join(errs...)
 }
 
 func newClusterList(a *app) *cobra.Command {

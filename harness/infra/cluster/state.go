@@ -106,15 +106,24 @@ func ReadState[S any](dir string) (*S, error) {
 	}
 	s := new(S)
 	if err := json.Unmarshal(data, s); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, fmt.Errorf("%s is damaged: %w; if the cluster is no longer in use, delete that directory and run `reckon clean`", path, err)
 	}
 	return s, nil
 }
 
-// ReadStates reads the state of every cluster under root. It skips directories that have no state
-// file or no valid cluster name. It returns an error for corrupt files along with the states it
-// could read.
-func ReadStates[S any](root string) (map[string]*S, error) {
+// providerState is a State, or a struct that embeds one.
+type providerState interface{ describes(name string) bool }
+
+// describes reports whether Reckon wrote the state for the cluster of that name. Another program's
+// file and a renamed copy do not count.
+func (s State) describes(name string) bool {
+	return s.Name == name && (s.Phase == PhaseCreating || s.Phase == PhaseReady)
+}
+
+// ReadStates reads the state of every cluster under root. It skips directories that have no valid
+// cluster name, or no state file that describes them. It returns an error for corrupt files along
+// with the states it could read.
+func ReadStates[S providerState](root string) (map[string]*S, error) {
 	entries, err := os.ReadDir(root)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -129,9 +138,9 @@ func ReadStates[S any](root string) (map[string]*S, error) {
 			continue
 		}
 		switch s, err := ReadState[S](filepath.Join(root, entry.Name())); {
-		case err == nil:
+		case err == nil && (*s).describes(entry.Name()):
 			out[entry.Name()] = s
-		case !errors.Is(err, os.ErrNotExist):
+		case err != nil && !errors.Is(err, os.ErrNotExist):
 			errs = append(errs, err)
 		}
 	}

@@ -145,7 +145,7 @@ func removeScratch(root string) ([]cluster.RemovedResource, error) {
 	var removed []cluster.RemovedResource
 	var errs []error
 	for _, entry := range entries {
-		if !isScratch(entry.Name()) || creatorAlive(entry.Name()) {
+		if !isScratch(entry) || creatorAlive(entry.Name()) {
 			continue
 		}
 		dir := filepath.Join(root, entry.Name())

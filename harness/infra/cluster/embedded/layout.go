@@ -32,12 +32,15 @@ func (l layout) cert(name string) string       { return l.pki(name + ".crt") }
 func (l layout) key(name string) string        { return l.pki(name + ".key") }
 func (l layout) componentConf(n string) string { return l.pki(n + ".kubeconfig") }
 func clusterDir(root, name string) string      { return filepath.Join(root, name) }
-func isScratch(entry string) bool              { return strings.HasPrefix(entry, scratchPrefix) }
 func scratchPattern(purpose string) string     { return scratchPrefix + purpose + "-*" }
 
 // scratchPrefix starts the name of the temporary directory of a cluster that is being created or
 // removed. List ignores such directories, and Clean removes abandoned ones.
 const scratchPrefix = ".reckon-"
+
+func isScratch(entry os.DirEntry) bool {
+	return entry.IsDir() && (strings.HasPrefix(entry.Name(), scratchPrefix+"new-") || strings.HasPrefix(entry.Name(), scratchPrefix+"gone-"))
+}
 
 // makeDirs creates the subdirectories with mode 0700, because they contain private keys.
 func (l layout) makeDirs() error {
