@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/filelock"
@@ -347,6 +349,9 @@ func (m *Manifest) validate() error {
 			return fmt.Errorf("%s is %q, expected a name and not a path", name[0], name[1])
 		}
 	}
+	if err := m.validateSelection(); err != nil {
+		return err
+	}
 	if m.Chaos != nil {
 		return m.validateChaos()
 	}
@@ -356,6 +361,20 @@ func (m *Manifest) validate() error {
 	if m.ShardInfo != nil && m.ShardInfo.Shard.Total > len(m.ShardInfo.AllCellNames) {
 		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.ShardInfo.Shard,
 			len(m.ShardInfo.AllCellNames))
+	}
+	return nil
+}
+
+// validateSelection checks that no cell has dropped out of the selection, which would hide its results.
+func (m *Manifest) validateSelection() error {
+	planned := sets.New(plan.CellNames(m.Plan.Cells)...)
+	for i, name := range m.SelectedCells {
+		if !planned.Has(name) {
+			return fmt.Errorf("chosen[%d] is %q, expected the name of one of plan.cells", i, name)
+		}
+	}
+	if missing := sets.List(sets.KeySet(m.Predictions).Delete(m.SelectedCells...)); len(missing) > 0 {
+		return fmt.Errorf("chosen lacks %q, expected every cell of keys", missing[0])
 	}
 	return nil
 }

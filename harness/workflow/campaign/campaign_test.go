@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -121,7 +122,7 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 			runs: func(t *testing.T, results string, c *campaign.Campaign) {
 				rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("invalid"))
 			}},
-		"a run with an unknown outcome": {again: `its outcome is "fine"`,
+		"a run with an unknown outcome": {again: `its verdict cannot be read: its outcome is "fine"`,
 			runs: func(t *testing.T, results string, c *campaign.Campaign) {
 				rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("fine"))
 			}},
@@ -275,22 +276,24 @@ func TestACampaignIsFound(t *testing.T) {
 	}
 }
 
-func TestAManifestOfAnotherFormatIsRefused(t *testing.T) {
+func TestAnEditedManifestIsRefused(t *testing.T) {
 	t.Parallel()
-	results := t.TempDir()
-	c := begin(t, results)
-	c.Unlock()
-	file := filepath.Join(results, "campaigns", c.ID, "campaign.json")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, bytes.Replace(text, []byte("campaign/v1"), []byte("campaign/v9"), 1), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := campaign.Resume(results, campaign.LatestAlias); err == nil ||
-		!strings.Contains(err.Error(), `has the format "reckon/campaign/v9", expected reckon/campaign/v1`) {
-		t.Errorf("error %v", err)
+	for want, edit := range map[string]func(*campaign.Manifest){
+		`has the format "reckon/campaign/v9", expected reckon/campaign/v1`: func(m *campaign.Manifest) { m.Format = "reckon/campaign/v9" },
+
+		`chosen[0] is "typo"`:         func(m *campaign.Manifest) { m.SelectedCells[0] = "typo" },
+		`chosen lacks "` + cell + `"`: func(m *campaign.Manifest) { m.SelectedCells = nil },
+	} {
+		results := t.TempDir()
+		c := begin(t, results)
+		c.Unlock()
+		edit(&c.Manifest)
+		if err := atomicfile.WriteJSON(filepath.Join(c.Dir(results), campaign.ManifestFile), c.Manifest); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := campaign.Resume(results, campaign.LatestAlias); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error %v, want %s", err, want)
+		}
 	}
 }
 

@@ -219,8 +219,6 @@ func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 		return nil, "it was invalid: " + strings.Join(v.Reasons, "; "), nil
 	case v.NeedsRepeat:
 		return nil, "load spoiled it: " + strings.Join(v.Reasons, "; "), nil
-	case !IsFinalOutcome(v.Outcome):
-		return nil, fmt.Sprintf("its outcome is %q", v.Outcome), nil
 	}
 	r, err := engine.Judge(dir, engine.PredictFromHeader)
 	if err != nil {
@@ -254,7 +252,13 @@ func readVerdict(dir engine.RunDir) (judge.Verdict, error) {
 	if err != nil {
 		return v, err
 	}
-	return v, json.Unmarshal(text, &v)
+	if err := json.Unmarshal(text, &v); err != nil {
+		return v, err
+	}
+	if !IsFinalOutcome(v.Outcome) && v.Outcome != judge.Invalid {
+		return v, fmt.Errorf("its outcome is %q, expected pass, fail, inconclusive or invalid", v.Outcome)
+	}
+	return v, nil
 }
 
 // completeReports writes the reports if a run was killed before it wrote all of them.

@@ -375,16 +375,21 @@ func TestDamagedResultsDirectory(t *testing.T) {
 	}
 }
 
-func TestTruncatedVerdictIsNamed(t *testing.T) {
+func TestDamagedVerdictIsNamed(t *testing.T) {
 	t.Parallel()
-	results := t.TempDir()
-	writeCampaign(t, results, 1, campaign.Manifest{}, recorded(noWindow, "v1.8.3"))
-	path := must(filepath.Glob(filepath.Join(results, engine.RunsDir, "*", engine.VerdictFile)))[0]
-	if err := os.Truncate(path, 100); err != nil {
-		t.Fatal(err)
+	for content, want := range map[string]string{
+		`{"outcome": "pa`:     "unexpected end of JSON input",
+		`{"outcome": "fine"}`: `its outcome is "fine", expected pass, fail, inconclusive or invalid`,
+	} {
+		results := t.TempDir()
+		writeCampaign(t, results, 1, campaign.Manifest{}, recorded(noWindow, "v1.8.3"))
+		path := must(filepath.Glob(filepath.Join(results, engine.RunsDir, "*", engine.VerdictFile)))[0]
+		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		wantCells(t, load(t, "", results), "rollback-window[no window]: no result: not run: cannot read verdict.json of run "+
+			filepath.Base(filepath.Dir(path))+": "+want)
 	}
-	wantCells(t, load(t, "", results), "rollback-window[no window]: no result: not run: cannot read verdict.json of run "+
-		filepath.Base(filepath.Dir(path))+": unexpected end of JSON input")
 }
 
 func TestBadInputIsRefused(t *testing.T) {
