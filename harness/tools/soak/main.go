@@ -65,8 +65,8 @@ func spin() {
 }
 
 func (o options) soak(ctx context.Context) (comparison, error) {
-	if len(o.runArgs) == 0 || o.repeat < 1 || o.loops < 0 {
-		return comparison{}, errors.New("expected a drill, a -repeat of at least 1, and -loops of at least 0")
+	if len(o.runArgs) == 0 || o.repeat < 1 || o.loops < 0 || o.limit <= 0 {
+		return comparison{}, errors.New("expected a drill, a -repeat of at least 1, -loops of at least 0, and a positive -limit")
 	}
 	dir := filepath.Join(o.results, time.Now().UTC().Format("20060102T150405Z"))
 	idle, err := o.runBeside(ctx, 0, filepath.Join(dir, "idle"))
