@@ -21,7 +21,7 @@ var scorecardWriters = map[string]func(io.Writer, scorecard.Scorecard, int) erro
 	"txt": func(w io.Writer, s scorecard.Scorecard, code int) error {
 		return WriteScorecardText(w, s, code, TextOptions{})
 	},
-	"xml":  func(w io.Writer, s scorecard.Scorecard, _ int) error { return WriteScorecardJUnit(w, s) },
+	"xml":  WriteScorecardJUnit,
 	"md":   WriteScorecardMarkdown,
 	"json": WriteScorecardJSON,
 	"html": WriteScorecardHTML,
@@ -126,6 +126,8 @@ func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 		"STOPPED":      {entries: []scorecard.Entry{safe, untested}, code: 5},
 		"NOT TESTED":   {entries: []scorecard.Entry{untested}, code: 2},
 		"UNCHANGED":    {scope: scorecard.Scope{Against: "main", Unchanged: 4}},
+
+		"INCONCLUSIVE  the test did not finish": {entries: []scorecard.Entry{safe, untested}, code: 3},
 	} {
 		sheet := scorecard.Sheet{Scope: c.scope}
 		if len(c.entries) > 0 {
@@ -140,7 +142,7 @@ func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 		if err := xml.Unmarshal([]byte(renderScorecard(t, "xml", card, c.code)), &suites); err != nil {
 			t.Fatal(err)
 		}
-		if isRed := suites.Failures+suites.Errors > 0; isRed != (c.code != 0) && c.code != exitAborted {
+		if isRed := suites.Failures+suites.Errors > 0; isRed != (c.code != 0) {
 			t.Errorf("%s: JUnit has %d failures and %d errors for exit code %d", want, suites.Failures, suites.Errors, c.code)
 		}
 		renderScorecard(t, "html", card, c.code)

@@ -121,8 +121,8 @@ func markdownItems(b *strings.Builder, title string, items []string) {
 // WriteScorecardJUnit writes one testsuite per workload and one testcase per question that applies.
 // Questions without a result are errors, because CI systems treat skipped tests as passed. Results that
 // neither fail the test nor are safe are skipped.
-func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard) error {
-	v, all := newScorecardView(s, 0), junitSuites{Name: "reckon test"}
+func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error {
+	v, all := newScorecardView(s, exitCode), junitSuites{Name: "reckon test"}
 	add := func(suite junitSuite) {
 		suite.Time = seconds(0)
 		all.Tests, all.Failures, all.Errors = all.Tests+suite.Tests, all.Failures+suite.Failures, all.Errors+suite.Errors
@@ -146,12 +146,14 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard) error {
 	return all.write(w)
 }
 
-// coverageSuite fails if the test misses inputs or answers nothing, because an empty report would pass.
+// coverageSuite fails if the test misses inputs or runs, or answers nothing, because an empty report would pass.
 func (v scorecardView) coverageSuite() junitSuite {
 	suite := junitSuite{Name: "coverage"}
 	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(append([]string{v.scope()}, v.generalNotes(math.MaxInt)...)...)}}
 	if !v.HasAnswer() && (len(v.Rows) > 0 || v.baseline() == "") {
 		scope.Error = &junitMessage{Message: "no question got an answer", Type: string(scorecard.NotTested)}
+	} else if v.isUnfinished() || v.exit.Interrupted {
+		scope.Error = &junitMessage{Message: "the test did not finish", Type: string(scorecard.NotTested)}
 	}
 	suite.addCase(scope)
 	for i, f := range v.Unread {

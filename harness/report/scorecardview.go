@@ -24,6 +24,9 @@ type scorecardView struct {
 // exitCleanupFailed is the documented exit code for a resource that could not be removed.
 const exitCleanupFailed = 7
 
+// exitInconclusive is the documented exit code for too little evidence, which includes missing runs.
+const exitInconclusive = 3
+
 // newScorecardView sorts the rows that need attention to the top.
 func newScorecardView(s scorecard.Scorecard, exitCode int) scorecardView {
 	s.Rows = slices.Clone(s.Rows)
@@ -145,12 +148,19 @@ func (v scorecardView) lead() lead {
 		out = lead{Label: "UNCHANGED", Tone: WordSafe, Sentence: "no workload to test has changed since " + v.Against}
 	case !v.HasAnswer():
 		out.Label, out.Sentence = "NOT TESTED", "no question got an answer"
+	case v.isUnfinished():
+		out.Label, out.Sentence = string(WordInconclusive), "the test did not finish; its runs so far found no "+problem
 	case len(v.reservations()) > 0:
 		out = lead{Label: "PASSED", Tone: WordCompleted, Sentence: fmt.Sprintf("no %s in %s, but %s", problem, all, joinWithAnd(v.reservations()))}
 	default:
 		out = lead{Label: string(WordSafe), Tone: WordSafe, Sentence: "no " + problem + " in " + all}
 	}
 	return out
+}
+
+// isUnfinished reports whether the test is inconclusive only because runs are missing, as after a kill.
+func (v scorecardView) isUnfinished() bool {
+	return v.exit.Code == exitInconclusive && v.Count(scorecard.Inconclusive) == 0
 }
 
 // reservations counts the answers that neither fail the test nor are safe.

@@ -174,7 +174,7 @@ func (t *TestResult) Write(w io.Writer, format, dir string, o report.TextOptions
 	case "markdown":
 		return report.WriteScorecardMarkdown(w, card, code)
 	case "junit":
-		return report.WriteScorecardJUnit(w, card)
+		return report.WriteScorecardJUnit(w, card, code)
 	case "html":
 		return report.WriteScorecardHTML(w, card, code)
 	}
