@@ -279,12 +279,12 @@ func (a *app) writeScorecard(t *campaignrun.TestResult, outputs []output) error 
 	return nil
 }
 
-// storedTest returns the test in a campaign directory, or the test that a results directory has as its
-// latest campaign. It returns nil if there is none.
+// storedTest returns the test in a campaign directory, or the latest test in a results directory.
+// It returns nil if there is none.
 func storedTest(dir string) (m *campaign.Manifest, results string) {
 	m, results, ok := campaign.ReadManifestInDir(dir)
 	if !ok {
-		m, _ = campaign.Find(dir, campaign.LatestAlias) // dir may be that of a run
+		m, _ = campaign.FindLatestTest(dir) // dir may be that of a run
 		results = dir
 	}
 	if m == nil || m.Test == nil {

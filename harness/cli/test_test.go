@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge/findings"
@@ -175,6 +176,24 @@ func TestAScorecardIsStoredInEveryFormat(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(filepath.Dir(file), string(link[1]))); err != nil {
 			t.Errorf("%s has a broken link: %v", file, err)
 		}
+	}
+}
+
+func TestReportFindsATestThatADrillHasFollowed(t *testing.T) {
+	t.Parallel()
+	results := recordedTest(t, rollbackSheet(nil), 0)
+	test, err := campaign.FindLatestTest(results)
+	if err != nil {
+		t.Fatal(err)
+	}
+	drill, err := campaign.CreateAndLock(results, campaign.Manifest{StartTime: test.StartTime.Add(time.Hour), Plan: test.Plan}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	drill.Unlock()
+	_, stdout, _ := inProcess(t, "report", results, "-o", "json")
+	if got := answersIn(t, stdout); got != "unsafe safe" {
+		t.Errorf("answers %q, want those of the test", got)
 	}
 }
 

@@ -40,6 +40,11 @@ func askTheSame(a, b *TestSpec) bool {
 	return len(a.Sheet.Unread) == len(b.Sheet.Unread) && slices.EqualFunc(a.Sheet.Rows, b.Sheet.Rows, sameRow)
 }
 
+// FindLatestTest reads the manifest of the newest campaign that `reckon test` started.
+func FindLatestTest(results string) (*Manifest, error) {
+	return find(results, LatestAlias, testSubcommand)
+}
+
 // ResumeTest is like Resume for a campaign that `reckon test` started.
 func ResumeTest(results, name string) (*Campaign, error) {
 	return resume(results, name, testSubcommand)
