@@ -159,7 +159,7 @@ func removeScratch(root string) ([]cluster.RemovedResource, error) {
 }
 
 func creatorAlive(entry string) bool {
-	rest, ok := strings.CutPrefix(entry, scratchPrefix+"new-")
+	rest, ok := strings.CutPrefix(entry, creatingPrefix)
 	if !ok {
 		return false
 	}

@@ -182,7 +182,7 @@ func TestCleanChecksIdentity(t *testing.T) {
 		Processes: []processState{{Name: etcdName, Identity: identity}}})
 	writeTestState(t, root, &state{State: cluster.State{Name: "living", Owner: self, Phase: cluster.PhaseCreating}})
 	mine := filepath.Join(root, "holiday-pictures")
-	half := filepath.Join(root, scratchPrefix+"gone-123")
+	half := filepath.Join(root, ".reckon-gone-123")
 	for _, dir := range []string{mine, half} {
 		if err := os.Mkdir(dir, 0o700); err != nil {
 			t.Fatal(err)

@@ -32,14 +32,16 @@ func (l layout) cert(name string) string       { return l.pki(name + ".crt") }
 func (l layout) key(name string) string        { return l.pki(name + ".key") }
 func (l layout) componentConf(n string) string { return l.pki(n + ".kubeconfig") }
 func clusterDir(root, name string) string      { return filepath.Join(root, name) }
-func scratchPattern(purpose string) string     { return scratchPrefix + purpose + "-*" }
 
-// scratchPrefix starts the name of the temporary directory of a cluster that is being created or
-// removed. List ignores such directories, and Clean removes abandoned ones.
-const scratchPrefix = ".reckon-"
+// These start the names of the temporary directories of clusters that are being created or removed.
+// List ignores such directories, and Clean removes abandoned ones.
+const (
+	creatingPrefix = ".reckon-new-"
+	removingPrefix = ".reckon-gone-"
+)
 
 func isScratch(entry os.DirEntry) bool {
-	return entry.IsDir() && (strings.HasPrefix(entry.Name(), scratchPrefix+"new-") || strings.HasPrefix(entry.Name(), scratchPrefix+"gone-"))
+	return entry.IsDir() && (strings.HasPrefix(entry.Name(), creatingPrefix) || strings.HasPrefix(entry.Name(), removingPrefix))
 }
 
 // makeDirs creates the subdirectories with mode 0700, because they contain private keys.
@@ -71,7 +73,7 @@ func explainDiskError(err error) error {
 // removeTree renames a directory before deleting it, so that a partly removed cluster is never
 // listed.
 func removeTree(dir string) error {
-	gone, err := os.MkdirTemp(filepath.Dir(dir), scratchPattern("gone"))
+	gone, err := os.MkdirTemp(filepath.Dir(dir), removingPrefix+"*")
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}

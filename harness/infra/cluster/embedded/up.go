@@ -93,7 +93,7 @@ func create(cfg Config) (_ *Cluster, err error) {
 // install fills a temporary directory and renames it to the cluster's name. The rename is atomic,
 // so names stay unique and Clean never sees a partial cluster.
 func (c *Cluster) install() (err error) {
-	dir, err := os.MkdirTemp(c.cfg.ClustersDir, scratchPattern(fmt.Sprintf("new-%d", os.Getpid())))
+	dir, err := os.MkdirTemp(c.cfg.ClustersDir, fmt.Sprintf("%s%d-*", creatingPrefix, os.Getpid()))
 	if err != nil {
 		return explainDiskError(err)
 	}
