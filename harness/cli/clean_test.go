@@ -13,12 +13,8 @@ import (
 func clustersWith(t *testing.T, files map[string]string) string {
 	t.Helper()
 	root := t.TempDir()
-	for name, text := range files {
-		path := filepath.Join(root, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		saveFile(t, path, text)
+	if err := writeTree(root, files); err != nil {
+		t.Fatal(err)
 	}
 	return root
 }
