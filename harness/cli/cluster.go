@@ -280,8 +280,8 @@ func newClusterDown(a *app) *cobra.Command {
 
 func (a *app) clusterDown(ctx context.Context, args []string) error {
 	all, err := a.allClusters(ctx)
-	isReadable := len(args) == 1 && slices.Contains(namesOf(all), args[0])
-	if err != nil && !isReadable {
+	isListed := len(args) == 1 && slices.Contains(namesOf(all), args[0])
+	if err != nil && !isListed { // an error about another cluster must not block this one
 		return exit.UsageError(err)
 	}
 	chosen, err := chooseCluster(all, args)

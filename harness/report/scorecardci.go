@@ -146,7 +146,8 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error
 	return all.write(w)
 }
 
-// coverageSuite fails if the test misses inputs or runs, or answers nothing, because an empty report would pass.
+// coverageSuite fails if the test has unread inputs, did not finish or answers nothing, because CI systems
+// pass a report whose cases are all skipped or missing.
 func (v scorecardView) coverageSuite() junitSuite {
 	suite := junitSuite{Name: "coverage"}
 	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(append([]string{v.scope()}, v.generalNotes(math.MaxInt)...)...)}}

@@ -374,7 +374,7 @@ func (m *Manifest) validateSelection() error {
 		}
 	}
 	if missing := sets.List(sets.KeySet(m.Predictions).Delete(m.SelectedCells...)); len(missing) > 0 {
-		return fmt.Errorf("chosen lacks %q, expected every cell of keys", missing[0])
+		return fmt.Errorf("chosen lacks %q, expected every cell that has a prediction under keys", missing[0])
 	}
 	return nil
 }
