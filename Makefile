@@ -29,7 +29,7 @@ drill: build
 	$(RECKON) run default
 
 # Runs real pods, istiod and Argo Rollouts in containers. It needs a container engine, and builds
-# the images that it cannot pull (docs/requests.md).
+# the images that it cannot pull (docs/kind.md).
 drill-kind: build
 	$(RECKON) run kind
 
@@ -47,7 +47,7 @@ components: build
 kind-components: build
 	$(RECKON) build kind-node istiod argo-rollouts traffic
 
-# The kind node image. Building it needs root (docs/requests.md).
+# The kind node image. Building it needs root (docs/kind.md).
 kind-node: build
 	$(RECKON) build kind-node
 
