@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -39,7 +40,7 @@ func planned(source string, text []byte) (*plan.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return plan.New(d, plan.Overrides{})
+	return plan.New(d, plan.Overrides{}, rolloutvalidation.Validator)
 }
 
 func TestValidDrillsArePlanned(t *testing.T) {
@@ -168,7 +169,7 @@ func TestShippedDrillsArePlanned(t *testing.T) {
 			if d.Metadata.Summary == "" {
 				t.Error("the drill has no summary for `reckon drills`")
 			}
-			p, err := plan.New(d, plan.Overrides{})
+			p, err := plan.New(d, plan.Overrides{}, rolloutvalidation.Validator)
 			if err != nil {
 				t.Fatal(err)
 			}

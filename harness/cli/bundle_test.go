@@ -6,6 +6,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/results"
 )
@@ -31,7 +32,7 @@ func TestDefaultBundleHasTheKubernetesOfShippedDrills(t *testing.T) {
 		if slices.Contains(aboutVersions, name) {
 			continue
 		}
-		p, err := plan.New(d, plan.Overrides{})
+		p, err := plan.New(d, plan.Overrides{}, rolloutvalidation.Validator)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/cli"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -212,7 +213,7 @@ func TestResumeKeepsTheResolvedRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{Resolver: func(_, _ string) (string, error) { return "v1.37.2", nil }})
+	p, err := plan.New(d, plan.Overrides{Resolver: func(_, _ string) (string, error) { return "v1.37.2", nil }}, rolloutvalidation.Validator)
 	if err != nil || len(p.Resolved) != 1 {
 		t.Fatalf("%+v, %v", p, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -170,7 +171,7 @@ func recordedNight(t *testing.T, night int, release string) string {
 		Overrides: plan.Overrides{DefaultKubernetes: "v1.37.2", Versions: []string{"argo-rollouts=" + release}}}
 	d, err := drills.Find(m.Drill)
 	if err == nil {
-		m.Plan, err = plan.New(d, m.Overrides)
+		m.Plan, err = plan.New(d, m.Overrides, rolloutvalidation.Validator)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -144,7 +145,7 @@ func drillsPage(t *testing.T, w io.Writer) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := plan.New(d, plan.Overrides{})
+		p, err := plan.New(d, plan.Overrides{}, rolloutvalidation.Validator)
 		if err != nil {
 			t.Fatal(err)
 		}

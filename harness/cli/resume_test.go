@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -28,7 +29,7 @@ func completedCampaign(t *testing.T, change func(m *campaign.Manifest)) string {
 		t.Fatal(err)
 	}
 	// The baselines were recorded when this was the default version. Resuming must keep it.
-	p, err := plan.New(d, plan.Overrides{DefaultKubernetes: "v1.37.2"})
+	p, err := plan.New(d, plan.Overrides{DefaultKubernetes: "v1.37.2"}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -155,7 +156,7 @@ func guardEntries(t *testing.T) map[string]referenceEntry {
 }
 
 func predictDefaults(s scenario.Scenario, limits map[string]float64) (judge.Prediction, error) {
-	p, err := plan.New(drills.ForScenario(s.Name), plan.Overrides{})
+	p, err := plan.New(drills.ForScenario(s.Name), plan.Overrides{}, rolloutvalidation.Validator)
 	if err != nil {
 		return judge.Prediction{}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -239,7 +240,7 @@ func TestPrintDrillGivesADrillThatCanBePlanned(t *testing.T) {
 	if code != exit.CodePass || err != nil {
 		t.Fatalf("exit code %d, %v\n%s%s", code, err, stdout, stderr)
 	}
-	p, err := plan.New(d, plan.Overrides{})
+	p, err := plan.New(d, plan.Overrides{}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 )
 
 // analysis is one use of analysis templates in a Rollout.
@@ -71,12 +72,6 @@ func (r *rollout) templateReference(name string, clusterScope bool, at string) r
 	return ref
 }
 
-// MaxExpandedSize limits the text that substituting arguments into templates may produce, in bytes.
-const MaxExpandedSize = 16 << 20
-
-// ErrOversized is the error for an analysis that may exceed MaxExpandedSize.
-var ErrOversized = fmt.Errorf("with its arguments, the analysis may be larger than the limit of %d MiB", MaxExpandedSize>>20)
-
 var errUnknownTemplate = errors.New("a template is not in the manifests")
 
 // templatesOf returns the templates of an analysis, including nested ones, as objects and decoded. It
@@ -100,8 +95,8 @@ func (r *rollout) templatesOf(a *v1alpha1.RolloutAnalysis) (objects []manifest.O
 		objects, templates, pending = append(objects, *found), append(templates, &template), append(pending, template.Spec.Templates...)
 	}
 	text, err := json.Marshal([]any{templates, a.Args})
-	if err != nil || len(text)*(1+strings.Count(string(text), "{{")) > MaxExpandedSize {
-		return objects, nil, ErrOversized
+	if err != nil || len(text)*(1+strings.Count(string(text), "{{")) > rolloutproblem.MaxExpandedSize {
+		return objects, nil, rolloutproblem.ErrOversized
 	}
 	return objects, templates, nil
 }

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -88,7 +89,7 @@ func Analyses(f *manifest.Set, o manifest.Object) []Analysis {
 
 func (r *rollout) metrics(a *v1alpha1.RolloutAnalysis) (out []Metric, isComplete bool) {
 	objects, templates, err := r.templatesOf(a)
-	if errors.Is(err, ErrOversized) {
+	if errors.Is(err, rolloutproblem.ErrOversized) {
 		return oversizedMetrics(objects), true
 	} else if templates == nil {
 		return nil, err == nil
@@ -129,7 +130,7 @@ func oversizedMetrics(templates []manifest.Object) (out []Metric) {
 	for _, o := range templates {
 		for i, m := range manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "metrics") {
 			out = append(out, Metric{Metric: v1alpha1.Metric{Name: manifest.StringAt(m, "name")}, Template: o, Field: metricField(i),
-				Oversized: ErrOversized})
+				Oversized: rolloutproblem.ErrOversized})
 		}
 	}
 	return out

@@ -9,14 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// DescribePanic describes one of Result.Panics, with the releases that it affects.
-func (p Problem) DescribePanic() string {
-	if p.FixedIn == "" {
-		return "the controller panics on this Rollout: " + p.Message
-	}
-	return fmt.Sprintf("the controller panics on this Rollout in releases before %s: %s", p.FixedIn, p.Message)
-}
-
 // panics returns the pod anti-affinity term on which the controller panics. If the strategy has
 // antiAffinity, the controller searches the template's terms of the same type for the one that it
 // injects. It assumes that each term has a label selector, and that the first term on the hash label

@@ -18,14 +18,6 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// Result lists the problems of one Rollout in all releases.
-type Result struct {
-	// Rejections are the reasons why the API server or the controller rejects the spec itself.
-	Rejections []Problem
-	// Panics are the settings on which the controller panics.
-	Panics []Problem
-}
-
 // Validate checks a Rollout on its own, with the pod template of its workloadRef if f has it. Fields
 // that hold a placeholder, such as ${TAG}, are assumed to be valid.
 func Validate(f *manifest.Set, o manifest.Object) Result {

@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -35,7 +36,7 @@ func planOf(t *testing.T, o plan.Overrides) *plan.Plan {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, o)
+	p, err := plan.New(d, o, rolloutproblem.Validator{})
 	if err != nil {
 		t.Fatal(err)
 	}

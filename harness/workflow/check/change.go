@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
@@ -20,7 +21,7 @@ import (
 // effect.
 func predictUpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
 	var out []findings.UpgradeEffect
-	for _, t := range upgradeidle.PredictImpacts(f, from, to) {
+	for _, t := range upgradeidle.PredictImpacts(rolloutvalidation.Validator, f, from, to) {
 		i := slices.IndexFunc(out, func(same findings.UpgradeEffect) bool {
 			return same.Effect == string(t.Effect) && same.Reason == t.Reason
 		})

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -200,7 +201,7 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 					o.RolloutPath = args[j+1]
 				}
 			}
-			p, err := plan.New(drills.ForScenario(args[1]), o)
+			p, err := plan.New(drills.ForScenario(args[1]), o, rolloutvalidation.Validator)
 			if err != nil {
 				t.Fatalf("%q: %v", args, err)
 			}

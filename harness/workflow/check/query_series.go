@@ -33,7 +33,7 @@ func newQuerySeries(f *manifest.Set, ro manifest.Object, analyses []rolloutvalid
 			if anyMetric(func(m rolloutvalidation.Metric) bool { return m.Oversized != nil }) {
 				return nil
 			}
-			return analysis.FindWrongSelectors(f, ro)
+			return analysis.FindWrongSelectors(rolloutvalidation.Validator, f, ro)
 		}),
 	}
 }

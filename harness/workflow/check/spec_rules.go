@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -52,8 +53,8 @@ func (w *reportBuilder) specFindings(f *manifest.Set) (found []ruleFinding, reco
 // stops the controller or the other rules.
 func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (out []ruleFinding, stuck bool) {
 	version, result := scenario.ModelVersion(w.version), rolloutvalidation.Validate(f, ro)
-	rejections, panics := rolloutvalidation.Affecting(version, result.Rejections), rolloutvalidation.Affecting(version, result.Panics)
-	stuck = len(rolloutvalidation.Certain(rejections))+len(panics) > 0
+	rejections, panics := rolloutproblem.Affecting(version, result.Rejections), rolloutproblem.Affecting(version, result.Panics)
+	stuck = len(rolloutproblem.Certain(rejections))+len(panics) > 0
 	if ro.DroppedByPatch != nil {
 		out = append(out, droppedContainersFinding(ro))
 		// The patch is why containers have no image or refer to nothing.
@@ -70,7 +71,7 @@ func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (ou
 	if stuck {
 		return out, true
 	}
-	if broken := rolloutvalidation.Affecting(version, rolloutvalidation.ValidateReferences(f, ro)); len(broken) > 0 {
+	if broken := rolloutproblem.Affecting(version, rolloutvalidation.ValidateReferences(f, ro)); len(broken) > 0 {
 		out = append(out, w.referenceFinding(ro, broken))
 	}
 	if err := manifest.CheckAllowEmptyServices(ro); err != nil {
@@ -88,7 +89,7 @@ func (w *reportBuilder) problemFinding(
 	rule string, ro manifest.Object, problems []rolloutvalidation.Problem,
 ) (ruleFinding, []rolloutvalidation.Problem) {
 	out := ruleFinding{workload: ro, Finding: findings.Finding{Rule: rule, TriggerEvent: deployedEvent, Severity: findings.SeverityWarning}}
-	if certain := rolloutvalidation.Certain(problems); len(certain) > 0 {
+	if certain := rolloutproblem.Certain(problems); len(certain) > 0 {
 		out.Severity, problems = findings.SeverityError, certain
 	}
 	out.FixedInVersion = problems[0].FixedIn

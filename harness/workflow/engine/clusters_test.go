@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -127,7 +128,7 @@ func cellsOf(t *testing.T, drill string, o plan.Overrides, versions ...string) [
 	var out []plan.Cell
 	for _, v := range versions {
 		o.KubernetesVersion = v
-		p, err := plan.New(drills.ForScenario(drill), o)
+		p, err := plan.New(drills.ForScenario(drill), o, rolloutvalidation.Validator)
 		if err != nil {
 			t.Fatal(err)
 		}

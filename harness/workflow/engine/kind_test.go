@@ -22,6 +22,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/istio"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -58,7 +59,7 @@ func newKindRig(t *testing.T) *kindRig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{ParamAssignments: small, Provider: cluster.ProviderKind})
+	p, err := plan.New(d, plan.Overrides{ParamAssignments: small, Provider: cluster.ProviderKind}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster/providers"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -75,7 +76,7 @@ func cellOf(t *testing.T, drill string, set ...string) plan.Cell {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{ParamAssignments: set})
+	p, err := plan.New(d, plan.Overrides{ParamAssignments: set}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}

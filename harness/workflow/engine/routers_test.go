@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -62,7 +63,8 @@ func TestSamplePluginGetsTheWeights(t *testing.T) {
 		t.Fatalf("%v: %s", err, output)
 	}
 	p, err := plan.New(drills.ForScenario("rollout"), plan.Overrides{RolloutPath: "testdata/routers/plugin.yaml",
-		ParamAssignments: []string{"script=[update, restart controller, promote]"}, Plugins: []string{"argoproj/sample-nginx=" + program}})
+		ParamAssignments: []string{"script=[update, restart controller, promote]"}, Plugins: []string{"argoproj/sample-nginx=" + program}}, rolloutvalidation.Validator)
+
 	if err != nil {
 		t.Fatal(err)
 	}

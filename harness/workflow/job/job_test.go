@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -66,7 +67,7 @@ func TestWorkOrderHasEachRunOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{Repetitions: 3})
+	p, err := plan.New(d, plan.Overrides{Repetitions: 3}, rolloutproblem.Validator{})
 	if err != nil {
 		t.Fatal(err)
 	}

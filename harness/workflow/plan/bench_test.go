@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -64,7 +65,7 @@ func recordedCells(b *testing.B, names ...string) (cells []plan.Cell, took map[s
 		}
 		d, err := drills.LoadBuiltIn(name)
 		must(err)
-		p, err := plan.New(d, plan.Overrides{Repetitions: 1})
+		p, err := plan.New(d, plan.Overrides{Repetitions: 1}, rolloutvalidation.Validator)
 		must(err)
 		for _, c := range p.Cells {
 			if took[c.Name] > 0 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -39,12 +40,12 @@ func TestPathsAreRelativeToDrillFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := plan.New(d, plan.Overrides{ParamAssignments: c.set})
+		p, err := plan.New(d, plan.Overrides{ParamAssignments: c.set}, rolloutvalidation.Validator)
 		if err != nil || !strings.Contains(string(p.Cells[0].Params), `"name":"`+c.want+`"`) {
 			t.Errorf("%s: %v, want the Rollout %s", name, err, c.want)
 		}
 	}
-	_, err := plan.New(drills.ForScenario("upgrade-noop"), plan.Overrides{ParamAssignments: []string{"fleet=-"}})
+	_, err := plan.New(drills.ForScenario("upgrade-noop"), plan.Overrides{ParamAssignments: []string{"fleet=-"}}, rolloutvalidation.Validator)
 	if err == nil || !strings.Contains(err.Error(), "the manifests contain no Rollout") {
 		t.Errorf("of an empty standard input: %v", err)
 	}

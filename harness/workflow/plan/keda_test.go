@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -33,7 +34,7 @@ func planScaledObject(t *testing.T, script, trigger string) (plan.Cell, *userobj
 		t.Fatal(err)
 	}
 	script = strings.ReplaceAll(script, "FILE", file)
-	p, err := plan.New(d, plan.Overrides{ParamAssignments: []string{"deployment=" + file, "script=" + script}})
+	p, err := plan.New(d, plan.Overrides{ParamAssignments: []string{"deployment=" + file, "script=" + script}}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +118,7 @@ func TestALoadMoveRefusesAnInvalidAutoscaler(t *testing.T) {
 		if err := os.WriteFile(file, []byte(webDeployment+c.autoscaler), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		_, err := plan.New(drills.ForScenario("deployment"), plan.Overrides{ParamAssignments: []string{"deployment=" + file, "script=[load 200]"}})
+		_, err := plan.New(drills.ForScenario("deployment"), plan.Overrides{ParamAssignments: []string{"deployment=" + file, "script=[load 200]"}}, rolloutvalidation.Validator)
 		if got := fmt.Sprint(err); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %s, want %s", c.autoscaler, got, c.want)
 		}

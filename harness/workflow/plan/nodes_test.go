@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -32,7 +33,7 @@ func TestMovesOnNodesGetASuitableCluster(t *testing.T) {
 		{"{nodes: 2}", "{name: rollout, params: {script: [lose zone zone-c]}}", false, "no such zone; expected an index from 0 to 1"},
 		{"{provider: kind}", deployment("drain node 2"), false, "no such node; expected an index from 0 to 1"},
 	} {
-		p, err := plan.New(loadParamFiles(t, drillOn(c.cluster, c.scenario)), plan.Overrides{RealTime: c.realTime})
+		p, err := plan.New(loadParamFiles(t, drillOn(c.cluster, c.scenario)), plan.Overrides{RealTime: c.realTime}, rolloutvalidation.Validator)
 		got := fmt.Sprint(err)
 		if err == nil {
 			cell := p.Cells[0]

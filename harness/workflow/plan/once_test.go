@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -25,7 +26,7 @@ spec:
 		d, err := drills.Load("d.yaml", fmt.Appendf(nil, text, releases))
 		var p *plan.Plan
 		if err == nil {
-			p, err = plan.New(d, plan.Overrides{})
+			p, err = plan.New(d, plan.Overrides{}, rolloutvalidation.Validator)
 		}
 		got := fmt.Sprint(err)
 		for i := 0; err == nil && i < len(p.Cells); i++ {

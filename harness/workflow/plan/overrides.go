@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/suggest"
@@ -64,10 +65,11 @@ type Overrides struct {
 type parsedOverrides struct {
 	Overrides
 	// set holds the value of each overridden parameter, and versions that of each component.
-	set      map[string]*strictyaml.Document
-	versions map[string]versionOverride
-	limits   map[string]float64
-	plugins  suppliedPlugins
+	set       map[string]*strictyaml.Document
+	versions  map[string]versionOverride
+	limits    map[string]float64
+	plugins   suppliedPlugins
+	validator rolloutproblem.Validator
 }
 
 // versionOverride is a version and the flag that set it.
@@ -75,7 +77,8 @@ type versionOverride struct{ version, flag string }
 
 func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	o.Loader = cmp.Or(o.Loader, new(render.Loader))
-	w := parsedOverrides{o, map[string]*strictyaml.Document{}, map[string]versionOverride{}, map[string]float64{}, nil}
+	w := parsedOverrides{Overrides: o, set: map[string]*strictyaml.Document{}, versions: map[string]versionOverride{},
+		limits: map[string]float64{}}
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {
 		return w, fmt.Errorf("--provider: %w", err)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/util/machine"
 )
 
@@ -33,7 +34,7 @@ func TestRunsThatFit(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p, err := New(d, Overrides{Repetitions: 20, ParamAssignments: c.set})
+			p, err := New(d, Overrides{Repetitions: 20, ParamAssignments: c.set}, rolloutproblem.Validator{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,7 +52,7 @@ func TestHeavyCellsRunLastAndAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := New(d, Overrides{})
+	p, err := New(d, Overrides{}, rolloutproblem.Validator{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +74,7 @@ func TestRunsWithRequestsOverlapAndShareACluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := New(d, Overrides{Repetitions: 10})
+	p, err := New(d, Overrides{Repetitions: 10}, rolloutproblem.Validator{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -25,7 +25,7 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 	if err := prepareRequests(params, on, from); err != nil {
 		return locateError(err, s, node, from)
 	}
-	if err := loadParamFiles(w.Loader, s, params, from); err != nil {
+	if err := w.loadParamFiles(s, params, from); err != nil {
 		return locateError(err, s, node, from)
 	}
 	cell.PluginPaths = w.plugins.keepUsed(params)
@@ -83,13 +83,18 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 }
 
 // loadParamFiles reads the files that the parameters refer to.
-func loadParamFiles(loader *render.Loader, s scenario.Scenario, params any, from paramOrigins) error {
+func (w parsedOverrides) loadParamFiles(s scenario.Scenario, params any, from paramOrigins) error {
 	given := func(param string) (string, bool) {
 		at, ok := from[param]
 		return at.Dir(), ok
 	}
-	if err := cmp.Or(rolloutspec.LoadWith(loader, params, given), workload.LoadManifestWith(loader, params, given)); err != nil {
+	if err := cmp.Or(rolloutspec.LoadWith(w.Loader, w.validator, params, given), workload.LoadManifestWith(w.Loader, params, given)); err != nil {
 		return err
+	}
+	if user, ok := params.(interface {
+		UseValidator(rolloutproblem.Validator)
+	}); ok {
+		user.UseValidator(w.validator)
 	}
 	return s.LoadParamFiles(params, func(param string) string { return from[param].Dir() })
 }

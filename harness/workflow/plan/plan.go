@@ -14,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 )
@@ -30,16 +31,15 @@ type Plan struct {
 	Resolved []Resolution `json:"resolved,omitempty"`
 }
 
-// New computes the plan of a drill.
-func New(d *drills.Drill, o Overrides) (*Plan, error) { return newPlan(d, o, nil) }
-
-// NewSkippingInvalid is like New, but leaves out the entries of the drill that cannot be planned with
-// the overrides, and passes each of them to skip.
-func NewSkippingInvalid(d *drills.Drill, o Overrides, skip func(drills.Scenario, error)) (*Plan, error) {
-	return newPlan(d, o, skip)
+// New computes the plan of a drill. It checks the Rollouts in manifests with v, which is
+// rolloutvalidation.Validator.
+func New(d *drills.Drill, o Overrides, v rolloutproblem.Validator) (*Plan, error) {
+	return NewSkippingInvalid(d, o, v, nil)
 }
 
-func newPlan(d *drills.Drill, o Overrides, skip func(drills.Scenario, error)) (*Plan, error) {
+// NewSkippingInvalid is like New, but leaves out the entries of the drill that cannot be planned with
+// the overrides, and passes each of them to skip, unless that is nil.
+func NewSkippingInvalid(d *drills.Drill, o Overrides, v rolloutproblem.Validator, skip func(drills.Scenario, error)) (*Plan, error) {
 	p := &Plan{Drill: d.Metadata.Name, Parallel: cmp.Or(o.Parallel, d.Spec.Parallel)}
 	if o.Parallel < 0 || o.Parallel > drills.MaxParallel {
 		return nil, fmt.Errorf("--parallel: invalid number of parallel runs %d, expected 1 to %d", o.Parallel, drills.MaxParallel)
@@ -50,6 +50,7 @@ func newPlan(d *drills.Drill, o Overrides, skip func(drills.Scenario, error)) (*
 	if err != nil {
 		return nil, err
 	}
+	overrides.validator = v
 	for i := range d.Spec.Scenarios {
 		cells, err := cellsOf(d, i, overrides)
 		if err != nil && skip != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -24,7 +25,7 @@ func TestShippedDrillsGiveTheirGoldenPlans(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p, err := plan.New(d, plan.Overrides{Parallel: max(d.Spec.Parallel, 1)}) // the default depends on the machine
+			p, err := plan.New(d, plan.Overrides{Parallel: max(d.Spec.Parallel, 1)}, rolloutvalidation.Validator) // the default depends on the machine
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -53,7 +54,7 @@ func loadParamFiles(t *testing.T, text string) *drills.Drill {
 
 func planOf(t *testing.T, text string, o plan.Overrides) *plan.Plan {
 	t.Helper()
-	p, err := plan.New(loadParamFiles(t, text), o)
+	p, err := plan.New(loadParamFiles(t, text), o, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -227,12 +228,12 @@ func TestVersionSkewPolicy(t *testing.T) {
 		{"./k@v1.37.2", "v1.38.0"}:      "v1.37 and v1.36",
 	} {
 		o := plan.Overrides{KubernetesVersion: pair[0], Versions: []string{"kube-controller-manager=" + pair[1]}}
-		_, err := plan.New(loadParamFiles(t, head), o)
+		_, err := plan.New(loadParamFiles(t, head), o, rolloutvalidation.Validator)
 		if allowed == "" && err != nil || allowed != "" && (err == nil || !strings.HasSuffix(err.Error(), "allows "+allowed)) {
 			t.Errorf("%v: %v, want allowed %q", pair, err, allowed)
 		}
 	}
-	_, err := plan.New(loadParamFiles(t, head), plan.Overrides{Versions: []string{"kube-controller-manager=./k"}})
+	_, err := plan.New(loadParamFiles(t, head), plan.Overrides{Versions: []string{"kube-controller-manager=./k"}}, rolloutvalidation.Validator)
 	if want := "--version kube-controller-manager=./k: kube-controller-manager=./k: add the release that the directory is based on, such as ./k@v1.37.2, so that Reckon can check the version skew"; fmt.Sprint(err) != want {
 		t.Errorf("error\n got %v\nwant %s", err, want)
 	}
@@ -261,7 +262,7 @@ func TestSkewErrorHasLocation(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := plan.New(loadParamFiles(t, c.text), c.o); fmt.Sprint(err) != c.want {
+			if _, err := plan.New(loadParamFiles(t, c.text), c.o, rolloutvalidation.Validator); fmt.Sprint(err) != c.want {
 				t.Errorf("error\n got %v\nwant %s", err, c.want)
 			}
 		})
@@ -315,7 +316,7 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 			t.Parallel()
 			for source, d := range map[string]*drills.Drill{"file": loadParamFiles(t, head),
 				"scenario": drills.ForScenario("rollback-window")} {
-				if _, err := plan.New(d, c.o); fmt.Sprint(err) != c.want {
+				if _, err := plan.New(d, c.o, rolloutvalidation.Validator); fmt.Sprint(err) != c.want {
 					t.Errorf("drill from a %s: error\n got %v\nwant %s", source, err, c.want)
 				}
 			}
@@ -336,7 +337,7 @@ func TestInvalidValueErrorHasLocation(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := plan.New(loadParamFiles(t, head+c.body), plan.Overrides{}); fmt.Sprint(err) != c.want {
+			if _, err := plan.New(loadParamFiles(t, head+c.body), plan.Overrides{}, rolloutvalidation.Validator); fmt.Sprint(err) != c.want {
 				t.Errorf("error\n got %v\nwant %s", err, c.want)
 			}
 		})
@@ -451,7 +452,7 @@ func TestParallel(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p, err := plan.New(c.d, plan.Overrides{Parallel: c.o})
+			p, err := plan.New(c.d, plan.Overrides{Parallel: c.o}, rolloutvalidation.Validator)
 			if c.err != "" {
 				if fmt.Sprint(err) != c.err {
 					t.Errorf("error\n got %v\nwant %s", err, c.err)
@@ -651,7 +652,7 @@ func TestProviderLimitsAreCheckedWhenPlanning(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			_, err := plan.New(loadParamFiles(t, c.text), c.o)
+			_, err := plan.New(loadParamFiles(t, c.text), c.o, rolloutvalidation.Validator)
 			switch {
 			case c.want == "" && err != nil:
 				t.Errorf("refused: %v", err)

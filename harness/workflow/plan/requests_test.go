@@ -7,13 +7,14 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 func planRequests(name string, o plan.Overrides) (*plan.Plan, error) {
 	o.SendRequests()
-	return plan.New(drills.ForScenario(name), o)
+	return plan.New(drills.ForScenario(name), o, rolloutvalidation.Validator)
 }
 
 func TestRequestsAddTraefikOnlyForSimulatedPods(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -49,7 +50,7 @@ func planRouter(t *testing.T, manifest, drillFields string, flags ...string) (pl
 	for _, flag := range flags {
 		o.Plugins = append(o.Plugins, strings.ReplaceAll(flag, "DIR", dir))
 	}
-	p, err := plan.New(d, o)
+	p, err := plan.New(d, o, rolloutvalidation.Validator)
 	if err != nil {
 		return plan.Cell{}, nil, err
 	}

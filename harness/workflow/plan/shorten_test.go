@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/shared/outcome"
@@ -125,12 +126,12 @@ func TestShorteningKeepsThePrediction(t *testing.T) {
 		}
 		o := plan.Overrides{RealTime: true, RolloutPath: writeRollout(t, spec), ParamAssignments: []string{"script=[" + script + "]"},
 			Versions: []string{"argo-rollouts=" + pick("v1.7.2", "v1.8.2", "v1.9.2", "v1.10.1")}}
-		real, err := plan.New(drills.ForScenario("rollout"), o)
+		real, err := plan.New(drills.ForScenario("rollout"), o, rolloutvalidation.Validator)
 		if err != nil { // for example, a real pause is too short for a move
 			continue
 		}
 		o.RealTime = false
-		short, err := plan.New(drills.ForScenario("rollout"), o)
+		short, err := plan.New(drills.ForScenario("rollout"), o, rolloutvalidation.Validator)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}

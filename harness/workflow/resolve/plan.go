@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios"
@@ -18,7 +19,7 @@ func PlanDrill(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, e
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
-		p, err := plan.New(d, o)
+		p, err := plan.New(d, o, rolloutvalidation.Validator)
 		return p, exit.UsageError(suggestScenario(arg, o, err))
 	})
 }
@@ -29,7 +30,7 @@ func suggestScenario(arg string, o plan.Overrides, err error) error {
 	if err == nil || !slices.Contains(drills.BuiltInNames(), arg) || !slices.Contains(scenarios.Names(), arg) {
 		return err
 	}
-	if _, alone := plan.New(drills.ForScenario(arg), o); alone != nil {
+	if _, alone := plan.New(drills.ForScenario(arg), o, rolloutvalidation.Validator); alone != nil {
 		return err
 	}
 	return fmt.Errorf("%w; %s is both a drill and a scenario: to use the scenario, pass %s%s", err, arg, drills.ScenarioPrefix, arg)

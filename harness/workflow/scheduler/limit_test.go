@@ -23,6 +23,7 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -103,7 +104,7 @@ func runSuite(root string) error {
 		return err
 	}
 	d.Spec.Scenarios[0].Matrix = map[string][]any{"quiet": {"10m", "1s"}}
-	p, err := plan.New(d, plan.Overrides{Parallel: 2, ParamAssignments: []string{"replicas=1", "minPodsPerReplicaSet=0", "ramp=200ms"}})
+	p, err := plan.New(d, plan.Overrides{Parallel: 2, ParamAssignments: []string{"replicas=1", "minPodsPerReplicaSet=0", "ramp=200ms"}}, rolloutproblem.Validator{})
 	if err != nil {
 		return err
 	}

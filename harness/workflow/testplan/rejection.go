@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
 )
@@ -67,7 +68,7 @@ func (s *subject) rejectionOf(o manifest.Object) string {
 	if err != nil || len(set.Rollouts) == 0 {
 		return ""
 	}
-	if problems := rolloutvalidation.Certain(rolloutvalidation.ValidateTrafficObjects(set, set.Rollouts[0])); len(problems) > 0 {
+	if problems := rolloutproblem.Certain(rolloutvalidation.ValidateTrafficObjects(set, set.Rollouts[0])); len(problems) > 0 {
 		return problems[0].Message
 	}
 	return ""

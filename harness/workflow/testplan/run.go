@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -175,7 +176,7 @@ func planRuns(q Request, runs []*run) (*Generated, error) {
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
-		p, err := plan.NewSkippingInvalid(d, q.Overrides, func(sc drills.Scenario, err error) { byLabel[sc.Label].reject(err) })
+		p, err := plan.NewSkippingInvalid(d, q.Overrides, rolloutvalidation.Validator, func(sc drills.Scenario, err error) { byLabel[sc.Label].reject(err) })
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}

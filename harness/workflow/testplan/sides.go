@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/check"
@@ -230,7 +231,7 @@ func (d *draft) addOldRuns(c change, row *draftRow) {
 // addUpgrade adds the question whether replacing the controller disturbs the idle Rollout.
 func (d *draft) addUpgrade(c change, row *draftRow) {
 	s, e := c.now, entry{Entry: scorecard.Entry{Question: scorecard.QuestionUpgrade}}
-	outlook := upgradeidle.PredictOutlook(s.manifests, s.Object, c.old.version, s.version)
+	outlook := upgradeidle.PredictOutlook(rolloutvalidation.Validator, s.manifests, s.Object, c.old.version, s.version)
 	e.NotTested = outlook.UntestableReason
 	if e.NotTested == "" {
 		r := &run{scenario: upgradeidle.Scenario.Name, label: s.label("upgrade"), params: map[string]string{

@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/bisect"
 	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -238,7 +239,7 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 
 // inferComponent sets Component, if it is empty, to the only component that the drill tests.
 func (f *BisectOptions) inferComponent(d *drills.Drill) error {
-	p, err := plan.New(d, f.Overrides)
+	p, err := plan.New(d, f.Overrides, rolloutvalidation.Validator)
 	if err != nil || f.Component != "" {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
@@ -131,7 +132,7 @@ func (f *Gate) planForUserRollout(d *drills.Drill, o plan.Overrides, component, 
 	var notes []string
 	pinned := o
 	pinned.Versions = append(slices.Clone(o.Versions), component+"="+version)
-	p, err := plan.NewSkippingInvalid(d, pinned, func(entry drills.Scenario, why error) {
+	p, err := plan.NewSkippingInvalid(d, pinned, rolloutvalidation.Validator, func(entry drills.Scenario, why error) {
 		notes = append(notes, fmt.Sprintf("%s does not fit your Rollout and was left out: %v",
 			strings.TrimSpace(entry.Name+" "+entry.Label), why))
 	})
@@ -150,7 +151,7 @@ var defaultDrills = map[string]string{scenario.ArgoRollouts: "rollouts-upgrade",
 // component.
 func planVersion(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
 	o.Versions = append(slices.Clone(o.Versions), component+"="+version)
-	p, err := plan.New(d, o)
+	p, err := plan.New(d, o, rolloutvalidation.Validator)
 	if err != nil {
 		return nil, err
 	}
@@ -196,7 +197,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 		// The sample Rollouts must not decide a gate on the user's Rollout.
 		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.RolloutPath), map[string]string{"fleet": "--rollout"}
 	}
-	return plan.New(d, o)
+	return plan.New(d, o, rolloutvalidation.Validator)
 }
 
 // intermediateReleases returns the latest known Kubernetes release of each minor version between

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"reckon.dev/reckon/harness/manifest/metriceval"
-	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
@@ -35,8 +35,8 @@ func (t timeline) checkExpandedSize(text string) error {
 	size := len(text)
 	for _, ref := range rolloutspec.ArgReference.FindAllString(text, -1) {
 		size += len(t.withArgs(ref))
-		if size > rolloutvalidation.MaxExpandedSize {
-			return rolloutvalidation.ErrOversized
+		if size > rolloutproblem.MaxExpandedSize {
+			return rolloutproblem.ErrOversized
 		}
 	}
 	return nil

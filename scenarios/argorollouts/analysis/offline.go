@@ -5,6 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis/inference"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -19,9 +20,9 @@ type WrongSelector struct {
 
 // FindWrongSelectors returns the wrong selectors that planning a run would report. It leaves out those that
 // depend on a placeholder or a damaged monitor, and returns none for a Rollout that the scenario cannot read.
-func FindWrongSelectors(f *manifest.Set, ro manifest.Object) (out []WrongSelector) {
+func FindWrongSelectors(v rolloutproblem.Validator, f *manifest.Set, ro manifest.Object) (out []WrongSelector) {
 	p := defaultParams()
-	if rolloutspec.LoadParsed(p, f, ro) != nil {
+	if rolloutspec.LoadParsed(v, p, f, ro) != nil {
 		return nil
 	}
 	p.adoptTemplateNamespace()

@@ -9,7 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -29,11 +29,11 @@ func (rejection) Unwrap() error { return driver.ErrNotReached }
 // applied, so that the result has the controller's own verdict.
 // A template that is certainly missing stays missing.
 func (p *Params) findInvalidAnalyses(in planInput) {
-	problems := slices.Concat(rolloutvalidation.ValidateAnalyses(in.manifests, in.rollout),
-		rolloutvalidation.ValidateTrafficObjects(in.manifests, in.rollout))
-	p.HasInvalidAnalysis = len(rolloutvalidation.Certain(problems)) > 0
+	v := p.UserRollout.Validator()
+	problems := slices.Concat(v.Analyses(in.manifests, in.rollout), v.TrafficObjects(in.manifests, in.rollout))
+	p.HasInvalidAnalysis = len(rolloutproblem.Certain(problems)) > 0
 	s := p.UserObjects()
-	for _, problem := range rolloutvalidation.Certain(rolloutvalidation.ValidateReferences(in.manifests, in.rollout)) {
+	for _, problem := range rolloutproblem.Certain(v.References(in.manifests, in.rollout)) {
 		if strings.Contains(problem.Field, ".experiment.analyses") {
 			p.HasInvalidAnalysis = true
 		}

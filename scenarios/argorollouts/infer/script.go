@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
@@ -185,7 +186,7 @@ func (o snapshot) params() (*rolloutscript.Params, error) {
 	}
 	p := rolloutscript.Scenario.Defaults()
 	p.Script = nil
-	return p, rolloutspec.LoadFromCluster(p, f)
+	return p, rolloutspec.LoadFromCluster(rolloutvalidation.Validator, p, f)
 }
 
 // versionNames maps pod template hashes to version names, and the names of the versions that take

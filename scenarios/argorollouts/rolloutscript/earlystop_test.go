@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -47,7 +48,7 @@ func TestAHookOfUnknownTimeGetsANote(t *testing.T) {
 		if err := os.WriteFile(params.File, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := rolloutspec.Load(params, func(param string) (string, bool) { return "", strings.Contains(c.params, param+":") }); err != nil {
+		if err := rolloutspec.Load(rolloutvalidation.Validator, params, func(param string) (string, bool) { return "", strings.Contains(c.params, param+":") }); err != nil {
 			t.Fatal(err)
 		}
 		for _, forRun := range []bool{false, true} {

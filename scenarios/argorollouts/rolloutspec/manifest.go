@@ -16,7 +16,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
-	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
@@ -80,13 +80,14 @@ type UserRollout struct {
 	RouterSetup RouterSetup `json:"routerSetup,omitzero"`
 
 	// Rejections lists the reasons for which only some releases reject the Rollout.
-	Rejections []rolloutvalidation.Problem `json:"rejections,omitempty"`
+	Rejections []rolloutproblem.Problem `json:"rejections,omitempty"`
 
 	// object caches the decoded Rollout. It is nil if the struct was loaded from JSON.
 	object *v1alpha1.Rollout
 	// router is the value that UseRouter has set, or nil.
 	router *routers.Router
-	// loadedSet and loadedRollout are what Load has read for an AnalysisMeasurer.
+	// loadedSet and loadedRollout are what Load has read for an AnalysisMeasurer, with validator.
+	validator     rolloutproblem.Validator
 	loadedSet     *manifest.Set
 	loadedRollout manifest.Object
 }
@@ -99,6 +100,9 @@ func (m *Manifest) LoadedManifests() (*manifest.Set, manifest.Object) {
 	}
 	return m.UserRollout.loadedSet, m.UserRollout.loadedRollout
 }
+
+// Validator returns the validator that Load has used for an AnalysisMeasurer.
+func (s *UserRollout) Validator() rolloutproblem.Validator { return s.validator }
 
 // ManifestHolder is implemented by parameters that embed Manifest.
 type ManifestHolder interface{ Source() *Manifest }
@@ -148,7 +152,7 @@ func (m *Manifest) CheckRelease(version string) error {
 	if m.UserRollout == nil {
 		return nil
 	}
-	if all := rolloutvalidation.Affecting(scenario.ModelVersion(version), m.UserRollout.Rejections); len(all) > 0 {
+	if all := rolloutproblem.Affecting(scenario.ModelVersion(version), m.UserRollout.Rejections); len(all) > 0 {
 		return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout before %s: %s",
 			m.UserRollout.Name, m.UserRollout.Location, all[0].FixedIn, all[0])
 	}
@@ -193,12 +197,12 @@ func (s *UserRollout) Deployment() *appsv1.Deployment {
 
 // Load reads the manifest that params names, if any, and fills the parameters that the user did not
 // set. given reports whether a parameter was set, and the directory that its path is relative to.
-func Load(params any, given func(param string) (dir string, ok bool)) error {
-	return LoadWith(new(render.Loader), params, given)
+func Load(v rolloutproblem.Validator, params any, given func(param string) (dir string, ok bool)) error {
+	return LoadWith(new(render.Loader), v, params, given)
 }
 
 // LoadWith is like Load, and reuses what the loader has rendered.
-func LoadWith(loader *render.Loader, params any, given func(param string) (dir string, ok bool)) error {
+func LoadWith(loader *render.Loader, v rolloutproblem.Validator, params any, given func(param string) (dir string, ok bool)) error {
 	holder, ok := params.(ManifestHolder)
 	if !ok || holder.Source().File == "" {
 		return nil
@@ -212,7 +216,7 @@ func LoadWith(loader *render.Loader, params any, given func(param string) (dir s
 	if s := f.AutoscalerFor(ro); s != nil && s.MaxReplicas < 1 {
 		return scenario.NewFieldError(ManifestParam, "%s: %s: %s: expected a number of at least 1", s.Location(), s.Object, s.MaxField)
 	}
-	if err := applyRollout(params, f, ro, given); err != nil {
+	if err := applyRollout(v, params, f, ro, given); err != nil {
 		return err
 	}
 	// Also report unknown fields of autoscalers: a typo may be why one does not seem to target the
@@ -220,7 +224,7 @@ func LoadWith(loader *render.Loader, params any, given func(param string) (dir s
 	companions := lists.Filter(f.AutoscalersAndPDBs, func(o manifest.Object) bool { return o.RenderingID == ro.RenderingID })
 	read := holder.Source().UserRollout
 	if _, ok := params.(AnalysisMeasurer); ok {
-		read.loadedSet, read.loadedRollout = f, ro
+		read.loadedSet, read.loadedRollout, read.validator = f, ro, v
 	}
 	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(companions...), found.Notes)
 	return nil
@@ -228,14 +232,15 @@ func LoadWith(loader *render.Loader, params any, given func(param string) (dir s
 
 // LoadFromCluster is like Load for a Rollout fetched from a cluster. f must contain exactly one
 // Rollout.
-func LoadFromCluster(params any, f *manifest.Set) error {
-	return applyRollout(params, f, f.Rollouts[0], func(string) (string, bool) { return "", false })
+func LoadFromCluster(v rolloutproblem.Validator, params any, f *manifest.Set) error {
+	return applyRollout(v, params, f, f.Rollouts[0], func(string) (string, bool) { return "", false })
 }
 
-func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(param string) (dir string, ok bool)) error {
-	problems := rolloutvalidation.Validate(f, ro)
-	rejections := rolloutvalidation.Certain(problems.Rejections)
-	if i := slices.IndexFunc(rejections, func(p rolloutvalidation.Problem) bool { return p.FixedIn == "" }); i >= 0 {
+func applyRollout(v rolloutproblem.Validator, params any, f *manifest.Set, ro manifest.Object,
+	given func(param string) (dir string, ok bool)) error {
+	problems := v.Spec(f, ro)
+	rejections := rolloutproblem.Certain(problems.Rejections)
+	if i := slices.IndexFunc(rejections, func(p rolloutproblem.Problem) bool { return p.FixedIn == "" }); i >= 0 {
 		return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout: %s", ro.QualifiedName(), ro.Location(),
 			rejections[i])
 	}
@@ -246,7 +251,7 @@ func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(pa
 	}
 	isScripted := isFile && hasParam(scenario.DescribeParams(params), "script")
 	if _, replacesRoutes := given("routing"); isScripted && !replacesRoutes {
-		if all := rolloutvalidation.Certain(rolloutvalidation.ValidateTrafficObjects(f, ro)); len(all) > 0 {
+		if all := rolloutproblem.Certain(v.TrafficObjects(f, ro)); len(all) > 0 {
 			return scenario.NewFieldError(ManifestParam, "%s in %s: Argo Rollouts rejects this Rollout: %s", ro.QualifiedName(), ro.Location(), all[0])
 		}
 	}
@@ -259,7 +264,7 @@ func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(pa
 	}
 	if err == nil {
 		if isFile {
-			r.noteBrokenRoutes()
+			r.noteBrokenRoutes(v)
 			r.Objects = collectFor(params, f, ro)
 			r.UncoveredFields = slices.Concat(r.UncoveredFields, uncoveredFields(r.Objects))
 		}

@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -15,7 +16,7 @@ import (
 // describePrediction returns the parameters, notes and guards that a scenario derives from a
 // manifest, or the error.
 func describePrediction(name, manifest string) string {
-	p, err := plan.New(drills.ForScenario(name), plan.Overrides{RolloutPath: manifest})
+	p, err := plan.New(drills.ForScenario(name), plan.Overrides{RolloutPath: manifest}, rolloutvalidation.Validator)
 	if err != nil {
 		return "  " + err.Error() + "\n"
 	}
@@ -72,7 +73,7 @@ func TestExplicitParametersOverrideManifest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{ParamAssignments: []string{"rollbackWindow=1"}})
+	p, err := plan.New(d, plan.Overrides{ParamAssignments: []string{"rollbackWindow=1"}}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +88,7 @@ func TestExplicitParametersOverrideManifest(t *testing.T) {
 // parameters are stored in the recording.
 func TestPreparedRolloutHasNoSecrets(t *testing.T) {
 	t.Parallel()
-	p, err := plan.New(drills.ForScenario("rollout"), plan.Overrides{RolloutPath: "testdata/exported.yaml#pay"})
+	p, err := plan.New(drills.ForScenario("rollout"), plan.Overrides{RolloutPath: "testdata/exported.yaml#pay"}, rolloutvalidation.Validator)
 	if err != nil || strings.Contains(string(p.Cells[0].Params), "hunter2") {
 		t.Errorf("%v %s", err, p.Cells[0].Params)
 	}

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/routers"
 )
@@ -199,8 +199,8 @@ func (r *manifestReader) readRouterSetup(m *Manifest) error {
 
 // noteBrokenRoutes notes the routes in which the controller cannot set a weight. The model does not
 // simulate that failure, so a Rollout with an unusable route has no prediction.
-func (r *manifestReader) noteBrokenRoutes() {
-	unusable, missing := rolloutvalidation.ValidateWeightedRoutes(r.manifests, r.from)
+func (r *manifestReader) noteBrokenRoutes(v rolloutproblem.Validator) {
+	unusable, missing := v.WeightedRoutes(r.manifests, r.from)
 	for _, p := range slices.Concat(unusable, missing) {
 		r.note(noteBrokenRoute, p.Message)
 	}

@@ -20,6 +20,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -157,7 +158,7 @@ func loadParams(t *testing.T, name, path, set string) (scenario.Scenario, any) {
 		t.Fatalf("invalid parameters %s", set)
 	}
 	params.(rolloutspec.ManifestHolder).Source().File = path
-	if err := rolloutspec.Load(params, func(param string) (string, bool) { return "", given[param] != nil }); err != nil {
+	if err := rolloutspec.Load(rolloutvalidation.Validator, params, func(param string) (string, bool) { return "", given[param] != nil }); err != nil {
 		t.Fatal(err)
 	}
 	stored, _ := json.Marshal(params)

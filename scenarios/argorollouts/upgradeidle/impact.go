@@ -2,6 +2,7 @@ package upgradeidle
 
 import (
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
@@ -13,8 +14,8 @@ type UpgradeImpact struct {
 }
 
 // PredictImpacts returns the impact on each valid Rollout in f that the upgrade affects.
-func PredictImpacts(f *manifest.Set, from, to string) []UpgradeImpact {
-	p := &Params{FromVersion: from, ToVersion: to}
+func PredictImpacts(v rolloutproblem.Validator, f *manifest.Set, from, to string) []UpgradeImpact {
+	p := &Params{FromVersion: from, ToVersion: to, validator: v}
 	p.Inventory = p.inventory(f)
 	var out []UpgradeImpact
 	for i, c := range newPredictor(p).predictions {
@@ -40,12 +41,12 @@ type Outlook struct {
 }
 
 // PredictOutlook returns the outlook for one Rollout of f.
-func PredictOutlook(f *manifest.Set, ro manifest.Object, from, to string) Outlook {
+func PredictOutlook(v rolloutproblem.Validator, f *manifest.Set, ro manifest.Object, from, to string) Outlook {
 	alone, err := f.Only(ro)
 	if err != nil {
 		return Outlook{UntestableReason: err.Error()}
 	}
-	p := &Params{FromVersion: from, ToVersion: to}
+	p := &Params{FromVersion: from, ToVersion: to, validator: v}
 	p.Inventory = p.inventory(alone)
 	all := newPredictor(p).predictions
 	if len(all) == 0 {

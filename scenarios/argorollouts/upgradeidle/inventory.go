@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 )
@@ -64,8 +64,8 @@ func (p *Params) inventory(f *manifest.Set) *Inventory {
 		if reason := p.rejectionReason(f, ro); reason != "" && !m.Rejected {
 			m.UntestableReason, m.Rejected = reason, true
 		}
-		if panics := rolloutvalidation.Validate(f, ro).Panics; out.Panic == "" {
-			if own := rolloutvalidation.Affecting(scenario.ModelVersion(p.FromVersion), panics); len(own) > 0 {
+		if panics := p.validator.Spec(f, ro).Panics; out.Panic == "" {
+			if own := rolloutproblem.Affecting(scenario.ModelVersion(p.FromVersion), panics); len(own) > 0 {
 				out.Panic = m.Key() + ": " + own[0].String()
 			}
 		}
@@ -80,11 +80,11 @@ func (p *Params) inventory(f *manifest.Set) *Inventory {
 
 // rejectionReason returns why the initial release does not reconcile a Rollout, or "".
 func (p *Params) rejectionReason(f *manifest.Set, ro manifest.Object) string {
-	version, problems := scenario.ModelVersion(p.FromVersion), rolloutvalidation.Validate(f, ro)
-	if all := rolloutvalidation.Affecting(version, problems.Rejections); len(all) > 0 {
+	version, problems := scenario.ModelVersion(p.FromVersion), p.validator.Spec(f, ro)
+	if all := rolloutproblem.Affecting(version, problems.Rejections); len(all) > 0 {
 		return "the controller rejects it: " + all[0].String()
 	}
-	if all := rolloutvalidation.Affecting(version, problems.Panics); len(all) > 0 {
+	if all := rolloutproblem.Affecting(version, problems.Panics); len(all) > 0 {
 		return all[0].DescribePanic()
 	}
 	return ""

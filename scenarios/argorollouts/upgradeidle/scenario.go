@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 )
@@ -29,7 +30,12 @@ type Params struct {
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 	// OnLiveCluster is set if the Rollouts already existed on a user's cluster.
 	OnLiveCluster bool `json:"found,omitempty" derived:"yes"`
+
+	validator rolloutproblem.Validator
 }
+
+// UseValidator sets the validator that loading the manifests needs.
+func (p *Params) UseValidator(v rolloutproblem.Validator) { p.validator = v }
 
 // Scenario defines upgrade-noop, which checks whether upgrading the controller changes idle Rollouts.
 var Scenario = scenario.Definition[*Params]{

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/scenariotest"
@@ -18,6 +19,7 @@ func plannedParams(t testing.TB, change func(*Params)) *Params {
 	t.Helper()
 	p := Scenario.Defaults()
 	change(p)
+	p.UseValidator(rolloutvalidation.Validator)
 	if err := Scenario.LoadParamFiles(p, noDirectory); err != nil {
 		t.Fatal(err)
 	}

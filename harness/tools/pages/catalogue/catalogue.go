@@ -11,6 +11,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/suggest"
@@ -198,7 +199,7 @@ func planTable(name, component string, kubernetes []string) (table, error) {
 	}
 	var cells []plan.Cell
 	for _, version := range kubernetes {
-		p, err := plan.New(d, plan.Overrides{KubernetesVersion: version})
+		p, err := plan.New(d, plan.Overrides{KubernetesVersion: version}, rolloutvalidation.Validator)
 		if err != nil {
 			return table{}, err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/tools/pages/catalogue"
 	"reckon.dev/reckon/harness/tools/pages/trackrecord"
@@ -72,7 +73,7 @@ func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Baseline 
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{})
+	p, err := plan.New(d, plan.Overrides{}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}

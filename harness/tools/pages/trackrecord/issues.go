@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -85,7 +86,7 @@ func (p planCache) cell(r IssueCell) (plan.Cell, error) {
 		if err != nil {
 			return plan.Cell{}, err
 		}
-		if p[of], err = plan.New(d, plan.Overrides{KubernetesVersion: r.KubernetesVersion}); err != nil {
+		if p[of], err = plan.New(d, plan.Overrides{KubernetesVersion: r.KubernetesVersion}, rolloutvalidation.Validator); err != nil {
 			return plan.Cell{}, err
 		}
 	}

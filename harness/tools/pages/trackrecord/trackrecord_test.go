@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/tools/pages/trackrecord"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -128,7 +129,7 @@ func TestCommandsRunTheirCells(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p, err := plan.New(d, plan.Overrides{})
+			p, err := plan.New(d, plan.Overrides{}, rolloutvalidation.Validator)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -169,7 +170,7 @@ func wantCell(t *testing.T, command string, want plan.Cell) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, o)
+	p, err := plan.New(d, o, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatalf("%s: %v", command, err)
 	}

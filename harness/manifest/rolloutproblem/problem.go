@@ -1,12 +1,9 @@
-// Package rolloutvalidation finds the Rollouts that Argo Rollouts does not reconcile: invalid specs,
-// references to objects that are missing or do not fit, and specs that make the controller panic.
-//
-// It calls the controller's own validation package, and corrects the result for the releases that
-// differ from the linked one (compared from v1.7.1 to v1.10.2). That package has many dependencies,
-// so package manifest does not import this one.
-package rolloutvalidation
+// Package rolloutproblem describes why Argo Rollouts does not reconcile a Rollout. Package
+// rolloutvalidation finds these problems.
+package rolloutproblem
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -16,6 +13,29 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
+
+// A Validator holds the functions of package rolloutvalidation that scenarios need. It is passed to them,
+// because that package adds some 700 others to every test binary that imports it. The zero value
+// panics when it is used, so it suits only code that reads no Rollout.
+type Validator struct {
+	Spec                                 func(*manifest.Set, manifest.Object) Result
+	Analyses, References, TrafficObjects func(*manifest.Set, manifest.Object) []Problem
+	WeightedRoutes                       func(*manifest.Set, manifest.Object) (unusable, missing []Problem)
+}
+
+// Result lists the problems of one Rollout in all releases.
+type Result struct {
+	// Rejections are the reasons why the API server or the controller rejects the spec itself.
+	Rejections []Problem
+	// Panics are the settings on which the controller panics.
+	Panics []Problem
+}
+
+// MaxExpandedSize limits the text that substituting arguments into templates may produce, in bytes.
+const MaxExpandedSize = 16 << 20
+
+// ErrOversized is the error for an analysis that may exceed MaxExpandedSize.
+var ErrOversized = fmt.Errorf("with its arguments, the analysis may be larger than the limit of %d MiB", MaxExpandedSize>>20)
 
 // A Problem is one reason why a Rollout does not work.
 type Problem struct {
@@ -55,6 +75,14 @@ type Change struct {
 }
 
 func (p Problem) String() string { return p.Field + ": " + p.Message }
+
+// DescribePanic describes one of Result.Panics, with the releases that it affects.
+func (p Problem) DescribePanic() string {
+	if p.FixedIn == "" {
+		return "the controller panics on this Rollout: " + p.Message
+	}
+	return fmt.Sprintf("the controller panics on this Rollout in releases before %s: %s", p.FixedIn, p.Message)
+}
 
 // Affects reports whether a release has the problem. A release candidate counts as its release, and
 // any other version as newer than all releases.
