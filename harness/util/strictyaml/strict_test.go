@@ -342,20 +342,31 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// Input that would cost the parser gigabytes is rejected before parsing.
+// Input that would cost the parser gigabytes is rejected before parsing. The test is not parallel,
+// because the count of allocated bytes is that of the whole process.
 func TestDeepNestingIsRejectedCheaply(t *testing.T) {
-	t.Parallel()
-	for _, part := range []string{"[", "{a: ", "- ", "? ", "[{", "!!a "} {
-		text := strings.Repeat(part, 60000/len(part))
+	const tooDeep = "f: nested deeper than 64 levels" // an error of the parser would have a line
+	for _, c := range []struct {
+		part, want string
+		maxMiB     uint64
+	}{
+		{"[", tooDeep, 1},
+		{"{a: ", tooDeep, 1},
+		{"- ", tooDeep, 1},
+		{"? ", tooDeep, 1},
+		{"[{", tooDeep, 1},
+		{"!!a ", "f:1: YAML tags are not supported", 64}, // tags do not nest, so the parser sees them
+	} {
+		text := []byte(strings.Repeat(c.part, 60000/len(c.part)))
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err := strictyaml.Parse("f", []byte(text))
+		_, err := strictyaml.Parse("f", text)
 		runtime.ReadMemStats(&after)
-		if err == nil {
-			t.Errorf("%q, repeated, was taken", part)
+		if fmt.Sprint(err) != c.want {
+			t.Errorf("%q, repeated: got %.200v, want %s", c.part, err, c.want)
 		}
-		if took := (after.TotalAlloc - before.TotalAlloc) >> 20; took > 500 {
-			t.Errorf("%q, repeated, took %d MB", part, took)
+		if took := (after.TotalAlloc - before.TotalAlloc) >> 20; took >= c.maxMiB {
+			t.Errorf("%q, repeated: allocated %d MiB, want less than %d", c.part, took, c.maxMiB)
 		}
 	}
 }

@@ -9,10 +9,9 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
-	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/testutil/tier"
-	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 // One binary runs under its own version and under one that no model covers. A gate must not see a change.
@@ -26,16 +25,23 @@ func TestUnmodelledReleaseGetsTheSameMoves(t *testing.T) {
 	if r.parts, err = r.BuildComponents(t.Context(), r.cell); err != nil {
 		t.Fatal(err)
 	}
-	old := r.judged().Run
+	run := func() []compare.JudgedRun {
+		judged, err := engine.ToComparableRun(r.judged().Run)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return []compare.JudgedRun{judged}
+	}
+	old := run()
 
 	controller := r.parts[scenario.ArgoRollouts]
 	controller.Version = unmodelled
 	r.parts[scenario.ArgoRollouts] = controller
 	r.cell.Versions = maps.Clone(r.cell.Versions)
 	r.cell.Versions[scenario.ArgoRollouts] = unmodelled
-	relabelled := r.judged().Run
+	relabelled := run()
 
-	c, err := resolve.CompareRunSets("old", []report.RunData{old}, "new", []report.RunData{relabelled}, compare.Options{})
+	c, err := compare.Runs("old", old, "new", relabelled, compare.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
