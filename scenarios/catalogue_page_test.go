@@ -239,13 +239,13 @@ func TestRowsLinkToIssues(t *testing.T) {
 	}
 }
 
-func page(t *testing.T, list string, catalogueBaselines []trackrecord.Baseline, issues ...trackrecord.Issue) (string, error) {
+func page(t *testing.T, list string, baselines []trackrecord.Baseline, issues ...trackrecord.Issue) (string, error) {
 	t.Helper()
 	c, err := catalogue.Load("x.yaml", []byte(list))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	err = c.WriteMarkdown(&out, catalogueBaselines, issues)
+	err = c.WriteMarkdown(&out, baselines, issues)
 	return out.String(), err
 }

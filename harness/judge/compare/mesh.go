@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -21,6 +22,13 @@ type MeshRun struct {
 	OldProxyVersion string
 	// Assumptions state what Reckon assumed or replaced to load the manifests.
 	Assumptions []string
+}
+
+// A MeshRecorder is the parameter struct of a scenario whose runs are compared by the configuration
+// that istiod sent to its proxies.
+type MeshRecorder interface {
+	// MeshRun returns what a run recorded. set is nil if only the header was read.
+	MeshRun(h recording.Header, set *series.Set) (*MeshRun, error)
 }
 
 // MeshComparison holds the classified differences between two recorded proxy configurations.

@@ -47,7 +47,7 @@ func ToComparableRun(r report.RunData) (compare.JudgedRun, error) {
 	scenario.RestoreRamp(params)
 	raw, err := json.Marshal(params)
 	run := compare.JudgedRun{Header: r.Header, Verdict: r.Verdict, Prediction: r.Prediction, SeriesSet: r.SeriesSet, Params: raw}
-	if recorder, ok := params.(scenario.MeshRecorder); ok && err == nil {
+	if recorder, ok := params.(compare.MeshRecorder); ok && err == nil {
 		run.Mesh, err = recorder.MeshRun(r.Header, r.SeriesSet)
 	}
 	return run, err

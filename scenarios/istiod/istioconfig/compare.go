@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// MeshRun implements scenario.MeshRecorder.
+// MeshRun implements compare.MeshRecorder.
 func (p *Params) MeshRun(h recording.Header, set *series.Set) (*compare.MeshRun, error) {
 	if set == nil {
 		return &compare.MeshRun{}, nil
