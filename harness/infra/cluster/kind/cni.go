@@ -23,9 +23,12 @@ const pollInterval = 250 * time.Millisecond
 
 // setUpNetwork configures each node's pod CIDR and its routes to the other nodes. It does the job
 // of kind's CNI (images/kindnetd) once, because the set of nodes never changes.
-func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.Node) error {
+func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.Node, r reach) error {
 	known, err := podRanges(ctx, client, len(all))
 	if err != nil {
+		return err
+	}
+	if err := contain(ctx, client, all, known, r); err != nil {
 		return err
 	}
 	for _, n := range all {

@@ -42,6 +42,14 @@ type NodeImage struct {
 // ImageArchive is an image file that the container engine can load.
 type ImageArchive struct{ Ref, ID, Path string }
 
+// reach returns what the pods can connect to. Only a user's own cluster outlives the program.
+func (c Config) reach() reach {
+	if c.Detached {
+		return reachOutside
+	}
+	return reachCluster
+}
+
 // complete applies defaults and validates the configuration.
 func (c Config) complete() (Config, error) {
 	var err error

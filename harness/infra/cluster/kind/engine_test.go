@@ -184,8 +184,12 @@ func TestImagesAreUnpackedByTheNodesOwnSnapshotter(t *testing.T) {
 	}
 }
 
-func TestPodsHaveTheMTUOfTheirNode(t *testing.T) {
-	withPrograms(t, map[string]string{"docker": `case "$*" in ps*) echo a ;; *eth0/mtu) echo 1400 ;; exec*) cat > conf ;; esac`})
+// setUpFakeNode configures the network of one node of a stand-in for docker, and returns the CNI
+// configuration that the node got. onContain is the node's reaction to the containment script.
+func setUpFakeNode(t *testing.T, onContain string) (string, error) {
+	t.Helper()
+	withPrograms(t, map[string]string{"docker": `case "$*" in ps*) echo a ;; *eth0/mtu) echo 1400 ;; *reckon-contain*) ` + onContain +
+		` ;; exec*) cat > conf ;; esac`})
 	client := fake.NewClientset(&corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: corev1.NodeSpec{PodCIDR: "10.244.0.0/24"},
 		Status: corev1.NodeStatus{Addresses: []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: "172.18.0.2"}}},
@@ -194,10 +198,20 @@ func TestPodsHaveTheMTUOfTheirNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := setUpNetwork(t.Context(), client, all); err != nil {
-		t.Fatal(err)
-	}
-	if conf, err := os.ReadFile(filepath.Join(os.Getenv("PATH"), "conf")); err != nil || !strings.Contains(string(conf), `"mtu": 1400`) {
+	err = setUpNetwork(t.Context(), client, all, reachOutside)
+	conf, _ := os.ReadFile(filepath.Join(os.Getenv("PATH"), "conf")) // missing if the node got none
+	return string(conf), err
+}
+
+func TestPodsHaveTheMTUOfTheirNode(t *testing.T) {
+	if conf, err := setUpFakeNode(t, "true"); err != nil || !strings.Contains(conf, `"mtu": 1400`) {
 		t.Errorf("%s, %v", conf, err)
+	}
+}
+
+func TestNodeWithoutContainmentGetsNoPodNetwork(t *testing.T) {
+	conf, err := setUpFakeNode(t, "echo no mangle table >&2; exit 1")
+	if conf != "" || err == nil || !strings.Contains(err.Error(), "no mangle table") {
+		t.Errorf("configuration %q, error %v", conf, err)
 	}
 }

@@ -124,7 +124,7 @@ func (c *Cluster) boot(ctx context.Context) error {
 		return err
 	}
 	c.cfg.OnProgress("Configuring the pod network")
-	if err := setUpNetwork(ctx, c.client, all); err != nil {
+	if err := setUpNetwork(ctx, c.client, all, c.cfg.reach()); err != nil {
 		return err
 	}
 	c.cfg.OnProgress("Waiting for nodes, DNS and the default ServiceAccount")
