@@ -32,10 +32,10 @@ jobs:
     - name: Test the workloads
       env: {GOTOOLCHAIN: auto} # setup-go forbids the newer Go that a component may need
       run: ~/.local/bin/reckon test . --all -o markdown >> "$GITHUB_STEP_SUMMARY"
-    - name: Test the upgrade to the latest release
+    - name: Test the upgrade to the latest release # in its own directory, so that it does not replace the first scorecard
       if: ${{ !cancelled() }}
       env: {GOTOOLCHAIN: auto}
-      run: ~/.local/bin/reckon test . --to latest -o markdown >> "$GITHUB_STEP_SUMMARY"
+      run: ~/.local/bin/reckon test . --to latest --results results/upgrade -o markdown >> "$GITHUB_STEP_SUMMARY"
     - name: Compare with earlier nights
       if: ${{ !cancelled() }}
       run: |
@@ -61,8 +61,5 @@ jobs:
         name: drill-${{ github.run_attempt }}
         path: |
           reckon-history
-          results/history.html
-          results/scorecard.html
-          results/campaigns
-          results/runs
-          !results/runs/latest
+          results
+          !results/**/runs/latest

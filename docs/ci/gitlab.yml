@@ -19,7 +19,8 @@ drill:
       make -C "$checkout" install PREFIX="$PWD/.reckon"
     fi
   - .reckon/bin/reckon test . --all -o junit=junit.xml || code=$?
-  - .reckon/bin/reckon test . --to latest -o junit=upgrade.xml || code=$?
+  # The upgrade has its own directory, so that it does not replace the first scorecard.
+  - .reckon/bin/reckon test . --to latest --results results/upgrade -o junit=upgrade.xml || code=$?
   - .reckon/bin/reckon history results --summary reckon-history/summary.jsonl -o html=results/history.html -o json=results/changes.json
   - |
     if [ -n "$WEBHOOK_URL" ]; then
@@ -30,5 +31,5 @@ drill:
   - exit "${code:-0}"
   artifacts:
     when: always
-    paths: [reckon-history, results/history.html, results/scorecard.html, results/campaigns, results/runs]
+    paths: [reckon-history, results]
     reports: {junit: [junit.xml, upgrade.xml]}

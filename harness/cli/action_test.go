@@ -118,6 +118,19 @@ func TestActionTestStep(t *testing.T) {
 	}
 }
 
+func TestActionKeepsTheScorecardOfAnEarlierStep(t *testing.T) {
+	temp := t.TempDir()
+	for _, c := range []struct{ args, want string }{
+		{"", "summary.md><--><.>"},
+		{"", "summary.md><--results=results/test-2><--><.>"},
+		{"--results=own", "<--results=results/test-3><--results=own>"}, // the last one counts
+	} {
+		if got := runAction(t, temp, stubTest, "INPUT_MODE=test", "INPUT_ARGS="+c.args); !strings.Contains(got.log, c.want) {
+			t.Errorf("got %q, want %q", got.log, c.want)
+		}
+	}
+}
+
 type actionResult struct {
 	code                  int
 	log, summary, outputs string

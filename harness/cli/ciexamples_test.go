@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -8,14 +9,18 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/yaml"
+
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/engine"
 )
 
 type workflowStep struct {
 	Uses, Run string
 	Env       map[string]string
-	With      struct{ Against string }
+	With      struct{ Against, Path string }
 }
 
 type githubWorkflow struct {
@@ -25,6 +30,7 @@ type githubWorkflow struct {
 type gitlabPipeline map[string]struct {
 	Variables struct{ GOTOOLCHAIN string }
 	Script    []string
+	Artifacts struct{ Paths []string }
 }
 
 func readCIFile[T any](t *testing.T, path string) (file T) {
@@ -127,5 +133,51 @@ func TestNightlyJobsMayDownloadANewerGo(t *testing.T) {
 	}
 	if commands < 7 {
 		t.Errorf("found only %d commands", commands)
+	}
+}
+
+// The first test of the night is unsafe, and the second is safe.
+func TestNightlyJobsUploadTheScorecardOfEachTest(t *testing.T) {
+	t.Parallel()
+	type job struct{ script, uploads []string }
+	var github job
+	for _, step := range readCIFile[githubWorkflow](t, "docs/ci/github.yml").Jobs["drill"].Steps {
+		github.script = append(github.script, step.Run)
+		if strings.Contains(step.Uses, "upload-artifact") {
+			github.uploads = strings.Fields(step.With.Path)
+		}
+	}
+	gitlab := readCIFile[gitlabPipeline](t, "docs/ci/gitlab.yml")["drill"]
+	for name, j := range map[string]job{"GitHub": github, "GitLab": {gitlab.Script, gitlab.Artifacts.Paths}} {
+		checkout, artifact := t.TempDir(), t.TempDir()
+		var dirs []string
+		for i, command := range regexp.MustCompile(`reckon test (?:.*--results (\S+))?`).FindAllStringSubmatch(strings.Join(j.script, "\n"), -1) {
+			sheet := rollbackSheet(nil)
+			sheet.Rows = sheet.Rows[i : i+1]
+			dirs = append(dirs, cmp.Or(command[1], "results"))
+			results := filepath.Join(checkout, dirs[i])
+			recorded := editTest(t, recordedTest(t, sheet, 0), func(m *campaign.Manifest) { m.StartTime = m.StartTime.Add(time.Duration(i)) })
+			if err := os.CopyFS(results, os.DirFS(recorded)); err != nil {
+				t.Fatalf("%s: two tests share %s: %v", name, dirs[i], err)
+			}
+			inProcess(t, "test", "--resume", "--results", results)
+		}
+		for _, path := range j.uploads {
+			copyPath(path, checkout, artifact)
+		}
+		for i, want := range []string{"1 problem in 1 of 1 workload", "no problem in 1 workload"} {
+			page, _ := os.ReadFile(filepath.Join(artifact, dirs[i], "scorecard.html"))
+			link := regexp.MustCompile(`href="([^"]*` + engine.HTMLFile + `)`).FindSubmatch(page)
+			if !strings.Contains(strings.ToLower(string(page)), want) || link == nil {
+				t.Fatalf("%s: the scorecard in %s lacks %q or a link", name, dirs[i], want)
+			}
+			if _, err := os.Stat(filepath.Join(artifact, dirs[i], string(link[1]))); err != nil {
+				t.Errorf("%s: broken link: %v", name, err)
+			}
+		}
+		_, history, _ := inProcess(t, "history", filepath.Join(checkout, "results"))
+		if !strings.Contains(history, "shop/checkout rollback") || !strings.Contains(history, "shop/orders rollback") {
+			t.Errorf("%s: the history lacks a test:\n%s", name, history)
+		}
 	}
 }

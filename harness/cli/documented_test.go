@@ -56,20 +56,6 @@ func TestDocumentedCommandsAreValid(t *testing.T) {
 	}
 }
 
-func TestCIExamplesKeepTheCampaignPageAndWorkInPrivateRepositories(t *testing.T) {
-	t.Parallel()
-	for file, settings := range map[string][]string{
-		"github.yml": {"results/campaigns", "results/runs"},
-		"gitlab.yml": {"results/campaigns", "results/runs"},
-	} {
-		for _, setting := range settings {
-			if !strings.Contains(readRepoFile(t, "docs/ci/"+file), setting) {
-				t.Errorf("%s is missing %q", file, setting)
-			}
-		}
-	}
-}
-
 func TestInvalidDocumentedCommandIsDetected(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
