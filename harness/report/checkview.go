@@ -302,6 +302,10 @@ func nameWorkloads(all []findings.WorkloadRef) string {
 func editText(e findings.EditedRollouts) string {
 	out := lists.Map(e.Fields, func(f findings.FieldChange) string {
 		switch {
+		case f.New == findings.NotRendered:
+			return f.Path + " cannot be compared: it may be in a source that is not rendered"
+		case f.Old == findings.NotRendered:
+			return f.Path + " cannot be compared: it may have been in a source that was not rendered"
 		case f.Old == "" && f.New == findings.Present:
 			return f.Path + " was added"
 		case f.New == "" && f.Old == findings.Present:
@@ -313,7 +317,10 @@ func editText(e findings.EditedRollouts) string {
 		}
 		return fmt.Sprintf("%s changed from %s to %s", f.Path, f.Old, f.New)
 	})
-	if !e.AffectsFindings {
+	isUnknown := func(f findings.FieldChange) bool {
+		return f.Old == findings.NotRendered || f.New == findings.NotRendered
+	}
+	if !e.AffectsFindings && !slices.ContainsFunc(e.Fields, isUnknown) {
 		out = append(out, "the findings are unchanged")
 	}
 	return nameWorkloads(e.Rollouts) + ": " + strings.Join(out, "; ")

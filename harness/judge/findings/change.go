@@ -37,6 +37,10 @@ type FieldChange struct {
 // Present is the value in a FieldChange for a whole Rollout that exists in only one revision.
 const Present = "there"
 
+// NotRendered is the value in a FieldChange for something that a revision may have in a source that was
+// not rendered.
+const NotRendered = "not rendered"
+
 // UpgradeEffect is a change that a controller upgrade makes to a group of unedited Rollouts.
 type UpgradeEffect struct {
 	Rollouts []WorkloadRef `json:"rollouts"`

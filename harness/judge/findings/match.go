@@ -60,6 +60,13 @@ func (r *Report) FailChangedSources(old *Report) {
 	}
 }
 
+// MayHideObjectsOf reports whether r has an unrendered source that other lacks, so that objects of other
+// may only seem to be missing from r.
+func (r *Report) MayHideObjectsOf(other *Report) bool {
+	shared := newKnownSources(other.Coverage.Hiding(), r.Coverage.Hiding())
+	return slices.ContainsFunc(r.Coverage.Hiding(), func(s UnrenderedSource) bool { return !shared.take(s) })
+}
+
 // AcceptKnown accepts each error that a baseline already has, at least as large.
 func (r *Report) AcceptKnown(baseline *Report, reason string) {
 	known := newKnownFindings(baseline, r.PairWorkloads(baseline))

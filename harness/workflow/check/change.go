@@ -2,18 +2,12 @@ package check
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"reflect"
 	"slices"
-
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
-	"reckon.dev/reckon/harness/util/yamlpos"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 )
 
@@ -68,10 +62,24 @@ func addChangeFindings(old, now *revision, before, after *findings.Report, stric
 	}
 }
 
+// diffSide holds the objects of one of two revisions.
+type diffSide struct {
+	*manifest.Set
+	// absent is the value in a FieldChange for an object that only the other revision has.
+	absent string
+}
+
 // diffRollouts returns the Rollouts that differ between two revisions of the manifests, grouped by
 // identical changes. before and after are the check reports of the revisions, which show whether a
 // change affects the findings.
-func diffRollouts(was, is *manifest.Set, before, after *findings.Report) []findings.EditedRollouts {
+func diffRollouts(old, now *revision, before, after *findings.Report) []findings.EditedRollouts {
+	was, is := diffSide{Set: old.objects}, diffSide{Set: now.objects}
+	if old.isUnreadable || before.MayHideObjectsOf(after) {
+		was.absent = findings.NotRendered
+	}
+	if after.MayHideObjectsOf(before) {
+		is.absent = findings.NotRendered
+	}
 	pairs := after.PairWorkloads(before)
 	changedNow, changedBefore := after.ChangedResults(before, pairs)
 	var out []findings.EditedRollouts
@@ -116,16 +124,16 @@ func byReference(workloads []manifest.Object) map[findings.WorkloadRef]manifest.
 }
 
 // differences returns the changed fields of a Rollout, which may exist in only one revision.
-func differences(was, is *manifest.Set, then, now manifest.Object) []findings.FieldChange {
+func differences(was, is diffSide, then, now manifest.Object) []findings.FieldChange {
 	switch {
 	case then.Unstructured == nil:
-		return []findings.FieldChange{{Path: "the Rollout", New: findings.Present}}
+		return []findings.FieldChange{{Path: "the Rollout", Old: was.absent, New: findings.Present}}
 	case now.Unstructured == nil:
-		return []findings.FieldChange{{Path: "the Rollout", Old: findings.Present}}
+		return []findings.FieldChange{{Path: "the Rollout", Old: findings.Present, New: is.absent}}
 	}
-	out := diffValues(nil, then.Object, now.Object)
-	if a, b := bounds(was, then), bounds(is, now); a != b {
-		out = append(out, findings.FieldChange{Path: "the autoscaler's replica range", Old: a, New: b})
+	out := diffValues("", then.Object, now.Object)
+	if a, b := bounds(was.Set, then), bounds(is.Set, now); a != b {
+		out = append(out, findings.FieldChange{Path: "the autoscaler's replica range", Old: cmp.Or(a, was.absent), New: cmp.Or(b, is.absent)})
 	}
 	return out
 }
@@ -135,39 +143,4 @@ func bounds(f *manifest.Set, ro manifest.Object) string {
 		return fmt.Sprintf("%d to %d", by.MinReplicas, by.MaxReplicas)
 	}
 	return ""
-}
-
-// diffValues compares maps field by field, and other values as a whole.
-func diffValues(path []string, was, is any) []findings.FieldChange {
-	then, both := was.(map[string]any)
-	now, mapping := is.(map[string]any)
-	if !both || !mapping {
-		if reflect.DeepEqual(was, is) {
-			return nil
-		}
-		return []findings.FieldChange{{Path: yamlpos.JoinPath(path), Old: formatValue(was), New: formatValue(is)}}
-	}
-	var out []findings.FieldChange
-	for _, name := range sets.List(sets.KeySet(then).Union(sets.KeySet(now))) {
-		out = append(out, diffValues(append(slices.Clone(path), name), then[name], now[name])...)
-	}
-	return out
-}
-
-// formatValue returns a short form of v, or "" for nil.
-func formatValue(v any) string {
-	if v == nil {
-		return ""
-	}
-	raw, err := json.Marshal(v)
-	if err != nil {
-		return fmt.Sprint(v)
-	}
-	var steps rolloutspec.Steps
-	if _, list := v.([]any); list && json.Unmarshal(raw, &steps) == nil {
-		return steps.String()
-	}
-	const upper = 60
-	text, _ := v.(string)
-	return cmp.Or(text, string(raw[:min(upper, len(raw))]))
 }

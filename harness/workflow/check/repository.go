@@ -134,7 +134,7 @@ func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, 
 	case old != nil:
 		out.Old = &Inspection{Report: was, Manifests: old.objects, source: old.source}
 		r.Compare(was, q.Against, "here")
-		r.Diff.EditedRollouts = diffRollouts(old.objects, now.objects, was, r)
+		r.Diff.EditedRollouts = diffRollouts(old, now, was, r)
 		r.Notes = append(r.Notes, old.notes...)
 		r.AddCaveats(findings.Location{}, q.nestedStateCaveats(oldDir)...)
 	}
@@ -148,6 +148,8 @@ type revision struct {
 	source   *render.Result
 	emptyErr error
 	notes    []string
+	// isUnreadable reports that the objects are unknown.
+	isUnreadable bool
 }
 
 func readRevision(ctx context.Context, paths []string, o render.Options) (*revision, error) {
@@ -170,7 +172,7 @@ func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, er
 	}
 	old, err := readRevision(ctx, paths, o)
 	if err != nil && ctx.Err() == nil {
-		return &revision{objects: &manifest.Set{},
+		return &revision{objects: &manifest.Set{}, isUnreadable: true,
 			notes: []string{fmt.Sprintf("all findings count as new, because %s cannot be read: %v", q.Against, err)}}, nil
 	}
 	return old, err

@@ -69,7 +69,7 @@ func parseSelector(written map[string]any) (labels.Selector, error) {
 // changedSelectorField returns the path of the first selector field that was added or edited.
 func changedSelectorField(was, now manifest.Object) string {
 	path := []string{"spec", "selector"}
-	for _, change := range diffValues(path, manifest.MapAt(was.Object, path...), manifest.MapAt(now.Object, path...)) {
+	for _, change := range diffValues("spec.selector", manifest.MapAt(was.Object, path...), manifest.MapAt(now.Object, path...)) {
 		if change.New != "" {
 			return change.Path
 		}
