@@ -41,7 +41,7 @@ type checkFlags struct {
 func newCheck(a *app) *cobra.Command {
 	f := &checkFlags{}
 	cmd := &cobra.Command{
-		Use:   "check PATH...|-",
+		Use:   "check [PATH...|-]",
 		Short: "Find workloads in your manifests that an update or rollback would harm",
 		Long: `Predict what happens to each Rollout during an update, rollback, abort or
 scale-up, at its minimum and maximum replica count. Deployments and StatefulSets
@@ -49,7 +49,8 @@ are checked for restarts, applies and node drains. No cluster is needed.
 
 A PATH is a manifest, a Helm chart, a Kustomize overlay, or a directory. In a
 directory, Reckon renders what Argo CD, Flux, Kustomize and Helm would deploy.
-The last two lines of the report tell how much of that was checked.
+The last two lines of the report tell how much of that was checked. PATH
+defaults to the current directory.
 
 ` + exitCodes{
 			exit.CodePass:    "no errors, apart from accepted findings",
@@ -61,9 +62,7 @@ The last two lines of the report tell how much of that was checked.
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
 			"reckon check . --from v1.8.3 --to v1.9.2", "reckon check --explain rollback"),
 		Args: func(cmd *cobra.Command, args []string) error {
-			if !cmd.Flags().Changed("explain") {
-				return cobra.MinimumNArgs(1)(cmd, args)
-			} else if len(args) > 0 {
+			if cmd.Flags().Changed("explain") && len(args) > 0 {
 				return fmt.Errorf("--explain describes a rule and checks nothing; remove %q", args[0])
 			}
 			return nil
@@ -71,6 +70,9 @@ The last two lines of the report tell how much of that was checked.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("explain") {
 				return a.explainRule(f.explain)
+			}
+			if len(args) == 0 {
+				args = []string{"."}
 			}
 			f.noteGivenFlags(cmd)
 			return a.check(cmd, args, f)

@@ -36,6 +36,7 @@ spec:
 		"ok.yaml remote.yaml":             {exit.CodePass, "; 1 source not rendered.\n"},
 		"ok.yaml remote.yaml --strict":    {exit.CodeFail, "error  unchecked  Application"},
 		"ok.yaml broken.yaml":             {exit.CodeFail, "; 1 source not rendered, which fails the check.\n"},
+		"":                                {exit.CodeFail, "broken.yaml"}, // the current directory
 		"remote.yaml":                     {exit.CodeUsage, "no Rollout, Deployment or StatefulSet was checked"},
 		"remote.yaml -o junit":            {exit.CodeUsage, `errors="1"`},
 		"db.yaml":                         {exit.CodePass, "assumed: Deployment default/db: 1 replica"},

@@ -71,7 +71,6 @@ func TestCheck(t *testing.T) {
 		"bad --version 1.9":     {exit.CodeUsage, `invalid version "1.9", expected a release such as v1.9.2`},
 		"bad -o json -o github": {exit.CodeUsage, "json already goes to standard output, expected github=FILE"},
 		"bad -o srif=x":         {exit.CodeUsage, `did you mean "sarif"?`},
-		"":                      {exit.CodeUsage, "requires at least 1 arg"},
 	} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
