@@ -108,6 +108,21 @@ func TestScorecardFormatsMatchTheirGoldenFiles(t *testing.T) {
 	}
 }
 
+func TestScorecardExplainsItsCounts(t *testing.T) {
+	for want, change := range map[string]func(*scorecard.Scorecard){
+		"; 3 not selected (see --all).":                func(*scorecard.Scorecard) {},
+		"; 3 not selected by --workload.":              func(s *scorecard.Scorecard) { s.IsSelectedByName = true },
+		"; 3 not selected.":                            func(s *scorecard.Scorecard) { s.From = "v1.7.2" },
+		"Found 1 problem, which made 2 answers unsafe": func(*scorecard.Scorecard) {},
+	} {
+		card := mixedScorecard("")
+		change(&card)
+		if got := renderScorecard(t, "json", card, 1); !strings.Contains(got, want) {
+			t.Errorf("want %q in\n%s", want, got)
+		}
+	}
+}
+
 func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 	safe := asking(scorecard.QuestionUpdate, scorecard.Trial{Cell: "safe"})
 	untested := scorecard.Entry{Question: scorecard.QuestionDrain, NotTested: "no nodes"}

@@ -122,9 +122,14 @@ func (v scorecardView) workloads() int {
 	return v.workloadsWith(func(scorecard.Result) bool { return true })
 }
 
+// problems counts the causes of the unsafe answers.
+func (v scorecardView) problems() int {
+	return lists.Count(v.Failures, func(f scorecard.Failure) bool { return f.Answer == scorecard.Unsafe })
+}
+
 // lead returns the overall result. It says SAFE only if every question that applies is safe.
 func (v scorecardView) lead() lead {
-	unsafe := lists.Count(v.Failures, func(f scorecard.Failure) bool { return f.Answer == scorecard.Unsafe })
+	unsafe := v.problems()
 	problem, all := "problem", count(v.workloads(), "workload")
 	if v.baseline() != "" {
 		problem = "new problem"
@@ -178,7 +183,7 @@ func (v scorecardView) reservations() (out []string) {
 // baseline names the revision or version whose harm is known, or is empty.
 func (v scorecardView) baseline() string { return cmp.Or(v.Against, v.From) }
 
-// scope says what was tested, and on what.
+// scope says what was tested, and on what. It also relates the problems of the lead to the answers of the totals.
 func (v scorecardView) scope() string {
 	tested, all := v.workloadsWith(func(r scorecard.Result) bool { return r.Answer.IsDecided() }), v.workloads()+v.NotSelected+v.Unchanged
 	out := fmt.Sprintf("Tested %d of %s", tested, count(all, "workload"))
@@ -194,8 +199,17 @@ func (v scorecardView) scope() string {
 	if v.Against != "" {
 		out += fmt.Sprintf("; %d unchanged since %s", v.Unchanged, v.Against)
 	}
-	if v.NotSelected > 0 {
+	switch {
+	case v.NotSelected == 0:
+	case v.IsSelectedByName:
+		out += fmt.Sprintf("; %d not selected by --workload", v.NotSelected)
+	case v.baseline() != "": // a comparison always has --all, and an upgrade concerns only Rollouts
+		out += fmt.Sprintf("; %d not selected", v.NotSelected)
+	default:
 		out += fmt.Sprintf("; %d not selected (see --all)", v.NotSelected)
+	}
+	if answers := v.Count(scorecard.Unsafe); answers != v.problems() {
+		out += fmt.Sprintf(". Found %s, which made %s unsafe", count(v.problems(), "problem"), count(answers, "answer"))
 	}
 	return out + "."
 }

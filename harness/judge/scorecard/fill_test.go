@@ -249,18 +249,19 @@ func TestASafeAnswerKeepsItsCaveats(t *testing.T) {
 	}
 }
 
-func TestASentenceNamesTheEventAndTheLoadOnce(t *testing.T) {
+func TestASentenceNamesTheFindingAndTheLoadOnce(t *testing.T) {
 	predicted := overloadFinding
-	predicted.TriggerEvent = "it is applied"
-	for impact, want := range map[string]string{
-		"sent all traffic to 1 pod":            "A run in which it is applied sent all traffic to 1 pod (3x the normal load).",
-		"raised the load to 3x the HPA target": "A run in which it is applied raised the load to 3x the HPA target.",
+	predicted.Summary = "Each apply resets the replicas."
+	for _, c := range []struct{ guard, impact, want string }{
+		{"overload", "sent all traffic to 1 pod", "Each apply resets the replicas. The run sent all traffic to 1 pod (3x the normal load)."},
+		{"overload", "raised the load to 3x the HPA target", "Each apply resets the replicas. The run raised the load to 3x the HPA target."},
+		{"surplus", "created 3x the pods", `The run for the finding "` + predicted.Rule + `" created 3x the pods.`},
 	} {
-		g := broken("overload", 3)
-		g.Unit, g.Impact = "x", impact
+		g := broken(c.guard, 3)
+		g.Unit, g.Impact = "x", c.impact
 		row := rowOf("shop/cart", Entry{Question: QuestionFindings, Trials: []Trial{{Cell: "new", Predicted: &predicted}}})
-		if got := Fill(Sheet{Rows: []Row{row}}, []Run{runOf(g)}).Failures[0].Occurrences[0].Sentence; got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := Fill(Sheet{Rows: []Row{row}}, []Run{runOf(g)}).Failures[0].Occurrences[0].Sentence; got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 }

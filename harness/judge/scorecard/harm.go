@@ -225,7 +225,7 @@ var events = map[Question]string{
 	QuestionBadRelease: "the test", QuestionGoodRelease: "the test",
 }
 
-// describe returns one sentence on what a harm did.
+// describe says what a harm did, after what check predicts if the run is there to confirm that.
 func (t trialRun) describe(h harm) string {
 	if len(h.guards) == 0 {
 		return h.finding.Sentence()
@@ -237,8 +237,12 @@ func (t trialRun) describe(h harm) string {
 		}
 	}
 	event := cmp.Or(t.Verdict.Event, "the run")
-	if t.Predicted != nil && t.Predicted.TriggerEvent != "" { // the scenario may only quote its moves
-		event = "a run in which " + t.Predicted.TriggerEvent
+	switch { // the scenario's event may only quote its moves
+	case t.Predicted == nil:
+	case h.finding == t.Predicted:
+		event = t.Predicted.Sentence() + " The run"
+	default:
+		event = fmt.Sprintf("the run for the finding %q", t.Predicted.Rule)
 	}
 	out := cmp.Or(events[t.question], event) + " " + strings.Join(lists.Unique(impacts), ", and ")
 	lostRequests := func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Worst != nil }

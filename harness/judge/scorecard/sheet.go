@@ -61,6 +61,8 @@ type Scope struct {
 	// they are the same in Against.
 	NotSelected int `json:"notSelected,omitempty"`
 	Unchanged   int `json:"unchanged,omitempty"`
+	// IsSelectedByName reports that the user named the workloads to test.
+	IsSelectedByName bool `json:"selectedByName,omitempty"`
 	// Unread lists what check could not read. Each item fails the test, as it fails check.
 	Unread []findings.Finding `json:"unread,omitempty"`
 	// Notes are sentences that limit the result without failing it.

@@ -54,6 +54,7 @@ func Generate(ctx context.Context, q Request) (*Generated, error) {
 			return nil, err
 		}
 		out.Sheet = d.sheet()
+		out.Sheet.IsSelectedByName = len(q.Workloads) > 0
 		return out, nil
 	})
 }

@@ -194,6 +194,9 @@ func TestSelection(t *testing.T) {
 		if got := fmt.Sprintf("%v, %d not selected", rows, g.Sheet.NotSelected); got != c.want || len(g.Plan.Cells) != len(rows) {
 			t.Errorf("%v: got %s in %d runs, want %s", c.patterns, got, len(g.Plan.Cells), c.want)
 		}
+		if g.Sheet.IsSelectedByName != (c.patterns != nil) {
+			t.Errorf("%v: IsSelectedByName is %t", c.patterns, g.Sheet.IsSelectedByName)
+		}
 	}
 	q.Workloads = []string{"carts"}
 	if _, err := Generate(t.Context(), q); err == nil || !strings.Contains(err.Error(), `did you mean "cart"`) {

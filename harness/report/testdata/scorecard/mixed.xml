@@ -3,7 +3,7 @@
   <testsuite name="coverage" tests="2" failures="1" errors="0" skipped="0" time="0.000">
     <properties></properties>
     <testcase name="workloads" classname="coverage">
-      <system-out><![CDATA[Tested 4 of 7 workloads on Argo Rollouts v1.8.2 (from platform.yaml:11); 3 not selected (see --all).
+      <system-out><![CDATA[Tested 4 of 7 workloads on Argo Rollouts v1.8.2 (from platform.yaml:11); 3 not selected (see --all). Found 1 problem, which made 2 answers unsafe.
 The replica count is assumed.
 prod/cart also stands for these equivalent workloads: prod-eu/cart (overlay eu).]]></system-out>
     </testcase>
