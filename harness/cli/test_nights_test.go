@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -78,6 +79,24 @@ func TestHistoryOfTestsOverNights(t *testing.T) {
 			}
 			expectPlainWords(t, stdout, stderr, string(table), markup.ReplaceAllString(string(html), " "))
 		})
+	}
+}
+
+func TestHistoryShowsThatHarmIsAccepted(t *testing.T) {
+	t.Parallel()
+	results := recordedTest(t, rollbackSheet(func(trial *scorecard.Trial) {
+		trial.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
+	}), 0)
+	inProcess(t, "test", "--resume", "--results", results)
+	editTest(t, results, func(m *campaign.Manifest) { m.Test.Selection = strings.Fields(". --workload checkout --from --to") })
+	for format, want := range map[string]string{
+		"markdown": "| test . (upgrade): shop/checkout rollback | unsafe, accepted |",
+		"html":     `data-result="unsafe, accepted" data-drill="test . (upgrade)"`,
+		"json":     `"drill": "test . --workload checkout --from --to"`,
+	} {
+		if _, stdout, _ := inProcess(t, "history", results, "-o", format); !strings.Contains(stdout, want) {
+			t.Errorf("want %s in\n%s", want, stdout)
+		}
 	}
 }
 

@@ -145,7 +145,9 @@ func historyTotals(h *history.History) string {
 	return text + "."
 }
 
-func changeSubject(c history.Change) string { return strings.TrimSuffix(c.Drill+": "+c.Cell, ": ") }
+func changeSubject(c history.Change) string {
+	return strings.TrimSuffix(history.Title(c.Drill)+": "+c.Cell, ": ")
+}
 
 // historyTables returns the changes and the cells, both with the most important first. Unless
 // all is set, it leaves out the cells that need no attention.
@@ -158,7 +160,7 @@ func historyTables(h *history.History, all bool) (changes, cells judge.Table) {
 	for _, status := range history.Statuses {
 		for _, c := range h.Cells {
 			if c.Status == status && (all || c.FailsJob || c.LacksResult || status != history.Steady && status != history.Removed) {
-				cells.Rows = append(cells.Rows, []string{string(status), c.Drill + ": " + c.Name, c.Latest, c.Explanation})
+				cells.Rows = append(cells.Rows, []string{string(status), history.Title(c.Drill) + ": " + c.Name, c.Latest, c.Explanation})
 			}
 		}
 	}

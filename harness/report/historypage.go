@@ -33,6 +33,8 @@ type historyView struct {
 // historyRow is one cell in the grid.
 type historyRow struct {
 	*history.Cell
+	// Drill is the title of the cell's drill.
+	Drill string
 	ID    string
 	Badge badge
 }
@@ -112,7 +114,7 @@ func WriteHistoryHTML(w io.Writer, h *history.History, dir string) error {
 	}
 	for i := range h.Cells {
 		c := &h.Cells[i]
-		v.Rows = append(v.Rows, historyRow{Cell: c, Badge: statusBadge(c.Status)})
+		v.Rows = append(v.Rows, historyRow{Cell: c, Drill: history.Title(c.Drill), Badge: statusBadge(c.Status)})
 	}
 	slices.SortStableFunc(v.Rows, func(a, b historyRow) int {
 		return slices.Index(history.Statuses, a.Status) - slices.Index(history.Statuses, b.Status)
@@ -191,8 +193,9 @@ func historySections(rows []historyRow, changes []history.Change, nouns historyN
 		}
 	}
 	for _, c := range changes {
+		drill := history.Title(c.Drill)
 		out[3].Rows = append(out[3].Rows,
-			historySectionRow{ids[[2]string{c.Drill, c.Cell}], c.Drill, c.Cell, []string{string(c.Kind), c.Description}})
+			historySectionRow{ids[[2]string{drill, c.Cell}], drill, c.Cell, []string{string(c.Kind), c.Description}})
 	}
 	return lists.Filter(out, func(s historySection) bool { return len(s.Rows) > 0 })
 }
@@ -202,6 +205,7 @@ type markKey struct {
 	result                        history.Result
 	mispredicted, failsJob, mixed bool
 	gate, reason, repeatReason    string
+	tolerated                     string
 }
 
 // addCell appends a cell's data. marks holds the index of each entry of d.Marks.
@@ -213,7 +217,7 @@ func (d *historyData) addCell(c *history.Cell, marks map[markKey]int, dir string
 			out.Results[night] = -1
 			continue
 		}
-		key := markKey{p.Result, p.Mispredicted, p.FailsJob, p.Mixed, p.Gate, p.Reason, p.RepeatReason}
+		key := markKey{p.Result, p.Mispredicted, p.FailsJob, p.Mixed, p.Gate, p.Reason, p.RepeatReason, p.Tolerated}
 		if _, ok := marks[key]; !ok {
 			marks[key], d.Marks = len(d.Marks), append(d.Marks, markOf(p.CellRecord))
 		}

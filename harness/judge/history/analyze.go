@@ -62,32 +62,39 @@ func Distinct(records []*Record) []*Record {
 // nightLength is the longest time between the starts of two campaigns of one night.
 const nightLength = 12 * time.Hour
 
-// cellKey identifies a cell. variant is empty where versions do not matter.
+// cellKey identifies a cell. drill is a Title, and variant is empty where versions do not matter.
 type cellKey struct{ drill, name, variant string }
 
 // groupNights groups sorted records. It works backwards, so that the last night is complete even if a
-// manual run preceded it.
+// manual run preceded it. Tests with different selections may ask a question twice in one night, unless
+// its inputs changed in between.
 func groupNights(records []*Record) []Night {
 	var nights []Night
 	var end time.Time
-	sideBySide, seen := drillsRunSideBySide(records), map[cellKey]bool{}
+	sideBySide, seen := drillsRunSideBySide(records), map[cellKey][]Point{}
 	for _, r := range slices.Backward(records) {
+		title := Title(r.Drill)
 		keyOf := func(c CellRecord) cellKey {
-			if sideBySide[r.Drill] {
-				return cellKey{r.Drill, c.Name, c.Variant}
+			if sideBySide[title] {
+				return cellKey{title, c.Name, c.Variant}
 			}
-			return cellKey{r.Drill, c.Name, ""}
+			return cellKey{title, c.Name, ""}
+		}
+		runsAgain := func(c CellRecord) bool {
+			return slices.ContainsFunc(seen[keyOf(c)], func(later Point) bool {
+				return later.Campaign.Drill == r.Drill || !later.hasSameInputs(Point{&c, r})
+			})
 		}
 		isRerun := func(later *Record) bool {
-			return later.Drill == r.Drill && later.UpToDate != r.UpToDate && !sideBySide[r.Drill]
+			return later.Drill == r.Drill && later.UpToDate != r.UpToDate && !sideBySide[title]
 		}
 		if nights == nil || end.Sub(r.Began) > nightLength || slices.ContainsFunc(nights[len(nights)-1].Campaigns, isRerun) ||
-			slices.ContainsFunc(r.Cells, func(c CellRecord) bool { return seen[keyOf(c)] }) {
+			slices.ContainsFunc(r.Cells, runsAgain) {
 			nights, end = append(nights, Night{}), r.Began
 			clear(seen)
 		}
-		for _, c := range r.Cells {
-			seen[keyOf(c)] = true
+		for i, c := range r.Cells {
+			seen[keyOf(c)] = append(seen[keyOf(c)], Point{&r.Cells[i], r})
 		}
 		night := &nights[len(nights)-1]
 		night.Began, night.Campaigns = r.Began.UTC(), slices.Insert(night.Campaigns, 0, r)
@@ -109,11 +116,13 @@ func groupNights(records []*Record) []Night {
 // keep alternating between versions, whereas an upgrade and its rollback return to a version only once.
 func drillsRunSideBySide(records []*Record) map[string]bool {
 	out := map[string]bool{}
-	for _, campaigns := range lists.GroupBy(records, func(r *Record) string { return r.Drill }) {
+	// A test that selects no Rollout has no version.
+	records = lists.Filter(records, func(r *Record) bool { return !r.IsTest || len(r.Cells) == 0 || r.Cells[0].Variant != "" })
+	for _, campaigns := range lists.GroupBy(records, func(r *Record) string { return Title(r.Drill) }) {
 		versions := slices.Compact(lists.Map(campaigns, func(r *Record) string {
 			return strings.Join(lists.Unique(lists.Map(r.Cells, func(c CellRecord) string { return c.Variant })), " ")
 		}))
-		out[campaigns[0].Drill] = len(versions)-len(lists.Unique(versions)) >= 2
+		out[Title(campaigns[0].Drill)] = len(versions)-len(lists.Unique(versions)) >= 2
 	}
 	return out
 }
@@ -138,25 +147,27 @@ func followCells(nights []Night) []Cell {
 	var order []cellKey
 	for n, night := range nights {
 		var points []Point
+		titles := map[*Record]string{}
 		for _, r := range night.Campaigns {
+			titles[r] = Title(r.Drill)
 			for i := range r.Cells {
 				points = append(points, Point{&r.Cells[i], r})
 			}
 		}
-		keyOf := func(p Point) cellKey { return cellKey{drill: p.Campaign.Drill, name: p.Name} }
+		keyOf := func(p Point) cellKey { return cellKey{drill: titles[p.Campaign], name: p.Name} }
 		for _, same := range lists.GroupBy(points, keyOf) {
 			key := keyOf(same[0])
 			if families[key] == nil {
 				families[key], order = &family{}, append(order, key)
 			}
-			families[key].add(same, n, len(nights))
+			families[key].add(withoutDuplicates(same), n, len(nights))
 		}
 	}
 	slices.SortStableFunc(order, func(a, b cellKey) int { return strings.Compare(a.drill, b.drill) })
 	cells := []Cell{}
 	for _, key := range order {
 		for _, m := range families[key].members {
-			c := Cell{Drill: key.drill, Name: key.name, Points: m.points}
+			c := Cell{Drill: m.points[m.lastNight].Campaign.Drill, Name: key.name, Points: m.points}
 			if len(families[key].members) > 1 && m.variant != "" {
 				c.Name += " (" + m.variant + ")"
 			}
@@ -164,6 +175,24 @@ func followCells(nights []Night) []Cell {
 		}
 	}
 	return cells
+}
+
+// withoutDuplicates keeps the worst of the points that different selections gave for the same inputs, so
+// that one job of a night cannot hide the failure of another.
+func withoutDuplicates(points []Point) (out []Point) {
+	for _, p := range points {
+		i := slices.IndexFunc(out, func(q Point) bool { return q.Campaign.Drill != p.Campaign.Drill && q.hasSameInputs(p) })
+		if i < 0 {
+			out = append(out, p)
+			continue
+		}
+		now, _ := p.problems()
+		before, _ := out[i].problems()
+		if now > before || !out[i].isObserved() {
+			out[i] = p
+		}
+	}
+	return out
 }
 
 // add assigns a night's points to members. A point continues the member with the same versions. If as

@@ -17,12 +17,12 @@ func (h *History) cellChanges(c *Cell, t trend) []Change {
 	add := func(kind ChangeKind, notify bool, description string) {
 		out = append(out, Change{kind, c.Drill, c.Name, description, notify})
 	}
-	lastRun := tonight - 1 // the previous night in which the drill had cells
-	for lastRun >= 0 && !h.Nights[lastRun].hasCellsOf(c.Drill) {
+	lastRun := tonight - 1 // the previous night that had the cell, or would have had it
+	for lastRun >= 0 && !h.Nights[lastRun].shouldHave(c) {
 		lastRun--
 	}
 	if now.CellRecord == nil {
-		if previous == lastRun && h.Nights[tonight].hasCellsOf(c.Drill) {
+		if previous == lastRun && h.Nights[tonight].shouldHave(c) {
 			return absence(c, c.Points[previous].Campaign)
 		}
 		return nil
@@ -51,7 +51,7 @@ func (h *History) cellChanges(c *Cell, t trend) []Change {
 	case previous < lastRun:
 		add(ChangeAdded, !now.Campaign.OnlyChanged, "was added, and is "+now.Label())
 	case lastRun < 0 && tonight > 0:
-		out = append(out, Change{ChangeAdded, c.Drill, "", "ran for the first time", true})
+		out = append(out, Change{ChangeAdded, c.Drill, "", "ran for the first time" + selectionOf(c.Drill).withFlags(), true})
 	case previous >= 0:
 		out = append(out, inputChanges(c, now.differencesFrom(c.Points[previous]))...)
 	}
@@ -114,15 +114,20 @@ func inputChanges(c *Cell, differences Differences) (out []Change) {
 }
 
 // missingDrills reports the drills that did not run in the last night but ran in the two before it. That
-// leaves out weekly and manual runs.
+// leaves out weekly and manual runs. A test is not missing if a new selection took its place.
 func (h *History) missingDrills() (out []Change) {
 	n := len(h.Nights)
 	if n < 3 {
 		return nil
 	}
 	for _, r := range h.Nights[n-2].Campaigns {
-		if h.Nights[n-3].ran(r.Drill) && !h.Nights[n-1].ran(r.Drill) {
-			out = append(out, Change{ChangeMissing, r.Drill, "", "did not run, or failed before it started; see the job's log", true})
+		s := selectionOf(r.Drill)
+		isReplaced := slices.ContainsFunc(h.Nights[n-1].Campaigns, func(last *Record) bool {
+			return Title(last.Drill) == s.title && !h.Nights[n-2].ran(last.Drill)
+		})
+		if h.Nights[n-3].ran(r.Drill) && !h.Nights[n-1].ran(r.Drill) && !isReplaced {
+			description := "did not run" + s.withFlags() + ", or failed before it started; see the job's log"
+			out = append(out, Change{ChangeMissing, r.Drill, "", description, true})
 		}
 	}
 	return out

@@ -198,10 +198,10 @@ func (h *History) classify(c *Cell, tests fisherCache) trend {
 	c.IsIncomplete = c.Points[last].Result == Incomplete
 	since := func(i int) *Transition { return new(h.transition(t.all[i-1], t.all[i])) }
 	switch {
-	case slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.ran(c.Drill) }):
+	case slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return slices.ContainsFunc(n.Campaigns, c.isCoveredBy) }):
 		c.Status, c.Explanation, c.FailsJob, c.LacksResult = Removed, "last ran on "+h.Nights[last].Label, false, false
 		c.IsIncomplete = false
-		if !slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.hasCellsOf(c.Drill) }) {
+		if !slices.ContainsFunc(h.Nights[last+1:], func(n Night) bool { return n.shouldHave(c) }) {
 			c.Explanation = c.Points[last].Campaign.whyUpToDate() + "; " + c.Explanation
 		}
 		return t
@@ -318,6 +318,7 @@ func (n Night) ran(drill string) bool {
 	return slices.ContainsFunc(n.Campaigns, func(r *Record) bool { return r.Drill == drill })
 }
 
-func (n Night) hasCellsOf(drill string) bool {
-	return slices.ContainsFunc(n.Campaigns, func(r *Record) bool { return r.Drill == drill && !r.UpToDate })
+// shouldHave reports whether the night has a campaign that covers the cell, and had anything to run.
+func (n Night) shouldHave(c *Cell) bool {
+	return slices.ContainsFunc(n.Campaigns, func(r *Record) bool { return !r.UpToDate && c.isCoveredBy(r) })
 }

@@ -94,6 +94,7 @@ var Statuses = []Status{Regression, TooEarly, Flaky, NoResult, Unfinished, Fixed
 
 // Cell is the history of one cell.
 type Cell struct {
+	// Drill is that of the cell's latest campaign. Reports show its Title.
 	Drill string `json:"drill"`
 	// Name includes versions only if the drill runs the cell with several.
 	Name   string `json:"cell"`

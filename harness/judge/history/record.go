@@ -95,6 +95,8 @@ type CellRecord struct {
 	Mispredicted bool   `json:"mispredicted,omitempty"`
 	// FailsJob reports that the cell made its command exit with code 1.
 	FailsJob bool `json:"failsJob,omitempty"`
+	// Tolerated says why an unsafe answer did not fail its test: "accepted" or "known".
+	Tolerated string `json:"tolerated,omitempty"`
 	// Mixed reports that the repetitions had different conclusive results.
 	Mixed bool `json:"mixed,omitempty"`
 	// RepeatReason says why a run of the cell was repeated alone, if one was.
@@ -122,6 +124,8 @@ func (c *CellRecord) Label() string {
 		parts = append(parts, "not as predicted")
 	}
 	switch {
+	case c.Tolerated != "":
+		parts = append(parts, c.Tolerated)
 	case c.FailsJob && c.Gate != "":
 		parts = append(parts, "gate: "+c.Gate)
 	case c.FailsJob && !c.Mispredicted && c.Result != Failed:

@@ -68,6 +68,9 @@ func parseRecord(line []byte) (*Record, error) {
 		if c.Result == Passed && legacyIncomplete.MatchString(c.Reason) {
 			c.Result = Incomplete
 		}
+		if r.IsTest && c.Result == Unsafe && !c.FailsJob && c.Tolerated == "" {
+			c.Tolerated = "accepted or known" // earlier releases did not store which
+		}
 	}
 	return r, nil
 }

@@ -19,8 +19,8 @@ const MaxTestShards = 1000
 // TestSpec holds what `reckon test` derived from a repository. With the plan, it is enough to run the
 // test and to fill in its scorecard on a machine that does not have the repository.
 type TestSpec struct {
-	// Selection lists the arguments that chose the workloads and questions. A history follows each
-	// selection separately.
+	// Selection lists the arguments that chose the workloads and questions. A history stores them
+	// as the name of the test.
 	Selection []string `json:"selection"`
 	// Drill is the text of the generated drill. It is empty if nothing has to run.
 	Drill string          `json:"drill,omitempty"`

@@ -87,6 +87,9 @@ func (b *recordBuilder) addAnswer(name string, e scorecard.Entry, r scorecard.Re
 	out.Name, out.Result = name+" "+string(e.Question), cmp.Or(resultOfAnswer[r.Answer], history.Inconclusive)
 	out.Variant, out.RepeatReason = variantOf(scope), shortReason(r.RepeatReason)
 	out.FailsJob, out.Mispredicted = r.Answer == scorecard.Unsafe, r.Answer == scorecard.NotReproduced
+	if r.Answer == scorecard.Accepted || r.Answer == scorecard.Known {
+		out.Tolerated = string(r.Answer)
+	}
 	if r.Answer != scorecard.Safe {
 		out.Reason = r.Detail
 	}
