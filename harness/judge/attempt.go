@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -45,11 +46,34 @@ func (v *Verdict) isSpoiled(set *series.Set) bool {
 		return len(set.Faults) > 0 && set.Faults[0].IsTimeout
 	case OutcomeInconclusive:
 		wasStarved := set.StarvedTime(series.Interval{To: set.End}) > 0 || set.LateTicksBySampler[recording.CPUWaitSampler] > 0
-		return wasStarved &&
-			(slices.ContainsFunc(v.Claims, func(c ClaimResult) bool { return c.Status == Inconclusive && !c.IsLasting }) ||
-				slices.ContainsFunc(v.Guards, func(g GuardResult) bool { return g.Status == Inconclusive && !g.IsLasting }))
+		return wasStarved && v.transientDoubt() != ""
 	}
 	return false
+}
+
+// WhyRepeat says why a run with NeedsRepeat is repeated. Unlike Reasons, it names a check by its title.
+func (v Verdict) WhyRepeat() string {
+	if v.Outcome == OutcomeInconclusive {
+		if why := v.transientDoubt(); why != "" {
+			return why
+		}
+	}
+	return cmp.Or(v.Reasons...)
+}
+
+// transientDoubt describes the first inconclusive check that a repeat of the run could decide, or returns "".
+func (v Verdict) transientDoubt() string {
+	for _, c := range v.Claims {
+		if c.Status == Inconclusive && !c.IsLasting {
+			return fmt.Sprintf("%q could not be checked: %s", c.Name(), c.Why)
+		}
+	}
+	for _, g := range v.Guards {
+		if g.Status == Inconclusive && !g.IsLasting {
+			return fmt.Sprintf("%q could not be checked: %s", g.Name(), g.Why)
+		}
+	}
+	return ""
 }
 
 // StaysInconclusive reports whether a check is inconclusive for a reason that a repeat of the run cannot remove.

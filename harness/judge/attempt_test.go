@@ -68,3 +68,18 @@ func TestOverlappingRunsCountOnlyIfTheMachineKeptUp(t *testing.T) {
 		}
 	}
 }
+
+func TestTheReasonForARepeatNamesACheckByItsTitle(t *testing.T) {
+	t.Parallel()
+	guards := []GuardResult{{ID: "stuck", Status: Inconclusive, IsLasting: true}, {ID: "errors", Title: "Failed requests", Status: Inconclusive, Why: "sent late"}}
+	claims := []ClaimResult{{ID: "delay", Title: "Delay", Status: Inconclusive, Why: "starved"}}
+	for want, v := range map[string]Verdict{
+		`"Failed requests" could not be checked: sent late`: {Outcome: OutcomeInconclusive, Guards: guards, Reasons: []string{"guard errors: sent late"}},
+		`"Delay" could not be checked: starved`:             {Outcome: OutcomeInconclusive, Claims: claims, Reasons: []string{"claim delay: starved"}},
+		"the set-up timed out":                              {Outcome: Invalid, Guards: guards, Reasons: []string{"the set-up timed out"}},
+	} {
+		if got := v.WhyRepeat(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

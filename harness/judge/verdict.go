@@ -61,7 +61,7 @@ type Verdict struct {
 	// StoppedDeliberately reports that the outcome is invalid only because the run was stopped deliberately.
 	StoppedDeliberately bool `json:"stopped,omitempty"`
 	// NeedsRepeat reports that the outcome is invalid or inconclusive because of load or a timeout, so that a
-	// campaign repeats the run. The first reason says how.
+	// campaign repeats the run. WhyRepeat says how.
 	NeedsRepeat bool `json:"needsRepeat,omitempty"`
 	// RepeatReason is set if this run is the repeat of such a run, and holds that reason.
 	RepeatReason string `json:"repeatReason,omitempty"`

@@ -95,15 +95,31 @@ func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
 // RunIndex lists the run directories of all campaigns in a results directory.
 type RunIndex struct {
 	byCampaign map[string]map[slot][]engine.RunDir
+	// Damaged lists the runs whose plan cannot be read, so that their campaign is unknown.
+	Damaged []DamagedRun
+}
+
+// A DamagedRun is a run whose plan cannot be read.
+type DamagedRun struct {
+	// Err names the file and the reason.
+	Err error
+	dir engine.RunDir
+	// slot comes from the run's verdict. It is zero if there is none.
+	slot slot
 }
 
 // IndexRuns reads the plan of every run below results.
 func IndexRuns(results string) (RunIndex, error) {
 	all, err := directories(results)
 	out := map[string]map[slot][]engine.RunDir{}
+	var damaged []DamagedRun
 	for _, dir := range all {
 		p, err := dir.ReadPlan()
-		if err != nil { // A run that was killed at startup has no plan.json.
+		if err != nil {
+			// A run that was killed at startup has neither a plan nor a verdict.
+			if v, noVerdict := readVerdict(dir); noVerdict == nil || !errors.Is(err, fs.ErrNotExist) {
+				damaged = append(damaged, DamagedRun{err, dir, slot{v.Cell, v.Repetition}})
+			}
 			continue
 		}
 		if out[p.CampaignID] == nil {
@@ -112,11 +128,11 @@ func IndexRuns(results string) (RunIndex, error) {
 		of := slot{p.Name, p.Repetition}
 		out[p.CampaignID][of] = append(out[p.CampaignID][of], dir)
 	}
-	return RunIndex{out}, err
+	return RunIndex{out, damaged}, err
 }
 
 // Verdicts returns the stored verdict of each repetition of a campaign's cell that has one, and
-// the directories of those runs. unreadable describes the first verdict that exists but cannot be read.
+// the directories of those runs. unreadable describes the first verdict or plan that exists but cannot be read.
 func (x RunIndex) Verdicts(campaignID string, c plan.Cell) (verdicts []judge.Verdict, dirs []engine.RunDir, unreadable error) {
 	for n := 1; n <= c.Repetitions; n++ {
 		r := selectRun(x.byCampaign[campaignID][slot{c.Name, n}])
@@ -124,6 +140,12 @@ func (x RunIndex) Verdicts(campaignID string, c plan.Cell) (verdicts []judge.Ver
 			verdicts, dirs = append(verdicts, r.verdict), append(dirs, r.dir)
 		}
 		unreadable = cmp.Or(unreadable, r.unreadable)
+		started, _, _ := strings.Cut(campaignID, "-") // the names of campaigns and runs begin with their time
+		for _, d := range x.Damaged {
+			if r.dir == "" && d.slot == (slot{c.Name, n}) && filepath.Base(string(d.dir)) >= started {
+				unreadable = cmp.Or(unreadable, d.Err)
+			}
+		}
 	}
 	return verdicts, dirs, unreadable
 }
@@ -218,7 +240,7 @@ func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 	case v.Outcome == judge.Invalid:
 		return nil, "it was invalid: " + strings.Join(v.Reasons, "; "), nil
 	case v.NeedsRepeat:
-		return nil, "load spoiled it: " + strings.Join(v.Reasons, "; "), nil
+		return nil, "load spoiled it: " + v.WhyRepeat(), nil
 	}
 	r, err := engine.Judge(dir, engine.PredictFromHeader)
 	if err != nil {

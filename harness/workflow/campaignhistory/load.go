@@ -67,7 +67,7 @@ func (l *loader) load(ctx context.Context, paths []string, summary string) ([]*h
 		}
 		records, campaigns = append(records, stored...), append(campaigns, found...)
 	}
-	fresh, err := recordCampaigns(l.withoutShards(campaigns))
+	fresh, err := l.recordCampaigns(l.withoutShards(campaigns))
 	if err != nil {
 		return nil, err
 	}
@@ -146,12 +146,15 @@ func (l *loader) withoutShards(all []campaign.MergeInput) []campaign.MergeInput 
 	return whole
 }
 
-func recordCampaigns(all []campaign.MergeInput) ([]*history.Record, error) {
+func (l *loader) recordCampaigns(all []campaign.MergeInput) ([]*history.Record, error) {
 	indexes := map[string]campaign.RunIndex{}
 	for _, dir := range lists.Unique(lists.Map(all, func(c campaign.MergeInput) string { return c.ResultsDir })) {
 		var err error
 		if indexes[dir], err = campaign.IndexRuns(dir); err != nil {
 			return nil, err
+		}
+		for _, run := range indexes[dir].Damaged {
+			l.warn(fmt.Sprintf("a run was skipped: %v; restore the file, or delete its directory", run.Err))
 		}
 	}
 	records, errs := make([]*history.Record, len(all)), make([]error, len(all))

@@ -387,8 +387,39 @@ func TestDamagedVerdictIsNamed(t *testing.T) {
 		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		wantCells(t, load(t, "", results), "rollback-window[no window]: no result: not run: cannot read verdict.json of run "+
+		wantCells(t, load(t, "", results), "rollback-window[no window]: no result: inconclusive: cannot read verdict.json of run "+
 			filepath.Base(filepath.Dir(path))+": "+want)
+	}
+}
+
+func TestDamagedPlanIsNamed(t *testing.T) {
+	t.Parallel()
+	for content, reason := range map[string]string{
+		`{"campaign": "20`: "unexpected end of JSON input",
+		`{}`:               "the name of the run is missing",
+		"":                 "no such file", // the file is deleted
+	} {
+		results, damaged := t.TempDir(), recorded(noWindow, "v1.8.3")
+		writeCampaign(t, results, 1, campaign.Manifest{}, damaged)
+		later := writeCampaign(t, results, 2, campaign.Manifest{}, run{cell: damaged.cell})
+		path := must(filepath.Glob(filepath.Join(results, engine.RunsDir, "*", engine.PlanFile)))[0]
+		err := os.WriteFile(path, []byte(content), 0o644)
+		if content == "" {
+			err = os.Remove(path)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		var warnings []string
+		points := must(campaignhistory.Load(t.Context(), []string{results}, "", func(text string) { warnings = append(warnings, text) })).Cells[0].Points
+		for _, got := range []string{points[0].Reason, strings.Join(warnings, "\n")} {
+			if !strings.Contains(got, filepath.Join(filepath.Base(filepath.Dir(path)), engine.PlanFile)) || !strings.Contains(got, reason) {
+				t.Errorf("%q does not name the file and %q", got, reason)
+			}
+		}
+		if points[0].Result != history.Inconclusive || points[1].Result != history.NotRun || points[1].Reason != "" {
+			t.Errorf("got %+v, and %+v for %s, which has no run", points[0].CellRecord, points[1].CellRecord, later)
+		}
 	}
 }
 

@@ -93,7 +93,7 @@ func (b *recordBuilder) recordCell(cell plan.Cell) (history.CellRecord, []judge.
 	if len(verdicts) < max(cell.Repetitions, 1) {
 		out.Result = history.NotRun
 		if unreadable != nil {
-			reasons = append(reasons, unreadable.Error())
+			out.Result, reasons = history.Inconclusive, []string{unreadable.Error()}
 		}
 	}
 	worstRank := math.MaxInt

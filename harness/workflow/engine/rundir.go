@@ -180,6 +180,9 @@ func (d RunDir) ReadPlan() (RunPlan, error) {
 	if err := json.Unmarshal(raw, &p); err != nil {
 		return p, fmt.Errorf("%s: %w", d.FilePath(PlanFile), err)
 	}
+	if p.Name == "" {
+		return p, fmt.Errorf("%s: the name of the run is missing", d.FilePath(PlanFile))
+	}
 	return p, nil
 }
 

@@ -138,7 +138,7 @@ func (r *Scheduler) finishOrDefer(t *task, result Result) {
 func (r *Scheduler) repeatAlone() {
 	for _, first := range r.deferred {
 		t := r.taskOf(first.Cell)
-		r.finish(t, r.run(t, first.Repetition, recording.Attempt{RepeatReason: first.Outcome.Run.Verdict.Reasons[0]}))
+		r.finish(t, r.run(t, first.Repetition, recording.Attempt{RepeatReason: first.Outcome.Run.Verdict.WhyRepeat()}))
 	}
 	r.deferred = nil
 }
