@@ -190,7 +190,10 @@ func TestDamageNeverMakesACheckGreener(t *testing.T) {
 			for _, name := range slices.Sorted(maps.Keys(files)) {
 				for _, kind := range slices.Sorted(maps.Keys(damages)) {
 					if damaged, mustFail := damages[kind](r, name, files[name]); damaged != files[name] {
-						t.Run(name+"/"+kind, func(t *testing.T) { checkDamaged(t, intact, name, damaged, mustFail) })
+						t.Run(name+"/"+kind, func(t *testing.T) {
+							tier.SkipUnlessSampled(t)
+							checkDamaged(t, intact, name, damaged, mustFail)
+						})
 					}
 				}
 				if err := os.WriteFile(name, []byte(files[name]), 0o644); err != nil {

@@ -140,13 +140,11 @@ func exported(r report.RunData, phase time.Duration) (csv, matrix string) {
 }
 
 func TestImportedGaugesAgreeWithRecording(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
-	step := 15 * time.Second // each phase runs the model 2,000 times
-	switch {
-	case tier.Wide.Enabled():
+	step := 9 * time.Second // each phase runs the model 2,000 times
+	if tier.Wide.Enabled() {
 		step = 3 * time.Second
-	case tier.Long.Enabled():
-		step = 9 * time.Second
 	}
 	eachRun(t, func(t *testing.T, _ string, own report.RunData) {
 		var f connections.MeshParams

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
@@ -98,6 +99,7 @@ func TestScriptIsInferredFromRecording(t *testing.T) {
 	}
 	for _, dir := range enginetest.SampleRecordings(all) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			t.Parallel()
 			for name, why := range unsupportedRecordings {
 				if strings.HasPrefix(filepath.Base(dir), name) {

@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/istiod/connections"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
@@ -148,6 +149,7 @@ func TestKEDAMemoryGuard(t *testing.T) {
 		}, judge.Inconclusive, judge.OutcomeInconclusive},
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			t.Parallel()
 			tp := enginetest.Load(t, c.recording)
 			c.alter(tp)

@@ -39,18 +39,26 @@ const (
 
 func TestRealConnectionRecordingsPass(t *testing.T) {
 	t.Parallel()
-	enginetest.AssertPass(t, eviction, atOnce, scaleOut, restart, between, bursts)
+	for _, dir := range []string{eviction, atOnce, scaleOut, restart, between, bursts} {
+		t.Run(dir, func(t *testing.T) {
+			if dir != eviction {
+				tier.SkipUnlessSampled(t)
+			}
+			enginetest.AssertPass(t, dir)
+		})
+	}
 }
 
 // In this recording 18 connections expired in one second, against a mean of 7.3, on a responsive
 // machine. That exceeds the limit from the first 1,000 runs but is within the true 99.9 % range.
 func TestBorderlineResultIsRecheckedWithMoreRuns(t *testing.T) {
-	tier.Long.SkipUnlessEnabled(t) // the next test also takes 10,000 runs
+	tier.Long.SkipUnlessEnabled(t) // it takes 10,000 simulated runs
 	t.Parallel()
 	enginetest.AssertPass(t, "connections/testdata/a-crowd-by-chance")
 }
 
 func TestPossiblyRandomMismatchIsInconclusive(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t) // it takes 10,000 simulated runs
 	t.Parallel()
 	v := enginetest.Load(t, networksGone).Verdict()
 	if v.Outcome != judge.OutcomeInconclusive || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "small enough to be random") {
@@ -278,6 +286,7 @@ func TestConnectionMissingDataIsInconclusive(t *testing.T) {
 		}, "has no proxy connections", scaleOut},
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			t.Parallel()
 			tape := enginetest.Load(t, c.of)
 			c.alter(tape)

@@ -77,15 +77,13 @@ func losePod(ctx context.Context, c cluster.Cluster) error {
 // A frozen component cannot react to changes. A quiet period that is quiet only for that reason
 // must not pass, however short it is.
 func TestFrozenComponentDoesNotPassQuietClaim(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	for part, meddle := range map[string]func(context.Context, cluster.Cluster) error{
 		argorollouts.ComponentName: scaleUp, cluster.APIServer: scaleUp, "etcd": scaleUp, cluster.ControllerManager: losePod,
 	} {
 		for _, quiet := range []time.Duration{2 * time.Second, 10 * time.Second} {
 			t.Run(fmt.Sprintf("%s for %s", part, quiet), func(t *testing.T) {
-				if part != argorollouts.ComponentName {
-					tier.Long.SkipUnlessEnabled(t)
-				}
 				if quiet > 2*time.Second {
 					tier.Wide.SkipUnlessEnabled(t)
 				}

@@ -128,6 +128,7 @@ func TestRunsShareACluster(t *testing.T) {
 // Both runs use one control plane, each with its own controller. Only the one whose controller has no
 // timer left may end its quiet period early.
 func TestQuietPeriodEndsEarlyOnlyWithoutATimer(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rollout")
 	var runs sync.WaitGroup

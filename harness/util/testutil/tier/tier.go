@@ -3,8 +3,10 @@
 package tier
 
 import (
+	"hash/crc32"
 	"os"
 	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -30,6 +32,16 @@ func (r Tier) SkipUnlessEnabled(t testing.TB) {
 	t.Helper()
 	if !r.Enabled() {
 		t.Skipf("skipped in this tier; run `make test TIER=%s`", names[r])
+	}
+}
+
+// SkipUnlessSampled lets the quick tier run about a quarter of the cases of a slow table, chosen by
+// name. The Makefile sets RECKON_TEST_SAMPLE to the commit count, so four commits cover all cases.
+func SkipUnlessSampled(t testing.TB) {
+	t.Helper()
+	offset, _ := strconv.Atoi(os.Getenv("RECKON_TEST_SAMPLE")) // 0 if unset
+	if (crc32.ChecksumIEEE([]byte(t.Name()))+uint32(offset))%4 != 0 {
+		Long.SkipUnlessEnabled(t)
 	}
 }
 

@@ -61,10 +61,11 @@ func (rc *Recording) must(err error) {
 }
 
 // AssertTamperingBreaks runs a subtest that loads the recording in dir, modifies it with alter, and
-// fails unless the judge then reports the given claim as broken.
+// fails unless the judge then reports the given claim as broken. The quick tier runs a sample.
 func AssertTamperingBreaks(t *testing.T, name, dir string, alter func(*Recording), claim string) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
+		tier.SkipUnlessSampled(t)
 		t.Parallel()
 		rec := Load(t, dir)
 		alter(rec)
