@@ -55,16 +55,16 @@ kind-node: build
 # it, and it would analyze all dependencies again. Property tests use a fixed seed; RAPID_SEED=0
 # picks a random one.
 export RAPID_SEED ?= 1
-# Selects the sample of the recordings that is judged again; 0 to 7 repeats a selection.
+# Selects the sample of the recordings and of slow test cases; 0 to 7 repeats a selection.
 RECKON_TEST_SAMPLE ?= $(shell git rev-list --count HEAD 2>/dev/null)
 export RECKON_TEST_SAMPLE
 TEST = $(GO) test -vet off -timeout $(if $(filter wide,$(TIER)),4h,1h)
 WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 
 # Packages that start clusters go first. They mostly wait, so two more packages than cores run at
-# once.
+# once. In the quick tier, a property test tries 20 inputs instead of 100.
 test: components
-	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p $$(($$(nproc) + 2)) ./harness/reckontest ./harness/cli ./harness/workflow/engine ./...
+	$(SHARED) $(WITH_COMPONENTS) $(if $(filter quick,$(TIER)),RAPID_CHECKS=$${RAPID_CHECKS:-20}) $(TEST) -p $$(($$(nproc) + 2)) ./harness/reckontest ./harness/cli ./harness/workflow/engine ./...
 
 test-wide: TIER = wide
 test-wide: test
@@ -72,7 +72,7 @@ test-wide: test
 # Judges every recording again. It needs no cluster.
 test-recordings: TIER = wide
 test-recordings:
-	$(SHARED) $(TEST) -short ./scenarios/... ./harness/workflow/importer
+	$(SHARED) $(TEST) -short ./scenarios/... ./harness/workflow
 
 # Runs 200 random scripts on a real controller.
 RANDOM_ON ?= v1.10.1

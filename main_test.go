@@ -45,8 +45,8 @@ func TestMakeDrill(t *testing.T) {
 	}
 }
 
-// TestTranscripts runs the console blocks of the README and the docs, except for the tutorial. Commands
-// that start a cluster run only in the long tier.
+// TestTranscripts runs the console blocks of the README and the docs, except for the tutorial. The
+// quick tier runs a sample of the commands that start no cluster.
 func TestTranscripts(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob("docs/*.md")
@@ -58,6 +58,7 @@ func TestTranscripts(t *testing.T) {
 	for _, page := range append(pages, "README.md") {
 		for _, c := range transcripts(t, page, 0) {
 			t.Run(filepath.Base(page)+"/"+c.command, func(t *testing.T) {
+				tier.SkipUnlessSampled(t)
 				t.Parallel()
 				command := c.command
 				if slices.Contains([]string{"compare", "check", "search", "test"}, strings.Fields(command + " x")[1]) {

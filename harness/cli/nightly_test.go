@@ -231,6 +231,7 @@ func TestNightlyJobsNotifyOnlyOfChanges(t *testing.T) {
 		".github/workflows/nightly.yml": {(*ciJob).runGitHub, "results/nightly"},
 	} {
 		t.Run(file, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			builds, results := filepath.Join(t.TempDir(), "builds"), cmp.Or(c.results, "results")
 			caches, newest := map[string]string{}, map[string]string{}
 			for i, night := range nights {

@@ -39,7 +39,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 		{name: "by SIGTERM during the upgrade", at: ": upgrade to v2", signals: []syscall.Signal{syscall.SIGTERM}, tier: tier.Wide},
 		{name: "by a hang-up while v1 goes", at: ": wait for v1 to be gone", signals: []syscall.Signal{syscall.SIGHUP}, tier: tier.Wide},
 		{name: "thrice during the ramp", at: ": pods become ready",
-			signals: []syscall.Signal{syscall.SIGINT, syscall.SIGINT, syscall.SIGINT}},
+			signals: []syscall.Signal{syscall.SIGINT, syscall.SIGINT, syscall.SIGINT}, tier: tier.Long},
 		{name: "while nothing may happen", at: ": quiet", tier: tier.Wide},
 		{name: "during the tear-down", at: ": removing the cluster", tier: tier.Wide},
 		{name: "with two runs under way", at: ": deploy v1", args: []string{"--repeat", "3", "--parallel", "2"}, tier: tier.Long},
@@ -156,6 +156,7 @@ func TestKillIsCleanedUp(t *testing.T) {
 
 // If the controller is killed, the run must be invalid and never pass.
 func TestKilledControllerIsInvalid(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	p := newSandbox(t)
 	cmd := p.run(shortRunArgs("--set", "quiet=10m")...)

@@ -49,6 +49,7 @@ func realServer(tb testing.TB) *rest.Config {
 
 // This test writes to a real API server while the recorder's connection is broken twice a second.
 func TestInterruptedWatchesLoseNothing(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	cfg := realServer(t)
 	cutter := &connBreaker{}
 	cut := rest.CopyConfig(cfg)
