@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
@@ -151,10 +152,7 @@ func normalize(o *Object, namespace string) {
 // resolveReferences drops workloads that no Rollout refers to and autoscalers of other kinds, and
 // marks Rollouts with dangling references.
 func (f *Set) resolveReferences() {
-	f.byName = map[string][]Object{}
-	for _, o := range f.Dependencies {
-		f.byName[o.String()] = append(f.byName[o.String()], o)
-	}
+	f.byName = lists.IndexBy(f.Dependencies, Object.String)
 	wanted := map[string]bool{}
 	for i, ro := range f.Rollouts {
 		var missing []string

@@ -12,6 +12,7 @@ import (
 // patches.
 func (f *Set) indexWorkloads(all []Object, namespace string) {
 	f.entryPoints = indexEntryPoints(all, namespace)
+	f.indexDependencies()
 	referred := map[string]bool{}
 	for _, ro := range f.Rollouts {
 		referred[ro.GetNamespace()+"/"+StringAt(ro.Object, "spec", "workloadRef", "name")] = true

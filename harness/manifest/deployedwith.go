@@ -6,6 +6,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/util/lists"
 )
@@ -50,8 +51,14 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 		}
 	}
 	podLabels := f.possiblePodLabels(w)
-	for _, o := range f.Dependencies {
-		if o.GetKind() == "Service" && o.GetNamespace() == w.GetNamespace() && f.sameEnvironment(o, w) && mayMatch(o, podLabels) {
+	candidates := sets.New[int]()
+	for _, of := range podLabels {
+		for _, key := range pdbKeys(w, of) {
+			candidates.Insert(f.services[key]...)
+		}
+	}
+	for _, i := range sets.List(candidates) {
+		if o := f.Dependencies[i]; f.sameEnvironment(o, w) && mayMatch(o, podLabels) {
 			resolve([]Reference{{Kind: "Service", Namespace: o.GetNamespace(), Name: o.GetName()}})
 		}
 	}
@@ -96,14 +103,28 @@ func (f *Set) templatesInOpenNamespace(ref Reference) []Object {
 
 // routesTo returns the routes that send traffic to a Service, and the DestinationRules for it.
 func (f *Set) routesTo(service Object) []Object {
-	out := slices.Clone(f.entryPoints.routes[[2]string{service.GetNamespace(), service.GetName()}])
-	for _, o := range f.Dependencies {
-		if o.GetKind() == "DestinationRule" && o.GetNamespace() == service.GetNamespace() &&
-			ServiceNameOfHost(StringAt(o.Object, "spec", "host")) == service.GetName() {
-			out = append(out, o)
+	key := [2]string{service.GetNamespace(), service.GetName()}
+	return slices.Concat(f.entryPoints.routes[key], f.destinationRules[key])
+}
+
+// indexDependencies indexes each Service by the least common label that mayMatch compares, and each
+// DestinationRule by its host.
+func (f *Set) indexDependencies() {
+	f.services, f.destinationRules = map[[3]string][]int{}, map[[2]string][]Object{}
+	for i, o := range f.Dependencies {
+		switch o.GetKind() {
+		case "Service":
+			keys := lists.Filter(pdbKeys(o, MapAt(o.Object, "spec", "selector"))[1:],
+				func(key [3]string) bool { return key[1] != v1alpha1.DefaultRolloutUniqueLabelKey })
+			if len(keys) > 0 {
+				key := slices.MinFunc(keys, func(a, b [3]string) int { return len(f.services[a]) - len(f.services[b]) })
+				f.services[key] = append(f.services[key], i)
+			}
+		case "DestinationRule":
+			key := [2]string{o.GetNamespace(), ServiceNameOfHost(StringAt(o.Object, "spec", "host"))}
+			f.destinationRules[key] = append(f.destinationRules[key], o)
 		}
 	}
-	return out
 }
 
 // possiblePodLabels returns the labels of a workload's pod template, followed by those that a Rollout

@@ -142,6 +142,10 @@ type Set struct {
 
 	// byName indexes Dependencies. Each rendering may have its own object with a given name.
 	byName map[string][]Object
+	// services holds positions in Dependencies, keyed like pdbs. destinationRules is keyed by the namespace and
+	// name of a Service.
+	services         map[[3]string][]int
+	destinationRules map[[2]string][]Object
 	// scalers indexes autoscalers by their target.
 	scalers map[string][]Autoscaler
 	// pdbs indexes PodDisruptionBudgets by namespace and by one label of their selector, if it has

@@ -20,6 +20,9 @@ type LoadedWorkload struct {
 	Neighbors   []manifest.Object
 	// Notes describes input that was not used.
 	Notes []string
+	// CompanionWarnings, which is set only for a Rollout, describes the unknown fields of all autoscalers and
+	// PodDisruptionBudgets of its rendering. A typo may be why one does not seem to target the Rollout.
+	CompanionWarnings []string
 }
 
 // LoadWorkload reads the workload of a kind that a reference names; the reference may name another kind.
@@ -31,7 +34,7 @@ func LoadWorkload(kind, reference, dir string) (*LoadedWorkload, error) {
 // A Loader loads workloads, and renders the same files only once. It is for one goroutine, and for a time
 // in which the files do not change.
 type Loader struct {
-	renderings map[renderingKey]renderingResult
+	renderings map[renderingKey]*renderingResult
 }
 
 // renderingKey holds all that WorkloadReference.Render depends on.
@@ -43,19 +46,32 @@ type renderingKey struct {
 type renderingResult struct {
 	set *manifest.Set
 	err error
+	// workloads is keyed by "namespace/name", and warnings caches companionWarnings by RenderingID.
+	workloads map[string][]manifest.Object
+	warnings  map[string][]string
 }
 
-func (l *Loader) render(r WorkloadReference) (*manifest.Set, error) {
+// Render is like WorkloadReference.Render.
+func (l *Loader) Render(r WorkloadReference) (*manifest.Set, error) {
+	out := l.render(r)
+	return out.set, out.err
+}
+
+func (l *Loader) render(r WorkloadReference) *renderingResult {
 	key := renderingKey{r.Paths[0], r.query(), r.Source == "" && !strings.Contains(r.Name, ":")}
 	out, ok := l.renderings[key]
 	if !ok {
+		out = &renderingResult{warnings: map[string][]string{}}
 		out.set, out.err = r.Render()
+		if out.set != nil {
+			out.workloads = lists.IndexBy(workloadsOf(out.set), manifest.Object.QualifiedName)
+		}
 		if l.renderings == nil {
-			l.renderings = map[renderingKey]renderingResult{}
+			l.renderings = map[renderingKey]*renderingResult{}
 		}
 		l.renderings[key] = out
 	}
-	return out.set, out.err
+	return out
 }
 
 // LoadWorkload is like the function of that name. Callers share the objects, and must not modify them.
@@ -64,11 +80,10 @@ func (l *Loader) LoadWorkload(kind, reference, dir string) (*LoadedWorkload, err
 	if err != nil {
 		return nil, err
 	}
-	rendered, err := l.render(ref)
-	switch {
-	case err != nil:
-		return nil, err
-	case rendered != nil:
+	switch rendered := l.render(ref); {
+	case rendered.err != nil:
+		return nil, rendered.err
+	case rendered.set != nil:
 		return ref.loadRendered(rendered, kind)
 	case kind == "Rollout":
 		return ref.loadPlainRollout()
@@ -76,16 +91,29 @@ func (l *Loader) LoadWorkload(kind, reference, dir string) (*LoadedWorkload, err
 	return ref.loadPlainBuiltIn(kind)
 }
 
-func (r WorkloadReference) loadRendered(set *manifest.Set, kind string) (*LoadedWorkload, error) {
-	o, err := r.selectByLocation(set, kind)
+func (r WorkloadReference) loadRendered(from *renderingResult, kind string) (*LoadedWorkload, error) {
+	set, name := from.set, r.Name[strings.Index(r.Name, ":")+1:]
+	o, err := r.selectByLocation(&manifest.Set{Workloads: from.workloads[name]}, kind)
+	if err != nil { // the name may have no namespace, and an error lists all workloads
+		o, err = r.selectByLocation(set, kind)
+	}
 	if err != nil {
 		return nil, err
 	}
 	out := &LoadedWorkload{Object: o, Manifests: set, Notes: UnrenderedNotes(set, o)}
 	if kind != "Rollout" {
 		out.PodTemplate, out.Neighbors = set.PodTemplate(o), set.AutoscalerAndPDBsOf(o)
+		return out, nil
 	}
+	if _, ok := from.warnings[o.RenderingID]; !ok {
+		from.warnings[o.RenderingID] = companionWarnings(set, o)
+	}
+	out.CompanionWarnings = from.warnings[o.RenderingID]
 	return out, nil
+}
+
+func companionWarnings(set *manifest.Set, ro manifest.Object) []string {
+	return manifest.FormatFieldWarnings(lists.Filter(set.AutoscalersAndPDBs, func(o manifest.Object) bool { return o.RenderingID == ro.RenderingID })...)
 }
 
 func (r WorkloadReference) loadPlainRollout() (*LoadedWorkload, error) {
@@ -101,7 +129,7 @@ func (r WorkloadReference) loadPlainRollout() (*LoadedWorkload, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &LoadedWorkload{Object: o, Manifests: set, Notes: notes}, nil
+	return &LoadedWorkload{Object: o, Manifests: set, Notes: notes, CompanionWarnings: companionWarnings(set, o)}, nil
 }
 
 func (r WorkloadReference) loadPlainBuiltIn(kind string) (*LoadedWorkload, error) {

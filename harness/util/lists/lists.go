@@ -49,3 +49,13 @@ func GroupBy[T any, K comparable](s []T, key func(T) K) [][]T {
 	}
 	return out
 }
+
+// IndexBy returns the elements of s by their key, in the original order.
+func IndexBy[T any, K comparable](s []T, key func(T) K) map[K][]T {
+	out := map[K][]T{}
+	for _, e := range s {
+		k := key(e)
+		out[k] = append(out[k], e)
+	}
+	return out
+}

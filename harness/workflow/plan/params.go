@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
@@ -93,8 +94,10 @@ func (w parsedOverrides) loadParamFiles(s scenario.Scenario, params any, from pa
 	}
 	if user, ok := params.(interface {
 		UseValidator(rolloutproblem.Validator)
+		UseLoader(*render.Loader)
 	}); ok {
 		user.UseValidator(w.validator)
+		user.UseLoader(w.Loader)
 	}
 	return s.LoadParamFiles(params, func(param string) string { return from[param].Dir() })
 }

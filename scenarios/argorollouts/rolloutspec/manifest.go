@@ -20,7 +20,6 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -219,14 +218,11 @@ func LoadWith(loader *render.Loader, v rolloutproblem.Validator, params any, giv
 	if err := applyRollout(v, params, f, ro, given); err != nil {
 		return err
 	}
-	// Also report unknown fields of autoscalers: a typo may be why one does not seem to target the
-	// Rollout.
-	companions := lists.Filter(f.AutoscalersAndPDBs, func(o manifest.Object) bool { return o.RenderingID == ro.RenderingID })
 	read := holder.Source().UserRollout
 	if _, ok := params.(AnalysisMeasurer); ok {
 		read.loadedSet, read.loadedRollout, read.validator = f, ro, v
 	}
-	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(companions...), found.Notes)
+	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), found.CompanionWarnings, found.Notes)
 	return nil
 }
 

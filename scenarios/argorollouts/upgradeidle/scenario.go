@@ -32,10 +32,14 @@ type Params struct {
 	OnLiveCluster bool `json:"found,omitempty" derived:"yes"`
 
 	validator rolloutproblem.Validator
+	loader    *render.Loader
 }
 
 // UseValidator sets the validator that loading the manifests needs.
 func (p *Params) UseValidator(v rolloutproblem.Validator) { p.validator = v }
+
+// UseLoader lets the cells of a plan share the manifests that l has rendered.
+func (p *Params) UseLoader(l *render.Loader) { p.loader = l }
 
 // Scenario defines upgrade-noop, which checks whether upgrading the controller changes idle Rollouts.
 var Scenario = scenario.Definition[*Params]{
@@ -92,7 +96,8 @@ func (p *Params) read() (*manifest.Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := ref.Render()
+	loader := cmp.Or(p.loader, new(render.Loader))
+	all, err := loader.Render(ref)
 	switch {
 	case err != nil:
 		return nil, err
@@ -100,11 +105,15 @@ func (p *Params) read() (*manifest.Set, error) {
 		return manifest.Read(p.ManifestPath, defaultNamespace)
 	case ref.Name == "":
 		return onlyRollouts(all)
-	}
-	if all == nil { // plain manifests, whose namespaces are inferred as check infers them
-		if all, err = manifest.Read(ref.Paths[0], ""); err != nil {
+	case all != nil:
+		found, err := loader.LoadWorkload("Rollout", p.ManifestPath, "")
+		if err != nil {
 			return nil, err
 		}
+		return all.Only(found.Object)
+	}
+	if all, err = manifest.Read(ref.Paths[0], ""); err != nil { // plain manifests, whose namespaces are inferred as check infers them
+		return nil, err
 	}
 	ro, err := ref.SelectRendered(all, "Rollout")
 	if err != nil {
