@@ -99,7 +99,7 @@ var nameForm = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 
 // Load reads a drill. Errors name the source, the line and the field.
 func Load(source string, text []byte) (*Drill, error) {
-	doc, err := strictyaml.Parse(source, text)
+	doc, err := strictyaml.ParseLongList(source, text, "spec", "scenarios")
 	if err != nil && bytes.Contains(text, []byte("{{")) {
 		return nil, fmt.Errorf("%w; the file looks like a template, so render it first", err)
 	}
@@ -122,13 +122,9 @@ func Load(source string, text []byte) (*Drill, error) {
 // checkIsDrill rejects a Kubernetes manifest or Helm chart with a clear message, before its fields
 // are decoded.
 func checkIsDrill(root strictyaml.Node) error {
-	var of struct{ APIVersion, Kind any }
-	raw, err := root.JSON()
-	if err != nil || json.Unmarshal(raw, &of) != nil {
-		return nil // Decode reports the error
-	}
-	version, _ := of.APIVersion.(string)
-	switch kind, _ := of.Kind.(string); {
+	var version, kind string
+	_, _ = root.Find("apiVersion").Decode(&version), root.Find("kind").Decode(&kind) // decoding the drill reports errors
+	switch {
 	case kind == "" && slices.Contains([]string{"v1", "v2"}, version):
 		return root.Find("apiVersion").Errorf("this is the Chart.yaml of a Helm chart, expected a drill (apiVersion: %s, kind: %s)",
 			APIVersion, Kind)
@@ -349,6 +345,15 @@ var versionForm = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$`)
 
 // queryLike matches mistyped version queries, such as "LATEST", "v1.x" and "v1.9.*".
 var queryLike = regexp.MustCompile(`(?i)latest|\.[x*]$`)
+
+// CanonicalVersion adds the "v" that a version on the command line may omit. It returns other text unchanged.
+func CanonicalVersion(v string) string {
+	dir, release := scenario.SplitVersion(v)
+	if CheckVersion("v"+release) != nil {
+		return v
+	}
+	return strings.TrimPrefix(dir+"@v"+release, "@")
+}
 
 // CheckVersion accepts a full version ("v1.8.2"), a query ("latest", "v1.8.x") or a source directory,
 // which contains a slash or begins with a dot ("../my-fork", "../my-fork@v1.8.2").

@@ -99,7 +99,7 @@ func isInheritedStream(path string) bool {
 
 // read loads a drill from a stream. It stops at the size limit, because a stream can be endless.
 func read(source string, from io.Reader) (*Drill, error) {
-	text, err := io.ReadAll(io.LimitReader(from, strictyaml.MaxDocumentBytes+1))
+	text, err := io.ReadAll(io.LimitReader(from, strictyaml.MaxLongListBytes+1))
 	if err != nil {
 		return nil, fmt.Errorf("reading the drill: %w", err)
 	}

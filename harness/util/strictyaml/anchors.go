@@ -11,8 +11,12 @@ const maxExpandedValues = MaxDocumentBytes
 type anchors struct {
 	doc   *Document
 	named map[string]anchored
-	// count is the number of values so far.
-	count int
+	// count is the number of values so far, which must not exceed limit.
+	count, limit int
+}
+
+func newAnchors(d *Document) *anchors {
+	return &anchors{doc: d, named: map[string]anchored{}, limit: maxExpandedValues}
 }
 
 type anchored struct {
@@ -46,10 +50,10 @@ func (a *anchors) expand(node ast.Node) (ast.Node, error) {
 }
 
 func (a *anchors) add(node ast.Node, size int) error {
-	a.count += size
-	if a.count > maxExpandedValues {
+	a.count += size + len(node.GetPath())/256 // the parser stores its whole path with each value
+	if a.count > a.limit {
 		return Node{doc: a.doc, node: node}.Errorf("the document is too large after expanding its aliases, expected at most %d values",
-			maxExpandedValues)
+			a.limit)
 	}
 	return nil
 }

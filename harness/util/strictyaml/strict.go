@@ -17,6 +17,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
@@ -83,12 +84,34 @@ func parse(d *Document, text []byte) (*Document, error) {
 	if err != nil {
 		return nil, &Error{Source: source, Msg: err.Error()}
 	}
-	if maxOpenBrackets(text) > maxOpen {
+	if d.root, err = newAnchors(d).parse(excerpt{whole: text, text: text}); err != nil {
+		return nil, err
+	}
+	return d, d.Root().checkSupported(0)
+}
+
+// An excerpt is the text of a document, whole, without the gap lines that follow line gapAfter.
+type excerpt struct {
+	whole, text   []byte
+	gapAfter, gap int
+}
+
+// parse returns the one YAML document in an excerpt, with its aliases expanded.
+func (a *anchors) parse(e excerpt) (ast.Node, error) {
+	source := a.doc.Source
+	if maxOpenBrackets(e.text) > maxOpen {
 		return nil, &Error{Source: source, Msg: fmt.Sprintf("nested deeper than %d levels", maxDepth)}
 	}
-	file, err := parser.ParseBytes(text, 0, parser.AllowDuplicateMapKey())
+	tokens := lexer.Tokenize(string(e.text))
+	for _, tk := range tokens {
+		if at := *tk.Position; at.Line > e.gapAfter {
+			at.Line += e.gap
+			tk.Position = &at
+		}
+	}
+	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
 	if err != nil {
-		return nil, d.syntaxError(err, text)
+		return nil, a.doc.syntaxError(err, e.whole)
 	}
 	var bodies []ast.Node
 	for _, doc := range file.Docs {
@@ -102,10 +125,7 @@ func parse(d *Document, text []byte) (*Document, error) {
 	if len(bodies) > 1 {
 		return nil, &Error{Source: source, Msg: fmt.Sprintf("expected one YAML document, found %d", len(bodies))}
 	}
-	if d.root, err = (&anchors{doc: d, named: map[string]anchored{}}).expand(bodies[0]); err != nil {
-		return nil, err
-	}
-	return d, d.Root().checkSupported(0)
+	return a.expand(bodies[0])
 }
 
 func (d *Document) syntaxError(err error, text []byte) error {

@@ -31,13 +31,6 @@ func cellsOf(d *drills.Drill, i int, w parsedOverrides) ([]Cell, error) {
 		return nil, err
 	}
 	axes := axesOf(d, sc, node, s, w)
-	count := 1
-	for _, a := range axes {
-		count *= len(a.values)
-		if count > maxCells {
-			return nil, node.Find("matrix").Errorf("the matrix has more than %d cells", maxCells)
-		}
-	}
 	var out []Cell
 	for _, pick := range combinations(axes) {
 		cell, err := w.cell(d, sc, node, s, axes, pick)
@@ -61,8 +54,28 @@ func checkMatrixComponents(d *drills.Drill, sc drills.Scenario, node strictyaml.
 	return nil
 }
 
-// maxCells limits the matrix of one scenario. A larger matrix is probably a mistake.
-const maxCells = 1000
+// These limit the matrix of one scenario, and all of a drill together. More is probably a mistake.
+const maxCells, maxDrillCells = 1000, 100_000
+
+// checkCellCount rejects a drill with too many cells, before any of them is planned.
+func checkCellCount(d *drills.Drill, w parsedOverrides) error {
+	total := 0
+	for i, sc := range d.Spec.Scenarios {
+		s, _ := scenarios.Get(sc.Name) // parseOverrides has found it
+		node, count := d.ScenarioNode(i), 1
+		for _, a := range axesOf(d, sc, node, s, w) {
+			count *= len(a.values)
+			if count > maxCells {
+				return node.Find("matrix").Errorf("the matrix has more than %d cells", maxCells)
+			}
+		}
+		total += count
+		if total > maxDrillCells {
+			return node.Errorf("the drill has more than %d cells; split it into several", maxDrillCells)
+		}
+	}
+	return nil
+}
 
 // axesOf returns the matrix axes: components, then parameters, each sorted by name so that plans
 // are stable.

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
@@ -51,6 +53,9 @@ func NewSkippingInvalid(d *drills.Drill, o Overrides, v rolloutproblem.Validator
 		return nil, err
 	}
 	overrides.validator = v
+	if err := checkCellCount(d, overrides); err != nil {
+		return nil, err
+	}
 	for i := range d.Spec.Scenarios {
 		cells, err := cellsOf(d, i, overrides)
 		if err != nil && skip != nil {
@@ -107,7 +112,8 @@ func CellNames(cells []Cell) []string {
 
 // CellsNamed returns the plan's cells that have one of the given names, in plan order.
 func (p *Plan) CellsNamed(names []string) []Cell {
-	return slices.DeleteFunc(slices.Clone(p.Cells), func(c Cell) bool { return !slices.Contains(names, c.Name) })
+	wanted := sets.New(names...)
+	return lists.Filter(p.Cells, func(c Cell) bool { return wanted.Has(c.Name) })
 }
 
 // Hash returns a short hash of the plan. Plans with the same hash have the same cells.
@@ -147,7 +153,7 @@ func (p *Plan) ShorteningNotes() []string {
 	var out []string
 	for _, c := range p.Cells {
 		durations := lists.Filter(c.ShortenedTimes(), func(s judge.Substitution) bool { return s.Reason == scenario.ShortenedReason })
-		changes := lists.Unique(lists.Map(durations, func(s judge.Substitution) string { return s.Original + " → " + s.Applied }))
+		changes := lists.Unique(lists.Map(durations, func(s judge.Substitution) string { return s.Field + ": " + s.Original + " → " + s.Applied }))
 		if len(changes) > 0 {
 			out = append(out, "time is shortened ("+strings.Join(changes, ", ")+"); --real-time keeps the real durations")
 		}

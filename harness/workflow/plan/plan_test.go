@@ -684,3 +684,14 @@ func TestJoinInterleavesAndRenamesDuplicates(t *testing.T) {
 		t.Errorf("drill %q with %d at a time", joined.Drill, joined.Parallel)
 	}
 }
+
+func TestADrillOfTooManyCellsIsRejectedBeforePlanning(t *testing.T) {
+	t.Parallel()
+	const ten = "[1, 2, 3, 4, 5, 6, 7, 8, 9, 10]"
+	entry := "  - {name: rollback-window, matrix: {replicas: " + ten + ", rate: " + ten + ", concurrency: " + ten + "}}\n"
+	d := loadParamFiles(t, "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  scenarios:\n"+strings.Repeat(entry, 101))
+	const want = "d.yaml:106: spec.scenarios[100]: the drill has more than 100000 cells"
+	if _, err := plan.New(d, plan.Overrides{}, rolloutvalidation.Validator); err == nil || !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}

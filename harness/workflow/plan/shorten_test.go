@@ -65,7 +65,7 @@ func TestWhichTimesAreShortened(t *testing.T) {
 		"no manifest":             {params: "script: [update], steps: [50, pause 5m], scaleDownDelaySeconds: 50"},
 		"a move inside a delay":   {spec: hourDelay, params: "script: [update, promote, scale 6, roll back]"},
 		"a move inside a pause":   {spec: longPauses, params: "script: [update, until 25, abort]", want: "5m → 15s"},
-		"a pause like a deadline": {spec: longPauses, params: "script: [update]", want: "10m by default → 30s"},
+		"a pause like a deadline": {spec: longPauses, params: "script: [update]", want: "spec.progressDeadlineSeconds: 10m by default → 30s"},
 		"a stalled update": {spec: longPauses, params: "script: [update, until 25, lose 1 canary, regain canary]",
 			want: "10m by default → 1m"},
 	} {

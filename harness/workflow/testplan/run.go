@@ -174,7 +174,8 @@ func planRuns(q Request, runs []*run) (*Generated, error) {
 		text := drillText(runs, q.Overrides)
 		d, err := drills.Load(filepath.Join(q.Render.BaseDir, DrillName+".yaml"), text)
 		if err != nil {
-			return nil, exit.UsageError(err)
+			return nil, exit.UsageError(fmt.Errorf("cannot generate the drill for %d runs: %w; select fewer with --workload or --question, "+
+				"and pass a directory instead of many paths", len(runs), err))
 		}
 		p, err := plan.NewSkippingInvalid(d, q.Overrides, rolloutvalidation.Validator, func(sc drills.Scenario, err error) { byLabel[sc.Label].reject(err) })
 		if err != nil {

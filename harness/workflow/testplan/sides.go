@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
@@ -99,9 +101,9 @@ func changeScope(against string, in *check.Inspection, selected []*subject, chan
 
 // removedWorkloads returns the names of the old workloads that have no counterpart.
 func removedWorkloads(in *check.Inspection) (names []string) {
-	paired := slices.Collect(maps.Values(in.Report.PairWorkloads(in.Old.Report)))
+	paired := sets.New(slices.Collect(maps.Values(in.Report.PairWorkloads(in.Old.Report)))...)
 	for _, was := range slices.Concat(in.Old.Report.Rollouts, in.Old.Report.Workloads) {
-		if !slices.Contains(paired, was) {
+		if !paired.Has(was) {
 			names = append(names, was.Name)
 		}
 	}
@@ -220,7 +222,7 @@ func (t trial) asksTheSameAs(other trial) bool {
 func (d *draft) addOldRuns(c change, row *draftRow) {
 	for _, e := range row.entries {
 		for _, t := range e.trials {
-			if t.oldRun != nil && !slices.Contains(d.runs, t.oldRun) {
+			if t.oldRun != nil && t.oldRun.label == "" { // a run gets its label when it is added
 				t.oldRun.label = c.now.label(t.oldRun.topic + oldLabelSuffix)
 				d.runs = append(d.runs, t.oldRun)
 			}

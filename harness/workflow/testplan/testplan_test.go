@@ -58,7 +58,7 @@ func pdbYAML(spec string) string {
 }
 
 // inRepository changes to a directory with the given files, and returns a request for it.
-func inRepository(t *testing.T, files map[string]string) (q Request) {
+func inRepository(t testing.TB, files map[string]string) (q Request) {
 	t.Chdir(t.TempDir())
 	for name, text := range files {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
@@ -72,7 +72,7 @@ func inRepository(t *testing.T, files map[string]string) (q Request) {
 	return q
 }
 
-func mustGenerate(t *testing.T, q Request) *Generated {
+func mustGenerate(t testing.TB, q Request) *Generated {
 	t.Helper()
 	g, err := Generate(t.Context(), q)
 	if err != nil {
