@@ -17,7 +17,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/filelock"
 	"reckon.dev/reckon/harness/util/suggest"
@@ -210,7 +209,7 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(atomicfile.WriteJSON(filepath.Join(dir, ManifestFile), m), m.writeFirstPage(dir)); err != nil {
+	if err := cmp.Or(m.write(filepath.Join(dir, ManifestFile)), m.writeFirstPage(dir)); err != nil {
 		c.Unlock()
 		return nil, errors.Join(fmt.Errorf("writing the %s manifest: %w", m.Noun(), err), os.RemoveAll(dir))
 	}
@@ -312,8 +311,9 @@ func read(file string) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Manifest{}
-	if err := json.Unmarshal(raw, m); err != nil {
+	stored := &storedManifest{}
+	m := &stored.Manifest
+	if err := cmp.Or(json.Unmarshal(raw, stored), stored.unpack()); err != nil {
 		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote, or delete its directory", file, err)
 	}
 	if m.Format != ManifestFormat {

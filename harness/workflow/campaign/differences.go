@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -210,9 +211,11 @@ type CellComponents struct {
 // finished ones. That happens if a version was rebuilt or its source directory was edited.
 func (m *Manifest) CheckBinariesUnchanged(done []CompletedRun, next []CellComponents) error {
 	var out []string
+	alike := lists.GroupBy(next, func(p CellComponents) string { return fmt.Sprint(p.Cell.Versions, p.Components) })
 	for _, r := range done {
 		for _, then := range r.Report.Header.Components {
-			for _, p := range next {
+			for _, same := range alike {
+				p := same[0]
 				for _, now := range p.Components {
 					// A run that upgrades a component lists both versions, and each pairs only with itself.
 					isOtherSide := then.Version != now.Version && (hasVersion(r.Report.Header.Components, now) || hasVersion(p.Components, then))

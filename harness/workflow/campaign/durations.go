@@ -1,6 +1,9 @@
 package campaign
 
 import (
+	"crypto/sha256"
+	"fmt"
+	"hash/maphash"
 	"slices"
 	"time"
 
@@ -11,8 +14,12 @@ import (
 // duration divided by its planned duration, so that the data also applies to cells with other
 // parameters.
 type DurationHistory struct {
+	// Each list of ratios is sorted.
 	cells, scenarios map[string][]float64
 	all              []float64
+	// cellKeys caches the slow part of keysOf by a hash of the parameters, because every progress line
+	// estimates all remaining runs.
+	cellKeys map[uint64]string
 }
 
 // Add records the duration of a run, including starting a dedicated cluster.
@@ -21,20 +28,28 @@ func (d *DurationHistory) Add(c plan.Cell, took time.Duration) {
 		return
 	}
 	if d.cells == nil {
-		d.cells, d.scenarios = map[string][]float64{}, map[string][]float64{}
+		d.cells, d.scenarios, d.cellKeys = map[string][]float64{}, map[string][]float64{}, map[uint64]string{}
 	}
 	ratio := took.Seconds() / c.ExpectedDurationSec
-	cell, scenario := keysOf(c)
-	d.cells[cell] = append(d.cells[cell], ratio)
-	d.scenarios[scenario] = append(d.scenarios[scenario], ratio)
-	d.all = append(d.all, ratio)
+	insert := func(sorted []float64) []float64 {
+		i, _ := slices.BinarySearch(sorted, ratio)
+		return slices.Insert(sorted, i, ratio)
+	}
+	cell, scenario := d.keysOf(c)
+	d.cells[cell], d.scenarios[scenario], d.all = insert(d.cells[cell]), insert(d.scenarios[scenario]), insert(d.all)
 }
+
+var paramsSeed = maphash.MakeSeed()
 
 // keysOf returns the keys under which DurationHistory stores a run: one for the exact cell, and one
 // for all cells of the same scenario and provider.
-func keysOf(c plan.Cell) (cell, scenario string) {
+func (d *DurationHistory) keysOf(c plan.Cell) (cell, scenario string) {
+	hash := maphash.Bytes(paramsSeed, c.Params)
+	if d.cellKeys[hash] == "" {
+		d.cellKeys[hash] = fmt.Sprintf("%x", sha256.Sum256([]byte(compact(c.Params))))
+	}
 	scenario = c.Provider + " " + c.Scenario
-	return scenario + " " + compact(c.Params), scenario
+	return scenario + " " + d.cellKeys[hash], scenario
 }
 
 // DurationEstimate is an estimated duration: the lower quartile, median and upper quartile.
@@ -43,13 +58,11 @@ type DurationEstimate struct{ LowerQuartile, Median, UpperQuartile time.Duration
 // Estimate predicts the duration of one run of the cell. It uses past runs of the same cell, or
 // else of the same scenario, or else all runs. Without history it returns the planned duration.
 func (d *DurationHistory) Estimate(c plan.Cell) DurationEstimate {
-	cell, scenario := keysOf(c)
 	ratios := []float64{1}
-	for _, some := range [][]float64{d.cells[cell], d.scenarios[scenario], d.all} {
-		if len(some) > 0 {
-			ratios = slices.Sorted(slices.Values(some))
-			break
-		}
+	if len(d.all) > 0 {
+		cell, scenario := d.keysOf(c)
+		candidates := [][]float64{d.cells[cell], d.scenarios[scenario], d.all}
+		ratios = candidates[slices.IndexFunc(candidates, func(some []float64) bool { return len(some) > 0 })]
 	}
 	at := func(share float64) time.Duration {
 		return time.Duration(quantile(ratios, share) * float64(c.ExpectedDuration())).Round(time.Millisecond)

@@ -17,6 +17,7 @@ import (
 
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/interrupt"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -280,17 +281,19 @@ func (c *Campaign) adopt(ctx context.Context, results string, inputs []MergeInpu
 
 // findRuns returns the directory of each run, or "" if no input has a verdict for it.
 func findRuns(runs []PendingRun, inputs []MergeInput) ([]engine.RunDir, error) {
-	out := make([]engine.RunDir, len(runs))
-	for _, p := range inputs {
-		dirs, err := runDirs(p.ResultsDir, p.ID)
+	found := map[slot]engine.RunDir{}
+	for _, together := range lists.GroupBy(inputs, func(p MergeInput) string { return p.ResultsDir }) {
+		index, err := IndexRuns(together[0].ResultsDir)
 		if err != nil {
 			return nil, err
 		}
-		for i, l := range runs {
-			out[i] = cmp.Or(out[i], selectRun(dirs[slot{l.Cell.Name, l.Repetition}]).dir)
+		for _, p := range together {
+			for run, attempts := range index.byCampaign[p.ID] {
+				found[run] = cmp.Or(found[run], selectRun(attempts).dir)
+			}
 		}
 	}
-	return out, nil
+	return lists.Map(runs, func(l PendingRun) engine.RunDir { return found[slot{l.Cell.Name, l.Repetition}] }), nil
 }
 
 // judgeAs judges the recording in dir and checks that it belongs to the given run.

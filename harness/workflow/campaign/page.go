@@ -3,7 +3,6 @@ package campaign
 import (
 	"bytes"
 	"io"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -42,8 +41,8 @@ func RunLink(dir string, run engine.RunDir) string {
 // MakeDir creates a campaign directory that is named after the time and name. Without a manifest,
 // the directory can hold a page, but is not listed and cannot be resumed.
 func MakeDir(results string, began time.Time, name string) (string, error) {
-	parent := filepath.Join(results, campaignsDir)
-	if err := os.MkdirAll(parent, 0o755); err != nil {
+	parent, err := engine.MakeResultsSubdir(results, campaignsDir)
+	if err != nil {
 		return "", err
 	}
 	return engine.MkdirUnique(parent, began.UTC().Format(engine.DirTimestampFormat)+"-"+name)

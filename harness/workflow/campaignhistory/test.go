@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 var resultOfAnswer = map[scorecard.Answer]history.Result{
@@ -31,7 +32,9 @@ func (b *recordBuilder) addTest() error {
 		b.UpToDate, b.Progress = true, 1
 		return nil
 	}
+	cells := lists.IndexBy(b.manifest.Plan.Cells, func(c plan.Cell) string { return c.Name })
 	for i, row := range sheet.Rows {
+		name := uniqueName(sheet, row)
 		for _, e := range row.Entries {
 			result := scorecard.Result{Answer: scorecard.NotTested, Detail: "the test has no stored scorecard"}
 			if i < len(card.Rows) {
@@ -41,7 +44,7 @@ func (b *recordBuilder) addTest() error {
 				}
 			}
 			if result.Answer != scorecard.NotApplicable {
-				b.addAnswer(uniqueName(sheet, row), e, result)
+				b.addAnswer(name, e, result, cells)
 			}
 		}
 	}
@@ -70,12 +73,12 @@ func uniqueName(sheet scorecard.Sheet, row scorecard.Row) string {
 }
 
 // addAnswer adds the result of one question, with the values and the inputs of its first trial.
-func (b *recordBuilder) addAnswer(name string, e scorecard.Entry, r scorecard.Result) {
+func (b *recordBuilder) addAnswer(name string, e scorecard.Entry, r scorecard.Result, cells map[string][]plan.Cell) {
 	var out history.CellRecord
 	var setup history.Setup
 	scope := b.manifest.Test.Sheet.Scope
 	for _, trial := range e.Trials[:min(1, len(e.Trials))] {
-		for _, cell := range b.manifest.Plan.CellsNamed([]string{trial.Cell}) {
+		for _, cell := range cells[trial.Cell] {
 			record, verdicts := b.recordCell(cell)
 			out = history.CellRecord{Params: record.Params, Measures: record.Measures, Values: record.Values, Report: record.Report}
 			setup = setupOf(b.manifest, cell, verdicts)

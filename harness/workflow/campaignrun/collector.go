@@ -78,3 +78,13 @@ func (in *collector) results() []scheduler.Result {
 	}
 	return out
 }
+
+// missing returns the expected runs that have no result yet.
+func (in *collector) missing() (out []campaign.PendingRun) {
+	for _, r := range in.expected {
+		if errors.Is(r.Err, exit.ErrRunMissing) {
+			out = append(out, campaign.PendingRun{Cell: r.Cell, Repetition: r.Repetition})
+		}
+	}
+	return out
+}

@@ -95,40 +95,47 @@ func (x *Executor) collectFromJob(ctx context.Context, access *trust.Access, lef
 	if err != nil {
 		return nil, nil, exit.UsageError(err)
 	}
-	shards, err := job.SplitIntoShards(left, j.Shards)
-	if err != nil {
-		return nil, nil, exit.UsageError(err)
-	}
-	found, err := j.Start(ctx, job.WorkOrder{ReckonVersion: x.campaign.ReckonVersion, Parallel: x.runsPerPod(), RunsByShard: shards},
-		x.flags.KeepAfterRun)
-	if err != nil {
-		return nil, nil, &exit.Error{Code: exit.CodeInvalid, Err: err}
-	}
-	if found {
-		x.progress.Printf("%s already exists; reading its logs", j)
-	} else {
-		x.progress.Printf("started %s with %s", j, plural.Count(len(shards), "shard"))
-	}
-	in := newCollector(x, left)
-	within := ctx
+	in, within := newCollector(x, left), ctx
 	if budget > 0 {
 		var cancel context.CancelFunc
 		within, cancel = context.WithTimeout(ctx, budget)
 		defer cancel()
 	}
-	followed := j.FollowLogs(within, in)
-	x.progress.SetStatusLine("")
-	codes := x.cleanUpJob(ctx, j, followed)
-	if errors.Is(followed, job.ErrUnusableImage) && len(codes) == 0 {
-		return nil, nil, exit.UsageError(fmt.Errorf("--image %s: %w; build an image with `%s` and push it", j.Image, followed,
-			job.ImageCommand(x.campaign.Test != nil)))
+	for { // runs that do not fit in one Job go to the next, which has the same name
+		order, rest, err := job.WorkOrder{ReckonVersion: x.campaign.ReckonVersion, Parallel: x.runsPerPod()}.Fill(left, j.Shards)
+		if err != nil {
+			return nil, nil, exit.UsageError(err)
+		}
+		keep := x.flags.KeepAfterRun && len(rest) == 0
+		found, err := j.Start(ctx, order, keep)
+		if err != nil {
+			return nil, nil, &exit.Error{Code: exit.CodeInvalid, Err: err}
+		}
+		if found {
+			x.progress.Printf("%s already exists; reading its logs", j)
+		} else {
+			x.progress.Printf("started %s with %s", j, plural.Count(len(order.RunsByShard), "shard"))
+		}
+		followed := j.FollowLogs(within, in)
+		x.progress.SetStatusLine("")
+		codes := x.cleanUpJob(ctx, j, followed, keep)
+		if errors.Is(followed, job.ErrUnusableImage) && len(codes) == 0 {
+			return nil, nil, exit.UsageError(fmt.Errorf("--image %s: %w; build an image with `%s` and push it", j.Image, followed,
+				job.ImageCommand(x.campaign.Test != nil)))
+		}
+		if found && len(rest) > 0 { // that Job had an order of its own
+			rest = in.missing()
+		}
+		if len(rest) == 0 || followed != nil || j.WasDeleted || len(codes) > 0 {
+			return in.results(), codes, nil
+		}
+		left = rest
 	}
-	return in.results(), codes, nil
 }
 
-// cleanUpJob deletes the Job, unless --keep is set or the connection to it was lost. followed is
+// cleanUpJob deletes the Job, unless keep is set or the connection to it was lost. followed is
 // the error from following its logs. It returns the exit codes that apply.
-func (x *Executor) cleanUpJob(ctx context.Context, j *job.Job, followed error) (codes []int) {
+func (x *Executor) cleanUpJob(ctx context.Context, j *job.Job, followed error, keep bool) (codes []int) {
 	if ctx.Err() != nil {
 		progress.PrintError(x.Stderr, "interrupted")
 		codes = append(codes, exit.CodeAborted)
@@ -137,7 +144,7 @@ func (x *Executor) cleanUpJob(ctx context.Context, j *job.Job, followed error) (
 	switch {
 	case errors.Is(followed, job.ErrConnectionLost):
 		err = fmt.Errorf("%w; %s keeps running, and its logs are kept for a day. To delete it, run `%s`", followed, j, j.DeleteCommand())
-	case x.flags.KeepAfterRun:
+	case keep:
 		progress.PrintError(x.Stderr, fmt.Sprintf("%s was kept because of --keep. To delete it, run `%s`", j, j.DeleteCommand()))
 	default:
 		err = j.Remove(ctx)

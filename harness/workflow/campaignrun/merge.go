@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/progress"
@@ -42,10 +43,9 @@ func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lack
 // missingRuns returns a result with exit.ErrRunMissing for each run that is not done.
 func (x *Executor) missingRuns() []scheduler.Result {
 	var out []scheduler.Result
+	done := lists.IndexBy(x.done, func(r campaign.CompletedRun) string { return r.Cell.Name })
 	for _, l := range x.campaign.AllRuns() {
-		if !slices.ContainsFunc(x.done, func(r campaign.CompletedRun) bool {
-			return r.Cell.Name == l.Cell.Name && r.Repetition == l.Repetition
-		}) {
+		if !slices.ContainsFunc(done[l.Cell.Name], func(r campaign.CompletedRun) bool { return r.Repetition == l.Repetition }) {
 			out = append(out, scheduler.Result{Cell: l.Cell, Repetition: l.Repetition, Err: exit.ErrRunMissing})
 		}
 	}

@@ -3,9 +3,9 @@ package campaignrun
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -125,9 +125,9 @@ func suiteForRuns(left []campaign.PendingRun, parallel int, run scheduler.RunFun
 
 // remainingSuite returns the suite for the runs of p that are in left.
 func (x *Executor) remainingSuite(p *plan.Plan, left []campaign.PendingRun) *scheduler.Suite {
+	replanned := lists.IndexBy(p.Cells, func(c plan.Cell) string { return c.Name })
 	for i, l := range left {
-		replanned := p.Cells[slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == l.Cell.Name })]
-		left[i].Cell = campaign.CellToResume(l.Cell, replanned)
+		left[i].Cell = campaign.CellToResume(l.Cell, replanned[l.Cell.Name][0])
 	}
 	s := suiteForRuns(left, p.Parallel, x.newSuite(p).RunCell)
 	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/report"
@@ -37,7 +39,8 @@ type TestResult struct {
 	// codes are exit codes that apply to the whole test.
 	codes []int
 	// differences caches the comparison of an old and a new cell.
-	differences map[[2]string]versionDifference
+	differences   map[[2]string]versionDifference
+	resultsByCell map[string][]scheduler.Result
 }
 
 // LoadTest judges the stored runs of a test again. It changes no file.
@@ -113,9 +116,9 @@ func (t *TestResult) pendingCells() map[string]string {
 	for _, r := range lists.Filter(t.results, hasEnded) {
 		ended[r.Cell.Name]++
 	}
-	reasons := map[string]string{}
+	reasons, selected := map[string]string{}, sets.New(t.manifest.SelectedCells...)
 	for _, c := range t.manifest.Plan.Cells {
-		if !slices.Contains(t.manifest.SelectedCells, c.Name) {
+		if !selected.Has(c.Name) {
 			reasons[c.Name] = "it runs in another shard"
 		} else if ended[c.Name] < c.Repetitions {
 			reasons[c.Name] = "the test did not finish"

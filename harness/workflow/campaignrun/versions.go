@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // A versionDifference is how the controller version changed a trial, apart from harm.
@@ -27,6 +28,7 @@ func (t *TestResult) addVersionDifferences(card *scorecard.Scorecard, sheet scor
 	if sheet.From == "" {
 		return
 	}
+	t.resultsByCell = lists.IndexBy(t.results, func(r scheduler.Result) string { return r.Cell.Name })
 	for i, row := range sheet.Rows {
 		for k, e := range row.Entries {
 			for _, trial := range e.Trials {
@@ -69,8 +71,8 @@ func (t *TestResult) differenceOf(scope scorecard.Scope, question scorecard.Ques
 }
 
 func (t *TestResult) unpredictedUpgradeEffect(cell string) versionDifference {
-	for _, r := range t.results {
-		if r.Cell.Name != cell || r.Outcome == nil {
+	for _, r := range t.resultsByCell[cell] {
+		if r.Outcome == nil {
 			continue
 		}
 		for _, c := range r.Outcome.Run.Verdict.Claims {
@@ -109,8 +111,8 @@ func (t *TestResult) compareVersions(scope scorecard.Scope, trial scorecard.Tria
 
 // runsWithSeries returns the valid runs of a cell, judged again to get their time series.
 func (t *TestResult) runsWithSeries(cell string) (out []report.RunData, err error) {
-	for _, r := range t.results {
-		if r.Cell.Name != cell || r.Outcome == nil || slices.Contains([]judge.Outcome{"", judge.Invalid}, r.Outcome.Run.Verdict.Outcome) {
+	for _, r := range t.resultsByCell[cell] {
+		if r.Outcome == nil || slices.Contains([]judge.Outcome{"", judge.Invalid}, r.Outcome.Run.Verdict.Outcome) {
 			continue
 		}
 		run, err := engine.Judge(r.Outcome.Dir, engine.PredictFromHeader)

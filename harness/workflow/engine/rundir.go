@@ -76,8 +76,8 @@ type RunPlan struct {
 // NewRunDir creates results/runs/<utc>-<drill>-<cell>-<n>, with a suffix if that name exists. It
 // writes plan.json immediately, so that a crashed run can still be identified.
 func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
-	runs := filepath.Join(results, RunsDir)
-	if err := os.MkdirAll(runs, 0o755); err != nil {
+	runs, err := MakeResultsSubdir(results, RunsDir)
+	if err != nil {
 		return "", fmt.Errorf("creating the results directory: %w", err)
 	}
 	path, err := MkdirUnique(runs, fmt.Sprintf("%s-%s-%d", now.UTC().Format(DirTimestampFormat), slug(p.Cell), p.Repetition))
@@ -89,6 +89,17 @@ func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
 		return dir, fmt.Errorf("writing the run's plan: %w", err)
 	}
 	return dir, os.MkdirAll(dir.FilePath(LogDir), 0o755)
+}
+
+// MakeResultsSubdir creates the directory name in results and returns its path. If it has to create results
+// too, it makes Git ignore that directory. An existing one may hold files that the user commits.
+func MakeResultsSubdir(results, name string) (string, error) {
+	_, missing := os.Lstat(results)
+	path := filepath.Join(results, name)
+	if err := os.MkdirAll(path, 0o755); err != nil || missing == nil || results == "" {
+		return path, err
+	}
+	return path, os.WriteFile(filepath.Join(results, ".gitignore"), []byte("# Created by reckon.\n*\n"), 0o644)
 }
 
 // MkdirUnique creates the directory name in parent and returns its path. If the name is taken, it

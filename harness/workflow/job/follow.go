@@ -95,6 +95,7 @@ func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
 	defer cancel()
 	job, err := f.get(reqCtx)
 	if apierrors.IsNotFound(err) {
+		f.WasDeleted = true
 		f.once(f.to.ReportProblem, fmt.Sprintf("another client deleted %s", f.Job))
 		return true, nil
 	}

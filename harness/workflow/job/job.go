@@ -36,8 +36,10 @@ func RequiredPermissions(namespace string) []trust.Permission {
 type Job struct {
 	campaign.JobSpec
 	// Name is derived from the campaign, so that a later command can find the Job.
-	Name   string
-	client *incluster.Client
+	Name string
+	// WasDeleted is set once FollowLogs has seen that another client deleted the Job.
+	WasDeleted bool
+	client     *incluster.Client
 }
 
 // ForCampaign returns the Job of a campaign that runs in pods. Its client can only create Jobs in

@@ -1,7 +1,9 @@
 package job
 
 import (
+	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -121,5 +123,34 @@ func TestCheckRunnable(t *testing.T) {
 	stored := plan.Cell{Provider: "embedded", Params: json.RawMessage(`{"fleet": "./shop#web", "inventory": {"stored": {"rollouts": []}}}`)}
 	if err := CheckRunnableInPod(stored); err != nil {
 		t.Errorf("a run whose manifests are in its plan: %v", err)
+	}
+}
+
+func TestAJobCarriesTheRunsThatFit(t *testing.T) {
+	runsOf := func(cells, paramBytes int) (out []campaign.PendingRun) {
+		for i := range cells {
+			noise := make([]byte, paramBytes)
+			_, _ = rand.Read(noise)
+			params, _ := json.Marshal(noise)
+			out = append(out, campaign.PendingRun{Cell: plan.Cell{Name: fmt.Sprint("cell ", i), Params: params}, Repetition: 1})
+		}
+		return out
+	}
+	for name, c := range map[string]struct {
+		runs []campaign.PendingRun
+		rest int
+		err  string
+	}{
+		"all":                 {runs: runsOf(8, 100)},
+		"half of large cells": {runs: runsOf(8, 100_000), rest: 4},
+		"not even one":        {runs: runsOf(1, 600_000), err: "cell 0 is too large for a Job"},
+	} {
+		order, rest, err := WorkOrder{}.Fill(c.runs, 3)
+		if got := fmt.Sprint(err); (err != nil) != (c.err != "") || !strings.Contains(got, c.err) {
+			t.Errorf("%s: error %v, want %q", name, err, c.err)
+		}
+		if len(rest) != c.rest || !reflect.DeepEqual(append(slices.Concat(order.RunsByShard...), rest...), c.runs) {
+			t.Errorf("%s: %d runs are left, want %d and the others in the order", name, len(rest), c.rest)
+		}
 	}
 }

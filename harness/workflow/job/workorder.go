@@ -1,5 +1,6 @@
-// Package job runs a campaign as one Indexed Job on the user's cluster. It creates no other
-// objects: pods receive their work as arguments and return recordings through their logs.
+// Package job runs a campaign as an Indexed Job on the user's cluster, or a large one as several in
+// turn. It creates no other objects: pods receive their work as arguments and return recordings
+// through their logs.
 package job
 
 import (
@@ -13,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -25,6 +27,23 @@ type WorkOrder struct {
 	Parallel int `json:"parallel"`
 	// RunsByShard holds the runs for each completion index.
 	RunsByShard [][]campaign.PendingRun `json:"shards"`
+}
+
+// maxCellsPerJob bounds the work order, which every pod stores and decodes in full.
+const maxCellsPerJob = 2000
+
+// Fill returns the order with the first of the runs, as many as one Job can carry, divided among at most the
+// given number of pods. rest holds the other runs.
+func (o WorkOrder) Fill(left []campaign.PendingRun, shards int) (filled WorkOrder, rest []campaign.PendingRun, err error) {
+	byCell := lists.GroupBy(left, func(r campaign.PendingRun) string { return r.Cell.Name })
+	for n := min(len(byCell), max(maxCellsPerJob, shards)); ; n /= 2 {
+		if o.RunsByShard, err = SplitIntoShards(slices.Concat(byCell[:n]...), shards); err != nil {
+			return o, nil, err
+		}
+		if _, err := o.EncodeAsArgs(); err == nil || n == 1 {
+			return o, slices.Concat(byCell[n:]...), err
+		}
+	}
 }
 
 // SplitIntoShards divides runs among at most the given number of pods; see plan.SplitIntoShards.
@@ -98,9 +117,9 @@ func (o WorkOrder) EncodeAsArgs() ([]string, error) {
 	}
 	defer packer.Close()
 	text := base64.StdEncoding.AppendEncode(nil, packer.EncodeAll(raw, nil))
-	if len(text) > maxOrderSize {
-		return nil, fmt.Errorf("the plan is %d kB, but a Job can carry only %d kB; split it with --label-filter, or a test with --workload",
-			len(text)/1000, maxOrderSize/1000)
+	if len(text) > maxOrderSize || len(raw) > maxUnpackedSize {
+		return nil, fmt.Errorf("%s is too large for a Job, which can carry %d kB after compression; use --shard instead",
+			o.RunsByShard[0][0].Cell.Name, maxOrderSize/1000)
 	}
 	var out []string
 	for part := range slices.Chunk(text, maxArgumentSize) {

@@ -37,18 +37,17 @@ func (c Cell) hasVersionsOf(other Cell, ignored ...string) bool {
 // GroupByCluster reorders cells so that those that can share a cluster are adjacent, and only one
 // cluster is needed at a time. The order within a group is preserved.
 func GroupByCluster(cells []Cell) []Cell {
-	rest := slices.Clone(cells)
-	out := make([]Cell, 0, len(cells))
-	for len(rest) > 0 {
-		first := rest[0]
-		out, rest = append(out, first), rest[1:]
-		rest = slices.DeleteFunc(rest, func(c Cell) bool {
-			served := first.CanShareClusterWith(c)
-			if served {
-				out = append(out, c)
-			}
-			return served
-		})
+	var groups [][]Cell
+	var shared []int // the groups that other cells can join
+	for _, c := range cells {
+		if i := slices.IndexFunc(shared, func(g int) bool { return groups[g][0].CanShareClusterWith(c) }); i >= 0 {
+			groups[shared[i]] = append(groups[shared[i]], c)
+			continue
+		}
+		if c.SharesCluster {
+			shared = append(shared, len(groups))
+		}
+		groups = append(groups, []Cell{c})
 	}
-	return out
+	return slices.Concat(groups...)
 }

@@ -65,11 +65,15 @@ func splitWithin(cells []Cell, shards int, within time.Duration) [][]Cell {
 		if left == 0 {
 			return nil
 		}
-		end := begin + 1
-		for end < len(cells) && len(cells)-end >= left && TotalDuration(cells[begin:end+1]) <= within {
-			end++
+		var shard sequence
+		end := begin
+		for ; len(cells)-end >= left; end++ {
+			shard.add(cells[end])
+			if shard.duration > within {
+				break
+			}
 		}
-		if TotalDuration(cells[begin:end]) > within {
+		if end == begin {
 			return nil
 		}
 		out = append(out, cells[begin:end])
@@ -81,14 +85,23 @@ func splitWithin(cells []Cell, shards int, within time.Duration) [][]Cell {
 // TotalDuration estimates how long one machine needs to run all cells sequentially, including
 // starting and stopping shared clusters.
 func TotalDuration(cells []Cell) time.Duration {
-	var total time.Duration
-	var clusters []Cell
+	var all sequence
 	for _, c := range cells {
-		total += c.ExpectedDuration() * time.Duration(c.Repetitions)
-		if c.SharesCluster && !slices.ContainsFunc(clusters, func(up Cell) bool { return up.CanShareClusterWith(c) }) {
-			clusters = append(clusters, c)
-			total += clusterOverhead(c.Provider)
-		}
+		all.add(c)
 	}
-	return total
+	return all.duration
+}
+
+// A sequence is cells that run one after another. clusters holds the first cell of each shared cluster.
+type sequence struct {
+	duration time.Duration
+	clusters []Cell
+}
+
+func (s *sequence) add(c Cell) {
+	s.duration += c.ExpectedDuration() * time.Duration(c.Repetitions)
+	if c.SharesCluster && !slices.ContainsFunc(s.clusters, func(up Cell) bool { return up.CanShareClusterWith(c) }) {
+		s.clusters = append(s.clusters, c)
+		s.duration += clusterOverhead(c.Provider)
+	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/ginkgo/v2/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -64,8 +65,9 @@ func (r *Scheduler) choose(preview ginkgo.Report) error {
 			return err
 		}
 	}
+	names := sets.New(plan.CellNames(chosen)...)
 	for _, cell := range left {
-		if slices.ContainsFunc(chosen, func(c plan.Cell) bool { return c.Name == cell.Name }) {
+		if names.Has(cell.Name) {
 			r.add(cell)
 		} else {
 			r.otherShards[cell.Name] = true

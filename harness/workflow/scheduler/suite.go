@@ -54,11 +54,11 @@ var ErrNoCellSelected = errors.New("no cell was selected")
 // that runs before RunSpecs, never from an importable package's variables
 // (onsi/ginkgo#1206). The results are complete when RunSpecs has returned.
 func (s *Suite) RegisterSpecs(ctx context.Context) *Scheduler {
-	runs := newScheduler(ctx, s)
+	runs, timeout := newScheduler(ctx, s), ginkgo.SpecTimeout(s.specTimeout())
 	ginkgo.Describe(s.Plan.Drill, func() {
 		for _, cell := range s.Plan.Cells {
 			body := func(ctx ginkgo.SpecContext) { spec(ctx, runs, cell) }
-			ginkgo.It(cell.Name, Decorations(cell), ginkgo.SpecTimeout(s.specTimeout()), body)
+			ginkgo.It(cell.Name, Decorations(cell), timeout, body)
 		}
 	})
 	return runs
