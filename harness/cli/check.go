@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
@@ -223,8 +224,9 @@ func (f *checkFlags) validateVersions() error {
 	if isMissing { // probably an unset shell variable
 		return errors.New("--from and --to: one of the two versions is missing")
 	}
-	f.version = cmp.Or(f.to, strings.TrimPrefix(f.version, scenario.ArgoRollouts+"="))
-	for _, given := range []struct{ flag, version string }{{"--version", f.version}, {"--from", f.from}, {"--to", f.to}} {
+	f.from, f.to = drills.CanonicalVersion(f.from), drills.CanonicalVersion(f.to)
+	f.version = cmp.Or(f.to, drills.CanonicalVersion(strings.TrimPrefix(f.version, scenario.ArgoRollouts+"=")))
+	for _, given := range []struct{ flag, version string }{{"--from", f.from}, {"--to", f.to}, {"--version", f.version}} {
 		if given.version == "" && given.flag == "--version" && f.versionGiven {
 			return errors.New("--version: the version is missing")
 		} else if given.version == "" || scenario.IsVersionQuery(given.version) {

@@ -64,13 +64,16 @@ func TestCheck(t *testing.T) {
 		"good bad --version v1.9.2":     {exit.CodeFail, "2 Rollouts against Argo Rollouts v1.9.2 (from the command line). Exit code 1: 1 error"},
 		"bad --from v1.8.3 --to v1.9.2": {exit.CodePass, "0 new errors since v1.8.3, 1 existing"},
 		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.CodeFail, "2 new errors since v1.8.3"},
-		"none":                  {exit.CodeUsage, "the manifests contain no Rollout"},
-		"gone":                  {exit.CodeUsage, "no such file"},
-		"bad --baseline " + bad: {exit.CodeUsage, "expected a file written by reckon check -o json="},
-		"bad --from v1.8.3":     {exit.CodeUsage, "one of the two versions is missing"},
-		"bad --version 1.9":     {exit.CodeUsage, `invalid version "1.9", expected a release such as v1.9.2`},
-		"bad -o json -o github": {exit.CodeUsage, "json already goes to standard output, expected github=FILE"},
-		"bad -o srif=x":         {exit.CodeUsage, `did you mean "sarif"?`},
+		"none":                        {exit.CodeUsage, "the manifests contain no Rollout"},
+		"gone":                        {exit.CodeUsage, "no such file"},
+		"bad --baseline " + bad:       {exit.CodeUsage, "expected a file written by reckon check -o json="},
+		"bad --from v1.8.3":           {exit.CodeUsage, "one of the two versions is missing"},
+		"bad --version 1.9":           {exit.CodeUsage, `invalid version "1.9", expected a release such as v1.9.2`},
+		"bad --from 1.8.3 --to 1.9.2": {exit.CodePass, "0 new errors since v1.8.3, 1 existing"},
+		"bad --from 1.8.3 --to 1.9":   {exit.CodeUsage, `--to: invalid version "1.9"`},
+		"good --version 1.9.2":        {exit.CodePass, "against Argo Rollouts v1.9.2"},
+		"bad -o json -o github":       {exit.CodeUsage, "json already goes to standard output, expected github=FILE"},
+		"bad -o srif=x":               {exit.CodeUsage, `did you mean "sarif"?`},
 	} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()

@@ -150,6 +150,7 @@ func (f *upFlags) setVersion(component, version string) error {
 		return fmt.Errorf("unknown component %q%s; expected one of %s", component, suggest.DidYouMean(component, upComponents),
 			strings.Join(upComponents, ", "))
 	}
+	version = drills.CanonicalVersion(version)
 	if err := drills.CheckVersion(version); err != nil {
 		return err
 	}

@@ -155,6 +155,7 @@ func examples(commands ...string) string { return "  " + strings.Join(commands, 
 
 func addParallelFlag(cmd *cobra.Command, parallel *int) {
 	cmd.Flags().IntVar(parallel, "parallel", 0, "number of parallel runs (default: the drill's value, or as many as fit on this machine)")
+	addPreRunCheck(cmd, func(cmd *cobra.Command) error { return checkParallel(cmd, *parallel) })
 }
 
 func addRealTimeFlag(cmd *cobra.Command, realTime *bool) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -81,9 +82,6 @@ changes with "reckon plan" and the same flags, then pass its hash to --plan.
 			return requireDrillArg(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkParallel(cmd, f.Parallel); err != nil {
-				return exit.UsageError(err)
-			}
 			if !cmd.Flags().Changed(resumeFlag) {
 				return a.startRun(cmd, args[0], f)
 			}
@@ -160,6 +158,15 @@ func addWorkloadFlags(cmd *cobra.Command, o *plan.Overrides) {
 	completeBy(cmd, "set", completeSet)
 	completeBy(cmd, "version", completeVersion)
 	complete(cmd, "kubernetes", toolchain.ComponentByName(scenario.Kubernetes).Known)
+	addPreRunCheck(cmd, func(*cobra.Command) error {
+		o.KubernetesVersion = drills.CanonicalVersion(o.KubernetesVersion)
+		for i, given := range o.Versions {
+			if component, version, ok := strings.Cut(given, "="); ok {
+				o.Versions[i] = component + "=" + drills.CanonicalVersion(version)
+			}
+		}
+		return nil
+	})
 }
 
 func addPluginFlag(cmd *cobra.Command, plugins *[]string) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
@@ -181,6 +182,7 @@ func (a *app) generateTest(ctx context.Context, paths []string, f *testFlags) (*
 	if slices.Contains(paths, manifest.StdinPath) {
 		return nil, exit.UsageError(errors.New("cannot test standard input, because the runs refer to files; save it to a file and pass that"))
 	}
+	f.run.KubernetesVersion = drills.CanonicalVersion(f.run.KubernetesVersion)
 	f.run.Resolver = a.newResolver(ctx, f.run.shard != "")
 	request, err := f.request(paths, f.run.Resolver)
 	if err != nil {

@@ -39,6 +39,9 @@ type Overrides struct {
 	// Versions selects one version of a component in place of those that the drill lists. Each entry
 	// is "component=version" or "component=directory".
 	Versions []string `json:"versions,omitempty"`
+	// ComparedVersion is an entry of Versions that came from the arguments of a gate or bisection, so that
+	// error messages do not name --version.
+	ComparedVersion string `json:"-"`
 	// KubernetesVersion is shorthand for the Versions entry "kubernetes=...".
 	KubernetesVersion string `json:"kubernetes,omitempty"`
 	Provider          string `json:"provider,omitempty"`
@@ -116,14 +119,18 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	}
 	for _, kv := range o.Versions {
 		component, version, ok := strings.Cut(kv, "=")
-		if err := checkPair("--version "+kv, ok, component, "component", "COMPONENT=VERSION or COMPONENT=DIRECTORY",
+		flag := "--version " + kv
+		if kv == o.ComparedVersion && ok {
+			flag = component + " " + version
+		}
+		if err := checkPair(flag, ok, component, "component", "COMPONENT=VERSION or COMPONENT=DIRECTORY",
 			components); err != nil {
 			if ok && toolchain.ComponentByName(component).Name != "" && slices.Contains(params, "from") {
 				err = fmt.Errorf("%w; set the versions of an upgrade with --set from=OLD --set to=NEW", err)
 			}
 			return w, err
 		}
-		if err := w.addVersion(component, version, "--version "+kv); err != nil {
+		if err := w.addVersion(component, version, flag); err != nil {
 			return w, err
 		}
 	}

@@ -207,7 +207,7 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 	}
 	f.Component = ComponentName(f.Component)
 	inferErr := f.inferComponent(d)
-	f.GoodVersion, f.BadVersion = canonicalVersion(f.Component, f.GoodVersion), canonicalVersion(f.Component, f.BadVersion)
+	f.GoodVersion, f.BadVersion = drills.CanonicalVersion(f.GoodVersion), drills.CanonicalVersion(f.BadVersion)
 	if err := f.Resolver.Replace(f.Component, &f.GoodVersion, &f.BadVersion); err != nil {
 		return nil, exit.UsageError(cmp.Or(inferErr, err))
 	}

@@ -30,15 +30,6 @@ func ComponentName(name string) string {
 	return name
 }
 
-// canonicalVersion adds the "v" that Istio's release names do not have.
-func canonicalVersion(component, version string) string {
-	dir, release := scenario.SplitVersion(version)
-	if component != scenario.Istiod || drills.CheckVersion("v"+release) != nil {
-		return version
-	}
-	return strings.TrimPrefix(dir+"@v"+release, "@")
-}
-
 // istioReleases returns the releases that must exist between two Istio releases: the first of each later
 // minor version, and the patches that lead to bad. It returns nil unless both are releases of Istio 1.
 func istioReleases(good, bad string) []string {
@@ -66,7 +57,7 @@ func (f *Gate) SetTarget(component string, versions ...string) {
 	if len(versions) == 0 {
 		versions = []string{toolchain.ComponentByName(f.Component).Default}
 	}
-	f.OldVersion, f.NewVersion = canonicalVersion(f.Component, versions[0]), canonicalVersion(f.Component, versions[len(versions)-1])
+	f.OldVersion, f.NewVersion = drills.CanonicalVersion(versions[0]), drills.CanonicalVersion(versions[len(versions)-1])
 }
 
 // ComparesProxyConfig reports whether the gate compares what two istiods send to the proxies of a mesh.

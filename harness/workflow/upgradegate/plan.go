@@ -130,9 +130,7 @@ func (f *Gate) makePlan() (GatePlan, error) {
 // Rollout, it plans a rollback as a script.
 func (f *Gate) planForUserRollout(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
 	var notes []string
-	pinned := o
-	pinned.Versions = append(slices.Clone(o.Versions), component+"="+version)
-	p, err := plan.NewSkippingInvalid(d, pinned, rolloutvalidation.Validator, func(entry drills.Scenario, why error) {
+	p, err := plan.NewSkippingInvalid(d, withVersion(o, component, version), rolloutvalidation.Validator, func(entry drills.Scenario, why error) {
 		notes = append(notes, fmt.Sprintf("%s does not fit your Rollout and was left out: %v",
 			strings.TrimSpace(entry.Name+" "+entry.Label), why))
 	})
@@ -144,14 +142,19 @@ func (f *Gate) planForUserRollout(d *drills.Drill, o plan.Overrides, component, 
 	return planVersion(drills.ForScenario("rollout"), o, component, version)
 }
 
+func withVersion(o plan.Overrides, component, version string) plan.Overrides {
+	o.ComparedVersion = component + "=" + version
+	o.Versions = append(slices.Clone(o.Versions), o.ComparedVersion)
+	return o
+}
+
 // defaultDrills maps a component to the drill that `reckon gate` runs without --drill.
 var defaultDrills = map[string]string{scenario.ArgoRollouts: "rollouts-upgrade", scenario.Kubernetes: "deployments"}
 
 // planVersion plans a drill on one version of a component. It drops the cells that do not use the
 // component.
 func planVersion(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
-	o.Versions = append(slices.Clone(o.Versions), component+"="+version)
-	p, err := plan.New(d, o, rolloutvalidation.Validator)
+	p, err := plan.New(d, withVersion(o, component, version), rolloutvalidation.Validator)
 	if err != nil {
 		return nil, err
 	}
