@@ -38,7 +38,8 @@ func TestPromisedCommands(t *testing.T) {
 func TestMakeDrill(t *testing.T) {
 	tier.Wide.SkipUnlessEnabled(t) // .ci/run already runs make drill first
 	out := run(t, ".", "make drill")
-	for _, want := range []string{"UNSAFE  ", "sent 100 % of traffic to as few as 1 of 20 pods", "behaved as predicted", "Exit code 0: "} {
+	for _, want := range []string{"UNSAFE  ", "sent 100 % of traffic to as few as 1 of 20 pods", "an aborted rollback", "8 → 1 → 8 pods",
+		"Time to reconverge", "all as predicted", "Exit code 0: "} {
 		if !strings.Contains(out, want) {
 			t.Errorf("make drill does not print %q:\n%s", want, out)
 		}
@@ -252,7 +253,7 @@ func TestKindDrillOnRealPods(t *testing.T) {
 	reckon := tier.ReckonPathForKind(t)
 	before := run(t, ".", reckon+" cluster list")
 	out := run(t, t.TempDir(), reckon+" run kind --quiet")
-	for _, want := range []string{"3 runs: ", "; all as predicted", "Canary weight mismatches", "busiest pods (client grpc)"} {
+	for _, want := range []string{"5 runs: ", "; 1 not predicted, or only in part", "Canary weight mismatches", "busiest pods (client grpc)"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the drill does not print %q:\n%s", want, out)
 		}

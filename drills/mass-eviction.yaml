@@ -1,4 +1,4 @@
-# A node pool is replaced during a canary: half of the application's pods are evicted, as far as their
+# A node pool is replaced during a canary: half of the stable pods are evicted, as far as their
 # PodDisruptionBudget allows, and istiod with them. The update moves on while istiod is away.
 apiVersion: reckon/v1
 kind: Drill
@@ -12,7 +12,7 @@ spec:
       rollout: ../manifests/examples/catalog.yaml
       script:
       - update                          # pauses at 25 %
-      - evict 50%
+      - evict 50% stable
       - evict 80% istiod at once
       - promote at once                 # to 50 %
       - promote

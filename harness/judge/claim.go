@@ -141,8 +141,11 @@ type Prediction struct {
 	// ExplainMismatch optionally returns why load may have broken a claim at the given time, or "". Such a
 	// claim is inconclusive.
 	ExplainMismatch func(set *series.Set, at time.Duration) string
-	// MeasureReconvergence optionally returns the time to reconverge after each move.
-	MeasureReconvergence func(set *series.Set) []Reconvergence
+	// MeasureReconvergence optionally returns the time to reconverge after each step of the script, and
+	// the times for KeyFigures.
+	MeasureReconvergence func(set *series.Set) (bySteps, keyTimes []Reconvergence)
+	// KeySeries selects the weights and pod counts for KeyFigures.
+	KeySeries []KeySeries
 	// MeasureNodeLosses optionally returns what each lost node or zone did to the workload.
 	MeasureNodeLosses func(set *series.Set) []NodeLoss
 	// MeasureWeightDelays optionally returns how long each weight took to reach the proxies.

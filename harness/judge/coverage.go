@@ -36,6 +36,9 @@ func (p *Prediction) LimitTo(c Coverage) {
 		p.ComparedSeries = append(p.ComparedSeries, CheckedSeries(claim.Check)...)
 	}
 	p.Claims, p.Tables = nil, nil
+	for i := range p.KeySeries {
+		p.KeySeries[i].Predicted = nil
+	}
 	for _, panel := range p.Chart.Panels {
 		for i := range panel.Lines {
 			panel.Lines[i].Predicted = nil

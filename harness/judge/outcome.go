@@ -1,7 +1,9 @@
 package judge
 
 import (
+	"math"
 	"slices"
+	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -17,6 +19,21 @@ type Reconvergence struct {
 	// Seconds is the time from the move until the workload entered State. It is nil if the workload
 	// had not settled by the next move or the end of the run.
 	Seconds *float64 `json:"seconds,omitempty"`
+	// Predicted is set only in KeyFigures, and only if start-up times and timers determine the time.
+	Predicted *SecondsRange `json:"predictedSeconds,omitempty"`
+	// WasStarved reports that Seconds is above Predicted, and that starvation of CPU can explain it.
+	WasStarved bool `json:"starved,omitempty"`
+}
+
+// SecondsRange is a range of durations, in whole seconds.
+type SecondsRange struct {
+	Min float64 `json:"min"`
+	Max float64 `json:"max"`
+}
+
+// NewSecondsRange returns the smallest range that includes low and high.
+func NewSecondsRange(low, high time.Duration) *SecondsRange {
+	return &SecondsRange{Min: math.Floor(max(0, low).Seconds()), Max: math.Ceil(high.Seconds())}
 }
 
 // wasEndedByPanic reports whether the controller panicked, and only the controller or the script

@@ -48,6 +48,7 @@ type Verdict struct {
 	Substitutions []Substitution `json:"substitutions,omitempty"`
 	SkippedGuards []SkippedGuard `json:"skippedGuards,omitempty"`
 	Summary       Summary        `json:"summary,omitzero"`
+	KeyFigures    KeyFigures     `json:"keyFigures,omitzero"`
 	// Requests is set if the run sent real requests through Traefik.
 	Requests *RequestCount `json:"requests,omitempty"`
 	// Routing holds the load of each Service and subset.
@@ -201,8 +202,13 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		v.Routing = p.MeasureRouting(set, p.RoutingWindow)
 	}
 	if p.MeasureReconvergence != nil {
-		v.Reconvergence = p.MeasureReconvergence(set)
+		v.Reconvergence, v.KeyFigures.Times = p.MeasureReconvergence(set)
 	}
+	values, err := p.keyValues(set)
+	if err != nil {
+		return Verdict{}, fmt.Errorf("key figures: %w", err)
+	}
+	v.KeyFigures.Values = values
 	if p.MeasureNodeLosses != nil {
 		v.NodeLosses = p.MeasureNodeLosses(set)
 	}

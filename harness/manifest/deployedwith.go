@@ -75,7 +75,7 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 		}
 	}
 	for _, o := range f.AutoscalerAndPDBsOf(w) {
-		if o.GetKind() != "PodDisruptionBudget" || pdbSelects(o, podLabels[0]) {
+		if o.GetKind() != "PodDisruptionBudget" || PDBSelects(o.Object, podLabels[0]) {
 			add(o)
 		}
 	}
@@ -155,9 +155,10 @@ func mayMatch(service Object, podLabels []map[string]any) bool {
 	return matched
 }
 
-func pdbSelects(budget Object, podLabels map[string]any) bool {
+// PDBSelects reports whether a PodDisruptionBudget selects pods with the given labels.
+func PDBSelects(budget, podLabels map[string]any) bool {
 	var written metav1.LabelSelector
-	raw := MapAt(budget.Object, "spec", "selector")
+	raw := MapAt(budget, "spec", "selector")
 	if raw == nil || ConvertUnstructured(raw, &written) != nil {
 		return false
 	}

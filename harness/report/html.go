@@ -81,7 +81,7 @@ type pageView struct {
 	TrafficTables, Details         []judge.Table
 	Routing                        *routingView
 	WeightMismatches               *judge.Table
-	Reconvergence                  []judge.Table
+	KeyFigures, Reconvergence      []judge.Table
 	Substitutions, RoutineChanges  *judge.Table
 	Unexplained                    []bool
 	Binaries                       []binaryView
@@ -160,7 +160,7 @@ func newView(r RunData, c *chart) pageView {
 		Title: h.Label() + " " + h.Sentence, Badges: badges(h), Sentence: h.Sentence, PredictionSentence: PredictionSentence(v),
 		Notes: pageNotes(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), SourceEdits: sourceEdits(v),
 		RecordingSize: count(int(v.RecordCount), "record") + " in " + FormatDuration(v.DurationSec),
-		Chart:         c, Tables: r.Prediction.Tables, Reconvergence: reconvergenceTables(v),
+		Chart:         c, Tables: r.Prediction.Tables, KeyFigures: keyFigureTables(v), Reconvergence: reconvergenceTables(v),
 		ClusterProperties: pairs(v.Cluster.Properties), Run: runPairs(r),
 		ChangedParams: strings.Join(lists.Map(r.ChangedParams, paramName), ", "), Binaries: binariesOf(v),
 	}

@@ -138,7 +138,7 @@ func markdownGuards(b *strings.Builder, r RunData) {
 
 // markdownTraffic writes the weight disagreements, traffic statistics and claim detail tables.
 func markdownTraffic(b *strings.Builder, v judge.Verdict) {
-	for _, t := range slices.Concat(summaryTables(v), trafficTables(v), reconvergenceTables(v)) {
+	for _, t := range slices.Concat(summaryTables(v), keyFigureTables(v), trafficTables(v), reconvergenceTables(v)) {
 		fmt.Fprintf(b, "\n%s:\n\n", md(t.Title))
 		markdownTable(b, t)
 	}

@@ -9,13 +9,16 @@ func reconvergenceTables(v judge.Verdict) []judge.Table {
 	}
 	t := judge.Table{Title: "Time to reconverge", Head: []string{"move", "settled after", "state"}}
 	for _, r := range v.Reconvergence {
-		took := "not settled"
-		if r.Seconds != nil {
-			took = FormatDuration(*r.Seconds)
-		}
-		t.Rows = append(t.Rows, []string{r.Move, took, r.State})
+		t.Rows = append(t.Rows, []string{r.Move, formatSettlingTime(r), r.State})
 	}
 	return []judge.Table{t}
+}
+
+func formatSettlingTime(r judge.Reconvergence) string {
+	if r.Seconds == nil {
+		return "not settled"
+	}
+	return FormatDuration(*r.Seconds)
 }
 
 // finalState describes the workload after the last move. It returns "" if that is unknown.

@@ -13,7 +13,7 @@ import (
 
 // MaxDetailedRuns is the maximum number of runs that are all printed in full. With more, each run
 // gets one line, and only those that need attention are printed in full.
-const MaxDetailedRuns = 4
+const MaxDetailedRuns = 5
 
 // WriteRunsText writes the runs for a terminal. Colour only repeats information that is also in the
 // text.
@@ -77,6 +77,7 @@ func (t *textWriter) run(r RunData) {
 	t.setup(r)
 	t.dataTables(summaryTables(v))
 	t.guards(r)
+	t.keyFigures(v)
 	t.routing(v)
 	t.claims(v)
 	t.traffic(v)
@@ -147,6 +148,14 @@ func (t *textWriter) guards(r RunData) {
 	}
 	for _, line := range lines {
 		t.paragraph(indent+"- ", line)
+	}
+}
+
+// keyFigures writes the weights, pod counts and times to reconverge.
+func (t *textWriter) keyFigures(v judge.Verdict) {
+	for _, data := range keyFigureTables(v) {
+		t.print("\n")
+		t.paintedTable(newTable([]column{{"FIGURE", true}, {"OBSERVED", true}, {"PREDICTED", true}}, data.Rows), indent)
 	}
 }
 

@@ -189,6 +189,25 @@ func (m *Machine) Status() Status { return m.world.Status }
 // CanaryWeight returns the canary weight of the VirtualService.
 func (m *Machine) CanaryWeight() int { return m.world.CanaryWeight }
 
+// Decisions holds what the controller has decided, without what it only observes, such as ready pods.
+type Decisions struct {
+	sizes, stableVersion            string
+	canaryWeight, stepIndex         int
+	isPaused, isAborted             bool
+	canary, stable, active, preview Service
+	subsets                         Subsets
+}
+
+// Decisions returns the controller's current decisions, for comparison with ==.
+func (m *Machine) Decisions() Decisions {
+	w := &m.world
+	return Decisions{
+		sizes: fmt.Sprint(byVersion(w.ReplicaSets, (*ReplicaSet).size, nil)), stableVersion: w.Status.StableVersion,
+		canaryWeight: w.CanaryWeight, stepIndex: w.Status.CurrentStepIndex, isPaused: w.Status.Paused, isAborted: w.Status.Abort,
+		canary: w.CanaryService, stable: w.StableService, active: w.ActiveService, preview: w.PreviewService, subsets: w.Subsets,
+	}
+}
+
 // ReplicaSet returns the ReplicaSet of a version and whether it exists.
 func (m *Machine) ReplicaSet(version string) (ReplicaSet, bool) {
 	if rs := find(m.world.ReplicaSets, version); rs != nil {

@@ -25,6 +25,7 @@ const (
 	MoveSetReplicas         MoveKind = "scale"           // set spec.replicas to Count
 	MoveEditWeight          MoveKind = "edit weight"     // another client sets the VirtualService's canary weight to Count
 	MoveRestartPods         MoveKind = "restart pods"    // set spec.restartAt; replacement pods start unready
+	MoveEvictPods           MoveKind = "evict pods"      // remove Count ready pods of Version; replacement pods start unready
 	MoveUnpinStableSelector MoveKind = "unpin stable"    // remove the hash from the stable or active Service's selector
 	MovePause               MoveKind = "pause"           // set spec.paused; see Machine.ValidatePauseIsModelled
 	MoveResume              MoveKind = "resume"          // clear spec.paused
@@ -75,7 +76,7 @@ func (mv RolloutMove) String() string {
 			return fmt.Sprintf("%s %s with %d replicas", mv.Kind, mv.Version, *mv.Replicas)
 		}
 		return fmt.Sprintf("%s %s", mv.Kind, mv.Version)
-	case MoveAllowReadyPods:
+	case MoveAllowReadyPods, MoveEvictPods:
 		return fmt.Sprintf("%s %s %d", mv.Kind, mv.Version, mv.Count)
 	case MoveAdvanceClock:
 		return fmt.Sprintf("%s %d s", mv.Kind, mv.Count)
@@ -95,6 +96,11 @@ func Deploy(version string) RolloutMove { return RolloutMove{Kind: MoveDeploy, V
 // AllowReadyPods returns a move that allows the given number of a version's pods to be ready.
 func AllowReadyPods(version string, pods int) RolloutMove {
 	return RolloutMove{Kind: MoveAllowReadyPods, Version: version, Count: pods}
+}
+
+// EvictPods returns a move that evicts the given number of a version's ready pods.
+func EvictPods(version string, pods int) RolloutMove {
+	return RolloutMove{Kind: MoveEvictPods, Version: version, Count: pods}
 }
 
 // AdvanceClock returns a move that advances the clock.
@@ -137,6 +143,10 @@ func (m *Machine) Apply(mv RolloutMove) {
 		m.world.TemplateVersion, m.specPaused = mv.Version, mv.Paused
 	case MoveRestartPods:
 		m.world.PodsAwaitingRestart = sizeOf(m.world.ReplicaSets...)
+	case MoveEvictPods:
+		if rs := find(m.world.ReplicaSets, mv.Version); rs != nil {
+			rs.Available = max(0, rs.Available-mv.Count)
+		}
 	case MoveUnpinStableSelector:
 		m.world.StableService.Selector, m.world.ActiveService.Selector = "", ""
 		m.recordExternalWrite(string(mv.Kind))

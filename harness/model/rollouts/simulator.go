@@ -149,6 +149,10 @@ func (p *Simulator) ApplyUnrecorded(mv RolloutMove) bool {
 	if mv.Kind == MoveRestartPods {
 		clear(p.ReadyLimits)
 	}
+	if mv.Kind == MoveEvictPods && p.ReadyLimits[mv.Version] > 0 {
+		rs, _ := m.ReplicaSet(mv.Version)
+		p.ReadyLimits[mv.Version] = rs.Available
+	}
 	for rounds, passes, changed := 0, 0, false; rounds < movesMax && passes < settleMax; passes++ {
 		if changed && m.onlyCountedPods {
 			m.repeatReconcile()

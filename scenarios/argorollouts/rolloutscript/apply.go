@@ -25,6 +25,7 @@ type fields = map[string]any
 // loadFiles reads the manifests of the script's apply moves, and checks its patches against them.
 func (p *Params) loadFiles(dir func(param string) string) error {
 	p.LoadsOwnHPA = p.Script.shared().HasLoad()
+	p.PredictsEvictions = slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.Evict != nil })
 	if err := p.loadManifests(dir); err != nil {
 		return err
 	}

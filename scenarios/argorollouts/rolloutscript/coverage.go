@@ -62,7 +62,10 @@ func (p *Params) scriptedMoves(c *Simulation) (out []runner.ScriptedMove) {
 			Title: end.Title, Shared: end.Move.shared(), UntilWeight: end.UntilWeight, SkipWait: end.SkipWait, HeldPods: end.lost,
 			HoldsAnalysis: end.laterMoves.HoldsAnalysis,
 			Perform: func(ctx context.Context, s *runner.Executor) error {
-				return (&performer{s, p}).perform(ctx, end.Move)
+				if err := (&performer{s, p}).perform(ctx, end.Move); err != nil {
+					return err
+				}
+				return s.Driver.Sleep(ctx, p.startupAfter(end.ScriptPhase))
 			},
 		})
 	}

@@ -19,7 +19,12 @@ func (c *Simulation) scale(move ScriptMove) {
 }
 
 func (c *Simulation) wait(move ScriptMove) {
-	c.do(rollouts.AdvanceClock(int((move.Wait.AsTimeDuration() + time.Second - 1) / time.Second)))
+	c.advanceClock(move.Wait.AsTimeDuration())
+}
+
+// advanceClock lets d pass, rounded up to whole seconds.
+func (c *Simulation) advanceClock(d time.Duration) {
+	c.do(rollouts.AdvanceClock(int((d + time.Second - 1) / time.Second)))
 }
 
 func (c *Simulation) pause(ScriptMove) {

@@ -101,6 +101,9 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 	out.Guards = guards
 	out.SkippedGuards = append(out.SkippedGuards, skippedGuards...)
 
+	for i := range out.KeySeries { // the values depend on how fast pods become ready
+		out.KeySeries[i].Predicted = nil
+	}
 	out.Chart.EventMarkSeries = nil // marks come from the controller log, which was not recorded
 	out.Chart.Window.LastStep, out.RoutingWindow.LastStep = "", ""
 	out.Coverage = p.liveCoverage()

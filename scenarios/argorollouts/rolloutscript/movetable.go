@@ -94,6 +94,7 @@ var sharedMoveSimulations = map[string]moveDefinition{
 	moves.RestartPods:    {simulate: (*Simulation).restartPods},
 	moves.Lose:           {simulate: func(c *Simulation, m ScriptMove) { c.lose(*m.MakeUnready) }},
 	moves.Regain:         {simulate: func(c *Simulation, m ScriptMove) { c.regain(*m.MakeReadyAgain) }},
+	moves.Evict:          {simulate: (*Simulation).evict},
 	moves.Load:           {simulate: (*Simulation).load},
 	moves.Wait:           {simulate: (*Simulation).wait, whilePaused: true},
 }

@@ -21,9 +21,12 @@ func (p *Params) executeScript(ctx context.Context, st *driver.Driver) error {
 		if l := c.hpaSync; l != nil && stop.PhaseTitle == l.title && stop.Move.Kind == rollouts.MoveSetReplicas {
 			return s.Target.SyncHPA(ctx, l.load, l.usage)
 		}
-		if stop.Move.Kind == rollouts.MoveApply {
-			i := slices.IndexFunc(c.phases, func(e phaseEnd) bool { return e.Title == stop.PhaseTitle })
+		i := slices.IndexFunc(c.phases, func(e phaseEnd) bool { return e.Title == stop.PhaseTitle })
+		switch stop.Move.Kind {
+		case rollouts.MoveApply:
 			return s.Target.Perform(ctx, c.phases[i].Move.shared())
+		case rollouts.MoveEvictPods:
+			return evictAsPredicted(ctx, s, c.phases[i].Move.shared(), stop.PhaseTitle)
 		}
 		return s.SendMove(ctx, stop.Move)
 	}

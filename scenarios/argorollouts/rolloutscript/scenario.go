@@ -44,6 +44,7 @@ type Params struct {
 	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"also predict the guards for this production replica count, in a note; 0 disables it"`
 	MinPauseSeconds      int               `json:"minPauseSeconds,omitempty" asked:"yes" min:"0" max:"3600" doc:"lengthen shorter timed pauses to this, so that a move can happen during them; 0 disables it"`
 	WithIstiod           bool              `json:"withIstiod,omitempty" asked:"yes" doc:"also run istiod, and check the routes and endpoints that it delivers to a simulated sidecar"`
+	ReplacementStartup   scenario.Duration `json:"replacementStartup,omitempty" asked:"yes" min:"0s" max:"1m" doc:"how long the simulated replacements of evicted pods take to start, unless the next move follows at once"`
 	scenario.FastMode
 	// Manifests holds what the script's apply moves refer to.
 	Manifests moves.Manifests `json:"manifests,omitempty" derived:"yes"`
@@ -52,6 +53,8 @@ type Params struct {
 	// LoadsOwnHPA is unset in older recordings, in which a load move always ran the sample HPA, and did
 	// nothing without a ready pod.
 	LoadsOwnHPA bool `json:"loadsOwnHPA,omitempty" derived:"yes"`
+	// PredictsEvictions is unset in older recordings, whose prediction ends at the first eviction.
+	PredictsEvictions bool `json:"predictsEvictions,omitempty" derived:"yes"`
 	// LiveRollout is set if the Rollout already existed on a user's cluster.
 	LiveRollout *LiveRollout `json:"found,omitempty" derived:"yes"`
 	scenario.ProxyParams

@@ -43,7 +43,8 @@ func (s *Executor) updateReadiness(ctx context.Context, mv rollouts.RolloutMove)
 		return nil
 	}
 	for _, v := range s.Versions {
-		if mv.Kind == rollouts.MoveRestartPods || s.PodReadyInterval > 0 && (mv.Kind != rollouts.MoveAllowReadyPods || v != mv.Version) {
+		replacesPods := mv.Kind == rollouts.MoveRestartPods || mv.Kind == rollouts.MoveEvictPods && v == mv.Version
+		if replacesPods || s.PodReadyInterval > 0 && (mv.Kind != rollouts.MoveAllowReadyPods || v != mv.Version) {
 			pods.StopMarkingReady(v)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 func (p *RolloutPlan) Predict(limits map[string]float64) judge.Prediction {
 	out := p.addClaimsAndGuards(judge.Prediction{
 		Model: "rollouts " + string(p.Rules.Group), Notes: p.Notes, SeriesDefinitions: p.definitions(),
-		Chart: p.chart(limits), Tables: []judge.Table{p.table()},
+		Chart: p.chart(limits), KeySeries: p.keySeries(), Tables: []judge.Table{p.table()},
 	}, limits)
 	p.AddTrafficGuards(&out, limits, p.DrillWindow())
 	out.CoalescedSeries = lists.Map(p.Versions, AvailableSeries)

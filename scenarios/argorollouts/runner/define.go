@@ -103,6 +103,7 @@ func planOf(p DrillParams, on Environment) *RolloutPlan {
 	plan := p.Plan(on)
 	plan.shortenedTimes = scenario.ShortenedTimes(p)
 	plan.paramSource, plan.capabilities = p.Source().UserRollout, on.Capabilities
+	plan.kubernetes = on.Versions[scenario.Kubernetes]
 	if p.Source().UserObjects() != nil {
 		plan.UserRollout = plan.paramSource
 	}

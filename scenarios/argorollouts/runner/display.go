@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
 )
 
@@ -42,11 +43,12 @@ func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
 }
 
 func (p *RolloutPlan) predictedLine(of, label string) judge.Line {
-	out := judge.Line{Series: of, Label: label}
-	for _, n := range p.ValueSequence(p.modelValue(of)) {
-		out.Predicted = append(out.Predicted, float64(n))
-	}
-	return out
+	return judge.Line{Series: of, Label: label, Predicted: p.predictedValues(of)}
+}
+
+// predictedValues returns the successive values of a series in the simulation.
+func (p *RolloutPlan) predictedValues(of string) []float64 {
+	return lists.Map(p.ValueSequence(p.modelValue(of)), func(n int) float64 { return float64(n) })
 }
 
 // table formats the trace for display. It has one row for each move and for each reconcile that

@@ -49,7 +49,7 @@ func (s *Executor) waiter() *steady.Waiter {
 // runScriptedMove runs the script's move at index i: as predicted while there is a prediction and
 // the controller has followed it, and from observed state from then on.
 func (s *Executor) runScriptedMove(ctx context.Context, i int, predicted []rollouts.ScriptPhase) error {
-	move := s.Script[i]
+	move, isLast := s.Script[i], i == len(s.Script)-1
 	if i >= len(predicted) || s.mode == modeDiverged {
 		if i == len(predicted) && i > 0 && s.mode != modeDiverged {
 			if err := s.holdPods(ctx, s.Script[i-1]); err != nil {
@@ -57,10 +57,18 @@ func (s *Executor) runScriptedMove(ctx context.Context, i int, predicted []rollo
 			}
 		}
 		step := s.steadyStep(move, func(ctx context.Context) error { return move.Perform(ctx, s) })
-		return s.Target.Run(ctx, s.waiter(), move.Shared, step, i == len(s.Script)-1)
+		return s.Target.Run(ctx, s.waiter(), move.Shared, step, isLast)
 	}
 	missed := s.RunPhase(ctx, predicted[i])
-	if s.mode != modeDiverged || missed != nil && !errors.Is(missed, driver.ErrNotReached) {
+	if missed != nil && !errors.Is(missed, driver.ErrNotReached) {
+		return missed
+	}
+	if s.Target.AwaitsMeshAfter(move.Shared, move.SkipWait, isLast) {
+		if err := s.Target.AwaitMeshRecovery(ctx); err != nil {
+			return err
+		}
+	}
+	if s.mode != modeDiverged {
 		return missed
 	}
 	if err := s.holdPods(ctx, move); err != nil {

@@ -14,7 +14,7 @@ import (
 func (p *RolloutPlan) addOutcomeGuards(out *judge.Prediction, limits map[string]float64) {
 	o := outcome.Options{
 		Workload: recording.Workload{Kind: recording.KindRollout, Name: p.names().rollout},
-		Window:   p.DrillWindow(), Limits: limits, Moves: []string{},
+		Window:   p.DrillWindow(), Limits: limits, Moves: []string{}, TimedMoves: p.timedMoves(),
 		Predicted:       &outcome.Predicted{Stuck: p.predictStuck(), AbortedPods: p.predictAbortedPods(), IgnoresAnalysis: p.predictIgnoredAnalysis()},
 		HasAnalyses:     p.UserRollout != nil && p.UserRollout.Analyses != nil,
 		SelfHealsRoutes: p.SharedMoves.HasSelfHeal() && p.names().virtualService != "" && p.Spec.Routing != rollouts.RoutingNone,

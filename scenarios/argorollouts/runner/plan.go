@@ -93,6 +93,8 @@ type RolloutPlan struct {
 	shortenedTimes []judge.Substitution
 	cachedNames    *objectNames
 	capabilities   cluster.Capabilities
+	// kubernetes is the release of the API server.
+	kubernetes string
 	// onlyClaims is the value of scenario.PredictionInput.OnlyClaims.
 	onlyClaims []string
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/disruption"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/shared/routing"
@@ -42,7 +43,7 @@ func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 		out = append(out, p.FinalValueClaim("final-"+v, "Final available pods of "+v,
 			v+" ends with the predicted number of available pods", AvailableSeries(v), rollouts.RuleScaleDownDelay))
 	}
-	return slices.Concat(out, p.analysisAndRestartClaims(), p.experimentClaims(), p.steadyStateClaims())
+	return slices.Concat(out, p.analysisAndRestartClaims(), p.evictionClaims(), p.experimentClaims(), p.steadyStateClaims())
 }
 
 // peakPodsClaim claims the highest sum of all ReplicaSet sizes. That is a range if a race can change it.
@@ -106,6 +107,28 @@ func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
 						Extreme: judge.ExtremumMin, Low: minAvailable,
 						High: minAvailable, Unit: "pods", Window: in}, rollouts.RuleRestart))
 		}
+	}
+	return out
+}
+
+// evictionClaims claims, for each move that evicts the Rollout's pods, how many of them stay available.
+func (p *RolloutPlan) evictionClaims() (out []judge.Claim) {
+	rules, _ := disruption.RulesFor(p.kubernetes)
+	for i := range p.MoveResults {
+		result := &p.MoveResults[i]
+		if result.Move.Kind != rollouts.MoveEvictPods || result.Move.Version == "" {
+			continue
+		}
+		phase, _ := p.PhaseByTitle(result.PhaseTitle)
+		n, _, _ := strings.Cut(phase.Title, ":")
+		available := AvailableSeries(result.Move.Version)
+		lowest := float64(slices.Min(phase.ValueSequence(p.modelValue(available))))
+		out = append(out, judge.Claim{ID: "evicted-" + n, Title: "Minimum available pods during move " + n,
+			Sentence: "the API server grants the predicted number of evictions, so the available pods of " +
+				result.Move.Version + " drop to the predicted minimum",
+			Basis: []string{rules.Basis(disruption.RuleDisruptionsAllowed), rules.Basis(disruption.RuleBudgetExhausted)},
+			Check: judge.BoundCheck{SeriesName: available, Extreme: judge.ExtremumMin, Low: lowest, High: lowest, Unit: "pods",
+				Window: StepWindow(phase.Title)}})
 	}
 	return out
 }

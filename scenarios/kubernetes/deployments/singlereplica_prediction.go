@@ -6,9 +6,11 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/deployment"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
 // predict returns the expected behaviour of a one-pod Deployment during a restart. The controller
@@ -53,11 +55,30 @@ func (p *SingleReplicaRestartParams) predict(in scenario.PredictionInput) (judge
 	if p.SendsRequests(in.Capabilities) {
 		k.AddRequestPredictions(&out, p.ServingParams, p.PodStartupTime.AsTimeDuration(), in.Guards, workload.UpdateWindow)
 	}
+	p.addKeyFigures(&out, k, lower, in.Capabilities)
 	if p.Strategy == workload.RollingUpdate {
 		out.Tables = append(out.Tables, k.PodBoundsTable(1))
 	}
 	out.Tables = append(out.Tables, k.SimulatedRolloutTable(trace))
 	return out, nil
+}
+
+// addKeyFigures adds the pod counts and the time to reconverge to out. lower is the minimum number of
+// available pods.
+func (p *SingleReplicaRestartParams) addKeyFigures(out *judge.Prediction, k workload.ClaimBuilder, lower int, on cluster.Capabilities) {
+	out.KeySeries = []judge.KeySeries{
+		{Title: "Available pods of v1", Series: workload.AvailablePodsSeries(workload.V1), Predicted: []float64{1, 0}},
+		{Title: "Available pods of v2", Series: workload.AvailablePodsSeries(workload.V2), Predicted: []float64{0, 1}},
+		{Title: "Minimum available pods", Series: workload.SeriesAvailablePods, Predicted: []float64{float64(lower)}, Reduce: judge.Minimum},
+	}
+	restart := outcome.TimedMove{Step: workload.StepUpdate}
+	if !p.FlapReadiness {
+		low, high := p.timeUntilReady(on)
+		available := k.Rules.AvailabilityDelayBounds(p.MinReadySeconds)
+		restart.Predicted = judge.NewSecondsRange(low+available.NotBefore, high+available.NotAfter)
+	}
+	outcome.AddKeyTimes(out, outcome.Options{Workload: recording.Workload{Kind: recording.KindDeployment, Name: p.Origin.ObjectName()},
+		Window: workload.UpdateWindow, TimedMoves: []outcome.TimedMove{restart}})
 }
 
 // outageRules are the model rules that decide whether the only pod is deleted before its replacement is ready.
@@ -94,11 +115,17 @@ func (p *SingleReplicaRestartParams) availabilityClaims(k workload.ClaimBuilder,
 // outageClaim bounds the time without a ready pod. The new pod is created only after the old one is
 // deleted or, with Recreate, after it has exited.
 func (p *SingleReplicaRestartParams) outageClaim(k workload.ClaimBuilder, on cluster.Capabilities) judge.Claim {
-	low := p.PodStartupTime.AsTimeDuration()
+	low, high := p.timeUntilReady(on)
+	return workload.OutageDurationClaim(low, high, workload.UpdateWindow, k.SourceRefs(outageRules...))
+}
+
+// timeUntilReady bounds the time from the restart until the new pod is ready.
+func (p *SingleReplicaRestartParams) timeUntilReady(on cluster.Capabilities) (low, high time.Duration) {
+	low = p.PodStartupTime.AsTimeDuration()
 	if p.Strategy == workload.Recreate {
 		low += p.TerminationDelay.AsTimeDuration()
 	}
-	high := low + workload.MaxReactionTime
+	high = low + workload.MaxReactionTime
 	if p.TerminationDelay != 0 {
 		high += time.Second // a simulated pod may disappear this much later than configured
 	}
@@ -108,7 +135,7 @@ func (p *SingleReplicaRestartParams) outageClaim(k workload.ClaimBuilder, on clu
 			low, high = low+p.PreStopSleep.AsTimeDuration(), high+p.TerminationTime()
 		}
 	}
-	return workload.OutageDurationClaim(low, high, workload.UpdateWindow, k.SourceRefs(outageRules...))
+	return low, high
 }
 
 // flappingClaims claims that losing readiness restarts minReadySeconds: the pod is not available

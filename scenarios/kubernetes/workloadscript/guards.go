@@ -65,8 +65,10 @@ func (b guardBuilder) addTo(out *judge.Prediction) error {
 	b.addRequestGuards(out, all, serving)
 	o := outcome.Options{Workload: b.Workload(), Window: all, Limits: b.in.Guards}
 	o.TakesWebhookDown, o.MeshNote = script.TakesWebhookDown(), script.MeshNote()
-	for i := range script {
+	for i, move := range script {
 		o.Moves = append(o.Moves, moveStep(script, i))
+		isInterrupted := i+1 < len(script) && script[i+1].WithoutWaiting
+		o.TimedMoves = append(o.TimedMoves, outcome.TimedMove{Step: o.Moves[i], IsOmitted: isInterrupted || move.Wait != nil})
 	}
 	o.Intent = intentOf(b.scenarioParams, o.Moves)
 	if b.predicted != nil {

@@ -51,6 +51,7 @@ func predict(p scenarioParams, in scenario.PredictionInput, obstacle error) (jud
 			judge.Line{Series: workload.SeriesReadyPods, Label: "total"}),
 		workload.PodsByVersionPanel("non-terminating pods", versions, workload.NonTerminatingPodsSeries),
 	}}
+	out.KeySeries = []judge.KeySeries{{Title: "Minimum ready pods", Series: workload.SeriesReadyPods, Reduce: judge.Minimum}}
 	err = guards.addTo(&out)
 	guards.addNodeLoss(&out)
 	return out, err

@@ -26,7 +26,7 @@ const evictExample = "evict 3"
 var evictMove = &Definition{
 	Syntax: Syntax[Move]{Name: Evict, Group: GroupPod, Example: evictExample, Pattern: ` [0-9]+( ?%)?( (pods?|of))*( (canary|stable)( pods?)?)?`,
 		Help:   "requests each pod's eviction once, with PodDisruptionBudgets in force; also `evict 50% stable` (rounded up)",
-		IsSet:  func(m *Move) bool { return m.Evict != nil && !m.evictsIstiod() },
+		IsSet:  func(m *Move) bool { return m.Evict != nil && !m.EvictsIstiod() },
 		Parse:  func(m *Move, args []string) error { return parseSelection(&m.Evict, args, evictExample) },
 		Format: func(m Move) string { return strings.TrimSpace(Evict + " " + m.Evict.String()) },
 		Check: func(m Move) error {
@@ -53,6 +53,26 @@ func (t *Target) evict(ctx context.Context, m Move) error {
 		response.RecordOn(fault)
 	}
 	return nil
+}
+
+// AwaitBudgets waits until each PodDisruptionBudget has counted the given number of healthy pods. Until
+// then, the API server decides on evictions from an outdated status.
+func (t *Target) AwaitBudgets(ctx context.Context, healthy int) error {
+	isOutdated := func(b policyv1.PodDisruptionBudget) bool {
+		return b.Status.ObservedGeneration < b.Generation || int(b.Status.CurrentHealthy) != healthy || len(b.Status.DisruptedPods) > 0
+	}
+	return t.Driver.Poll(ctx, driver.Polling{
+		Interval: readinessPollInterval, Deadline: t.Driver.Clock.Now().Add(readinessTimeout),
+		Timeout: func() error {
+			return fmt.Errorf("waiting for the PodDisruptionBudgets to count %d healthy pods: %w", healthy, driver.ErrNotReached)
+		},
+	}, func() (bool, error) {
+		budgets, err := t.Driver.TypedClient.PolicyV1().PodDisruptionBudgets(t.Driver.Namespace).List(ctx, metav1.ListOptions{})
+		if err != nil {
+			return false, fmt.Errorf("listing PodDisruptionBudgets: %w", err)
+		}
+		return !slices.ContainsFunc(budgets.Items, isOutdated), nil
+	})
 }
 
 // PodsToEvict returns the selected pods of the workload, by name. Without a role it selects among all.

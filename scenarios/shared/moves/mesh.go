@@ -43,7 +43,7 @@ var meshMoves = []*Definition{
 		Syntax: Syntax[Move]{Name: Evict, Group: GroupMesh, Example: "evict 80% istiod", Pattern: ` [0-9]+( ?%)?( (pods?|of))* istiod( pods?)?`,
 			Help: fmt.Sprintf("terminates some of %d real istiod replicas (rounded up), and replaces them after %s",
 				istiodReplicas, replacementDelay),
-			IsSet:  (*Move).evictsIstiod,
+			IsSet:  (*Move).EvictsIstiod,
 			Parse:  evictMove.Parse,
 			Format: evictMove.Format,
 			Check: func(m Move) error {
@@ -65,10 +65,11 @@ var meshMoves = []*Definition{
 	},
 }
 
-func (m *Move) evictsIstiod() bool { return m.Evict != nil && m.Evict.Role == roleIstiod }
+// EvictsIstiod reports whether the move evicts istiod instead of the workload's pods.
+func (m Move) EvictsIstiod() bool { return m.Evict != nil && m.Evict.Role == roleIstiod }
 
 func (s Script) evictsIstiod() bool {
-	return slices.ContainsFunc(s, func(m Move) bool { return m.evictsIstiod() })
+	return slices.ContainsFunc(s, func(m Move) bool { return m.EvictsIstiod() })
 }
 
 // MeshNote describes the istiod replicas and proxies that the script runs. It is "" if there are none.
@@ -144,9 +145,16 @@ func (t *Target) webhookUp(ctx context.Context, _ Move) error {
 	return t.mesh.outage.End(ctx)
 }
 
-// awaitMeshRecovery waits until the refused pods have been retried, istiod has all its replicas, and
+// AwaitsMeshAfter reports whether AwaitMeshRecovery is due after a move. skipsWait is set if the next
+// move follows at once.
+func (t *Target) AwaitsMeshAfter(m Move, skipsWait, isLast bool) bool {
+	isDue := isLast || !skipsWait && (m.EvictsIstiod() || m.Keyword == WebhookUp)
+	return isDue && (t.hasMesh || t.mesh.awaitsRetry)
+}
+
+// AwaitMeshRecovery waits until the refused pods have been retried, istiod has all its replicas, and
 // the proxies are connected and up to date. The guards report a recovery that does not happen.
-func (t *Target) awaitMeshRecovery(ctx context.Context) (err error) {
+func (t *Target) AwaitMeshRecovery(ctx context.Context) (err error) {
 	if t.mesh.awaitsRetry {
 		t.mesh.awaitsRetry, err = false, t.mesh.outage.AwaitRetry(ctx)
 	}

@@ -14,11 +14,10 @@ import (
 // self-heal and the API faults, and waits for the workload to recover.
 func (t *Target) Run(ctx context.Context, w *steady.Waiter, m Move, step steady.Step, isLast bool) error {
 	err := t.run(ctx, w, m, step, isLast)
-	awaitsMesh := isLast || !step.SkipWait && (m.evictsIstiod() || m.Keyword == WebhookUp)
-	if !awaitsMesh || !t.hasMesh && !t.mesh.awaitsRetry || err != nil && !errors.Is(err, driver.ErrNotReached) {
+	if !t.AwaitsMeshAfter(m, step.SkipWait, isLast) || err != nil && !errors.Is(err, driver.ErrNotReached) {
 		return err
 	}
-	return cmp.Or(w.Perform(ctx, steady.Step{Do: t.awaitMeshRecovery, Until: step.Until}), err)
+	return cmp.Or(w.Perform(ctx, steady.Step{Do: t.AwaitMeshRecovery, Until: step.Until}), err)
 }
 
 func (t *Target) run(ctx context.Context, w *steady.Waiter, m Move, step steady.Step, isLast bool) error {

@@ -121,6 +121,8 @@ type Options struct {
 	// Moves names the recorded steps whose time to reconverge is reported. If it is nil, these are
 	// all steps in the window except the last.
 	Moves []string
+	// TimedMoves lists the moves for judge.KeyFigures.
+	TimedMoves []TimedMove
 	// Predicted is nil if no model predicts the outcome.
 	Predicted *Predicted
 	// HasRealAnalyses is set if the script does not decide how analyses end. It enables GuardAborted.
@@ -183,12 +185,13 @@ func Add(p *judge.Prediction, o Options) {
 	if _, requested := o.Limits[GuardReconverge]; requested {
 		addGuard(p, GuardReconverge, o.Limits, nil)
 	}
-	objects := &series.Replay{Resources: Resources(o.Workload),
-		Decode: func(_ *recording.Object, v *series.ObjectView) (any, error) { return new(*v), nil }}
-	p.SeriesDefinitions = append(p.SeriesDefinitions, refusedWrites(o.Workload),
-		series.Definition{Name: "outcome.objects", Description: "the workload and its dependents", Replay: objects})
+	p.SeriesDefinitions = append(p.SeriesDefinitions, refusedWrites(o.Workload))
+	objects := defineObjects(p, o.Workload)
 	addSeries(p, func(set *series.Set) map[string]finding { return replay(set, objects, templates, o).findings() })
-	p.MeasureReconvergence = func(set *series.Set) []judge.Reconvergence { return replay(set, objects, templates, o).reconvergence() }
+	p.MeasureReconvergence = func(set *series.Set) (bySteps, keyTimes []judge.Reconvergence) {
+		t := replay(set, objects, templates, o)
+		return t.reconvergence(), t.keyTimes()
+	}
 	if isRollout && o.isEnabled(GuardLostRoute, o.SelfHealsRoutes) {
 		addLostRouteGuard(p, o.Limits)
 	}
@@ -204,6 +207,15 @@ func Add(p *judge.Prediction, o Options) {
 	if isRollout && o.isEnabled(GuardWeightDelay, o.MeshNote != "") {
 		addWeightDelayGuard(p, o)
 	}
+}
+
+// defineObjects adds the replay of a workload and its dependents to p, and returns it.
+func defineObjects(p *judge.Prediction, w recording.Workload) *series.Replay {
+	objects := &series.Replay{Resources: Resources(w),
+		Decode: func(_ *recording.Object, v *series.ObjectView) (any, error) { return new(*v), nil }}
+	p.SeriesDefinitions = append(p.SeriesDefinitions,
+		series.Definition{Name: "outcome.objects", Description: "the workload and its dependents", Replay: objects})
+	return objects
 }
 
 // A finding is the value of a guard in one recording or prediction.
