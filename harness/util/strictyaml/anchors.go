@@ -52,7 +52,7 @@ func (a *anchors) expand(node ast.Node) (ast.Node, error) {
 func (a *anchors) add(node ast.Node, size int) error {
 	a.count += size + len(node.GetPath())/256 // the parser stores its whole path with each value
 	if a.count > a.limit {
-		return Node{doc: a.doc, node: node}.Errorf("the document is too large after expanding its aliases, expected at most %d values",
+		return Node{doc: a.doc, node: node}.Errorf("the document is too large, expected at most %d values with any aliases expanded",
 			a.limit)
 	}
 	return nil
@@ -71,6 +71,8 @@ func (a *anchors) alias(node *ast.AliasNode) (ast.Node, error) {
 // merged keys over later ones (https://yaml.org/type/merge.html).
 func (a *anchors) mapping(node ast.Node) (ast.Node, error) {
 	var own, merged []*ast.MappingValueNode
+	width := len(pairs(node))
+	a.count += width * width / 2048 // the parser's time grows quadratically with the number of keys
 	for _, kv := range pairs(node) {
 		value, err := a.expand(kv.Value)
 		if err != nil {

@@ -33,6 +33,7 @@ func TestParseLongList(t *testing.T) {
 		"a long item":          {long + "  - " + strings.Repeat("x", 70000), "f:23: the item is too long"},
 		"too long":             {long + strings.Repeat("\n", strictyaml.MaxLongListBytes), "f: the document is too long"},
 		"dense items":          {long + strings.Repeat("  - ["+strings.Repeat("1,", 25000)+"1]\n", 20), "f:26: the document is too large"},
+		"a wide mapping":       {long + "  - {" + strings.Repeat("a: 1,", 13000) + "}\n", "f:23: the document is too large"},
 		"long paths":           {long + "  - " + strings.Repeat("k", 30000) + ": [" + strings.Repeat("1,", 1000) + "1]\n", "f:23: the document is too large"},
 	} {
 		t.Run(name, func(t *testing.T) {

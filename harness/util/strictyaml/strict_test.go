@@ -106,7 +106,7 @@ func TestErrorsHaveLocation(t *testing.T) {
 		"infinity":                     {"limits:\n  a: -.inf\n", `f:2: limits.a: -.inf is not a finite number`},
 		"alias of nothing":             {"name: a\nptr: *i\n", `f:2: alias *i is undefined: define the anchor &i earlier in the file`},
 		"alias of what it is in":       {"any: &i {a: *i}\n", `f:1: alias *i is undefined: define the anchor &i earlier in the file`},
-		"aliases of aliases":           {bomb, `f:6: the document is too large after expanding its aliases, expected at most 65536 values`},
+		"aliases of aliases":           {bomb, `f:6: the document is too large, expected at most 65536 values with any aliases expanded`},
 		"merge of a text":              {"inner:\n  <<: a\n", `f:2: the merge key << needs a mapping or a list of mappings`},
 		"merged field of another type": {"inner: &i\n  label: 5\nptr: {<<: *i}\n", `f:2: inner.label: expected text, got 5`},
 		"tag":                          {"count: !!int \"5\"\n", `f:1: count: YAML tags are not supported`},
