@@ -52,7 +52,7 @@ func readUsage(root fs.FS, now time.Time) Usage {
 		out.idleTicks += idle + iowait
 		out.allTicks += user + nice + system + idle + iowait + irq + softirq + steal
 	}
-	out.limit, out.used = containerCPU(root)
+	out.limit, out.used = cpuLimit(root)
 	return out
 }
 
@@ -66,28 +66,35 @@ func allowedCPUs(root fs.FS) *big.Int {
 	return mask
 }
 
-// containerCPU returns the container's limit in CPUs and its CPU time so far, or zeros if it has no limit.
-func containerCPU(root fs.FS) (limit float64, used time.Duration) {
-	const dir = "sys/fs/cgroup/"
+// cpuLimit returns the lowest CPU limit of this process's cgroup and its ancestors, and the CPU time of
+// the cgroup that has it. Both are 0 without a limit.
+func cpuLimit(root fs.FS) (limit float64, used time.Duration) {
+	keepLowest := func(quota, period int64, usage time.Duration) {
+		if cpus := float64(quota) / float64(period); quota > 0 && (limit == 0 || cpus <= limit) {
+			limit, used = cpus, usage
+		}
+	}
 	var quota, period, usage int64
-	switch {
-	case scanLine(root, dir+"cpu.max", "%d %d", &quota, &period) && scanLine(root, dir+"cpu.stat", "usage_usec %d", &usage):
-		used = time.Duration(usage) * time.Microsecond
-	case scanLine(root, dir+"cpu/cpu.cfs_quota_us", "%d", &quota) && scanLine(root, dir+"cpu/cpu.cfs_period_us", "%d", &period) &&
-		scanLine(root, dir+"cpuacct/cpuacct.usage", "%d", &usage): // cgroup v1
-		used = time.Duration(usage)
-	default:
-		return 0, 0
+	for _, dir := range ownCgroups(root, "") {
+		if scanLine(root, dir+"/cpu.max", "%d %d", &quota, &period) && scanLine(root, dir+"/cpu.stat", "usage_usec %d", &usage) {
+			keepLowest(quota, period, time.Duration(usage)*time.Microsecond)
+		}
 	}
-	if quota <= 0 || period <= 0 {
-		return 0, 0
+	limiting, counting := ownCgroups(root, "cpu"), ownCgroups(root, "cpuacct") // cgroup v1 may mount them separately
+	for i, dir := range limiting {
+		if len(counting) > 0 {
+			scanLine(root, counting[max(0, i+len(counting)-len(limiting))]+"/cpuacct.usage", "%d", &usage)
+		}
+		if scanLine(root, dir+"/cpu.cfs_quota_us", "%d", &quota) && scanLine(root, dir+"/cpu.cfs_period_us", "%d", &period) {
+			keepLowest(quota, period, time.Duration(usage))
+		}
 	}
-	return float64(quota) / float64(period), used
+	return limit, used
 }
 
 // scanLine scans the first line of a file that has the format, and reports whether there is one.
 func scanLine(root fs.FS, file, format string, into ...any) bool {
-	text, _ := fs.ReadFile(root, file)
+	text, _ := fs.ReadFile(root, strings.TrimPrefix(file, "/"))
 	for line := range strings.Lines(string(text)) {
 		if _, err := fmt.Sscanf(line, format, into...); err == nil {
 			return true

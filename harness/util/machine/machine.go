@@ -11,14 +11,24 @@ import (
 
 // Resources are the CPUs and memory of a machine or container.
 type Resources struct {
-	CPUs int
+	// CPUs is a fraction if a cgroup sets such a limit.
+	CPUs float64
 	// MemoryBytes is the memory that is available for new processes, or 0 if that is unknown.
 	MemoryBytes int64
 }
 
-// Current returns the resources of this machine, or the limits of the container if they are lower.
+// Current returns the resources of this machine, or the limits of this process's cgroups if they are lower.
 func Current() Resources {
-	return Resources{CPUs: runtime.GOMAXPROCS(0), MemoryBytes: availableMemory(os.DirFS("/"))}
+	return readResources(os.DirFS("/"), runtime.GOMAXPROCS(0))
+}
+
+// readResources reads the CPU limit itself, because Go rounds it up, and to at least 2, for GOMAXPROCS.
+func readResources(root fs.FS, maxProcs int) Resources {
+	out := Resources{CPUs: float64(maxProcs), MemoryBytes: availableMemory(root)}
+	if limit, _ := cpuLimit(root); limit > 0 {
+		out.CPUs = min(out.CPUs, limit)
+	}
+	return out
 }
 
 func availableMemory(root fs.FS) (bytes int64) {
@@ -29,11 +39,12 @@ func availableMemory(root fs.FS) (bytes int64) {
 		}
 	}
 	bytes <<= 10
-	for _, file := range []string{"sys/fs/cgroup/memory.max", "sys/fs/cgroup/memory/memory.limit_in_bytes"} { // cgroup v2 and v1
-		var limit int64
-		text, _ := fs.ReadFile(root, file)
-		if _, err := fmt.Sscan(string(text), &limit); err == nil {
-			bytes = min(bytes, limit)
+	for _, dir := range append(ownCgroups(root, ""), ownCgroups(root, "memory")...) {
+		for _, file := range []string{"memory.max", "memory.high", "memory.limit_in_bytes"} { // the last is of cgroup v1
+			var limit int64
+			if scanLine(root, dir+"/"+file, "%d", &limit) {
+				bytes = min(bytes, limit)
+			}
 		}
 	}
 	return bytes

@@ -100,7 +100,7 @@ func pacedQueues(cells []Cell, m machine.Resources) []Queue {
 	const maxEach = drills.MaxParallel / 2
 	return []Queue{
 		{GroupByCluster(shared), min(runsThatFit(shared, half), maxEach)},
-		{dedicated, min(runsThatFit(dedicated, half), m.CPUs+1, maxEach)},
+		{dedicated, min(runsThatFit(dedicated, half), int(m.CPUs)+1, maxEach)},
 	}
 }
 
@@ -115,7 +115,7 @@ const pacedRunMilliCPU = 220
 // not wait for idle CPU time, so that ConcurrentRuns applies.
 func (p *Plan) PacedRuns() (n int, ok bool) {
 	first := p.Batches()[0]
-	return min(first.ConcurrentRuns(), 1000*thisMachine().CPUs/pacedRunMilliCPU), first.IsPaced
+	return min(first.ConcurrentRuns(), max(1, int(1000*thisMachine().CPUs/pacedRunMilliCPU))), first.IsPaced
 }
 
 // runsThatFit returns the largest number of concurrent runs that fit on m, in whichever order they start.
@@ -137,7 +137,7 @@ func runsThatFit(cells []Cell, m machine.Resources) int {
 	}
 	fits := func(n int) bool {
 		up := min(n, clusters)
-		return n*runMilliCPU+up*clusterMilliCPU <= 1000*m.CPUs &&
+		return n*runMilliCPU+up*clusterMilliCPU <= int(1000*m.CPUs) &&
 			(m.MemoryBytes == 0 || int64(n)*memory+int64(up)*clusterMemory <= m.MemoryBytes)
 	}
 	n := 1

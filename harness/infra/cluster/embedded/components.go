@@ -103,12 +103,12 @@ func runtimeEnv(component string, host machine.Resources) []string {
 		// The limit stops growth in long drills. With 512 MiB, the Argo Rollouts CRDs caused continuous
 		// collection. A campaign has a live heap of 250 MiB or more, so it gains from spare memory.
 		// The share leaves room for the several clusters that a campaign may run on each CPU.
-		limit := min(max(host.MemoryBytes/int64(8*host.CPUs), 640<<20), 1280<<20)
+		limit := min(max(host.MemoryBytes/int64(8*max(1, host.CPUs)), 640<<20), 1280<<20)
 		return []string{"GOGC=400", fmt.Sprint("GOMEMLIMIT=", limit)}
 	}
 	// Each of the others does at most a tenth of a run's work. Further threads would only spin and wake
 	// each other.
-	return []string{"GOGC=300", fmt.Sprint("GOMAXPROCS=", max(1, host.CPUs/2))}
+	return []string{"GOGC=300", fmt.Sprint("GOMAXPROCS=", max(1, int(host.CPUs/2)))}
 }
 
 // nodeMonitoringArgs holds the flags of each component that decide what happens to a silent node.
