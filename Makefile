@@ -16,7 +16,7 @@ GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gc
 SHARED := CGO_ENABLED=0 GOGC=$${GOGC:-400} GOFLAGS='$(strip $(shell $(GO) env GOFLAGS) -trimpath $(GCFLAGS))'
 
 build:
-	@echo "compiling $(RECKON)"
+	@echo "compiling $(RECKON), which takes a few minutes the first time"
 	@$(SHARED) $(GO) build -ldflags "$(STAMP)" -o $(RECKON) .
 
 # Cross-compiles, for example bin/darwin-arm64/reckon. Go decides what is out of date.
@@ -42,6 +42,7 @@ export RECKON_TEST_TIER = $(TIER)
 components: build
 	$(RECKON) build --into $(COMPONENTS) etcd kwok kubernetes argo-rollouts $(if $(filter quick,$(TIER)),,istiod prometheus traefik traffic)
 	$(if $(filter quick,$(TIER)),,$(RECKON) build argo-rollouts@v1.9.2)
+	$(if $(filter wide,$(TIER)),$(RECKON) build --into $(COMPONENTS)/v2.34.0 prometheus@v2.34.0)
 
 # The additional components that kind clusters need.
 kind-components: build

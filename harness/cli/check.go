@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
@@ -34,9 +35,12 @@ type checkFlags struct {
 	versionGiven, fromGiven, toGiven     bool
 	version, from, to, against, baseline string
 	baselineFlag, failOn, explain        string
-	strict                               bool
-	outputs                              []string
-	deep                                 time.Duration
+	// versionValues holds each --version, from which version and prometheus are set.
+	versionValues []string
+	prometheus    string
+	strict        bool
+	outputs       []string
+	deep          time.Duration
 }
 
 func newCheck(a *app) *cobra.Command {
@@ -108,22 +112,20 @@ func (f *checkFlags) addInputFlags(cmd *cobra.Command) {
 	flags.Var(&f.RepoMap, "repo", "local directory with the content of a Git repository, Helm repository or chart (repeatable)")
 	flags.DurationVar(&f.RenderCPULimit, "render-timeout", 0,
 		"CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
-	flags.StringVar(&f.version, "version", "",
-		"Argo Rollouts version (default: the one that the files pin, or "+toolchain.ComponentByName(scenario.ArgoRollouts).Default+")")
+	flags.StringArrayVar(&f.versionValues, "version", nil,
+		"Argo Rollouts version (default: the one that the files pin, or "+toolchain.ComponentByName(scenario.ArgoRollouts).Default+
+			"), or prometheus=VERSION (default: "+toolchain.ComponentByName(scenario.Prometheus).Default+"); repeatable")
 	flags.StringVar(&f.from, "from", "", "compare two Argo Rollouts versions: the old version")
 	flags.StringVar(&f.to, "to", "", "the new version; --from defaults to the one that the files pin")
 	flags.StringVar(&f.against, "against", "",
 		"fail only on findings that are new since this Git revision or directory")
 	addKnownFindingsFlag(cmd, &f.baseline)
 	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
-	cmd.MarkFlagsMutuallyExclusive("from", "version")
-	cmd.MarkFlagsMutuallyExclusive("to", "version")
 	cmd.MarkFlagsMutuallyExclusive("to", "against")
 }
 
 // noteGivenFlags records what the values of the input flags alone do not tell.
 func (f *checkFlags) noteGivenFlags(cmd *cobra.Command) {
-	f.versionGiven = cmd.Flags().Changed("version")
 	f.fromGiven, f.toGiven = cmd.Flags().Changed("from"), cmd.Flags().Changed("to")
 	f.baselineFlag = flagAsTyped(cmd, "known-findings")
 }
@@ -133,16 +135,19 @@ func (f *checkFlags) request(paths []string, resolver plan.Resolver) (check.Requ
 	if f.RenderCPULimit < 0 {
 		return check.Request{}, fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.RenderCPULimit)
 	}
-	if err := cmp.Or(f.validateVersions(), f.validatePaths(paths)); err != nil {
+	if err := cmp.Or(f.parseVersionValues(), f.validateVersions(), f.validatePaths(paths)); err != nil {
 		return check.Request{}, err
 	}
 	if err := resolver.Replace(scenario.ArgoRollouts, &f.from, &f.version); err != nil {
 		return check.Request{}, err
 	}
+	if err := resolver.Replace(scenario.Prometheus, &f.prometheus); err != nil {
+		return check.Request{}, err
+	}
 	f.Progress = &parallel.Progress{}
 	q := check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from, Against: f.against,
 		BaselineFile: f.baseline, BaselineFlag: f.baselineFlag, FaultSearchDuration: f.deep, FailOn: findings.Severity(f.failOn),
-		Strict: f.strict, FromInstalled: f.from == "" && f.to != ""}
+		Strict: f.strict, FromInstalled: f.from == "" && f.to != "", PrometheusVersion: f.prometheus}
 	if scenario.IsVersionQuery(f.to) {
 		q.VersionQuery = f.to
 	}
@@ -216,6 +221,23 @@ func (a *app) explainRule(id string) error {
 const allRules = "all"
 
 var failingSeverities = []string{string(findings.SeverityError), string(findings.SeverityWarning)}
+
+// parseVersionValues assigns each --version to its component. The last one for a component counts.
+func (f *checkFlags) parseVersionValues() error {
+	for _, value := range f.versionValues {
+		switch release, isPrometheus := strings.CutPrefix(value, scenario.Prometheus+"="); {
+		case !isPrometheus && (f.fromGiven || f.toGiven):
+			return errors.New("--from and --to select the versions of Argo Rollouts; remove --version " + value)
+		case !isPrometheus:
+			f.version, f.versionGiven = value, true
+		case semver.Canonical(release) == release && release != "" || scenario.IsVersionQuery(release):
+			f.prometheus = release
+		default:
+			return fmt.Errorf("--version %s: expected a release such as prometheus=v2.34.0", value)
+		}
+	}
+	return nil
+}
 
 // validateVersions validates --version, --from and --to, and sets f.version to the version to
 // check, if one was given.

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/machine"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/predict"
@@ -20,21 +20,21 @@ import (
 // announceBuild prints how long it takes to get the binaries that are not cached yet. With showsPredictions,
 // it first prints one line for each of a few planned runs, which gives the user something to read meanwhile.
 func (a *app) announceBuild(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell, showsPredictions bool) {
-	if a.quiet || showsPredictions && len(cells) > report.MaxDetailedRuns {
+	if a.quiet {
 		return
 	}
 	lacking := uncachedComponents(b, cells)
 	if len(lacking) == 0 {
 		return
 	}
-	if showsPredictions {
+	if showsPredictions && len(cells) <= report.MaxDetailedRuns {
 		for _, c := range cells {
 			if p, err := predict.ForCell(c, false); err == nil { // the run reports an error later
 				st.Printf("%s: %s  %s", c.Name, p.Label, p.Summary)
 			}
 		}
 	}
-	st.Printf("fetching %s", describeBuildWait(lacking, runtime.GOMAXPROCS(0)))
+	st.Printf("fetching %s", describeBuildWait(lacking, b.Forecast, machine.Current().CPUs))
 }
 
 // uncachedComponents returns the components that the cells need and that are not in the cache.
@@ -43,18 +43,27 @@ func uncachedComponents(b *toolchain.Builder, cells []plan.Cell) []toolchain.Req
 	return slices.DeleteFunc(needed, b.IsCached)
 }
 
-// describeBuildWait lists the components and estimates the longest time needed to get them.
-func describeBuildWait(missing []toolchain.Request, processors int) string {
+// describeBuildWait lists the components, and estimates the time to get them from the allowed sources.
+func describeBuildWait(missing []toolchain.Request, forecast func(toolchain.Request) toolchain.Forecast, cpus float64) string {
 	var names []string
-	var compiling time.Duration
+	var certain, withoutReleases time.Duration
 	for _, req := range missing {
-		c := toolchain.ComponentByName(req.Component)
-		names = append(names, req.Component+" "+cmp.Or(req.SourceDir, req.Version, c.Default))
-		compiling += c.CompileTime
+		names = append(names, req.Component+" "+cmp.Or(req.SourceDir, req.Version, toolchain.ComponentByName(req.Component).Default))
+		f := forecast(req)
+		withoutReleases += f.CompileTime
+		if !f.TriesRelease {
+			certain += f.CompileTime
+		}
 	}
-	text := strings.Join(names, ", ") + " (first run only): a few minutes to download"
-	if compiling == 0 {
-		return text
+	compiling := func(cpuTime time.Duration) string {
+		return "up to about " + progress.FormatDuration(time.Duration(float64(cpuTime)/cpus)) + " to compile"
 	}
-	return fmt.Sprintf("%s, or up to about %s to compile", text, progress.FormatDuration(compiling/time.Duration(processors)))
+	wait := "a few minutes to download"
+	if certain > 0 {
+		wait = compiling(certain)
+	}
+	if withoutReleases > certain {
+		wait += ", or " + compiling(withoutReleases) + " if the releases are unreachable"
+	}
+	return strings.Join(names, ", ") + " (first run only): " + wait
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/utils/clock"
 
@@ -19,7 +20,7 @@ func TestPreviewPredictions(t *testing.T) {
 		want  []string // empty: expect no output
 	}{
 		"the default drill": {"default", false, []string{"PREDICTED UNSAFE  ", "a rollback would send", "fetching etcd v"}},
-		"many cells":        {"rollback-versions", false, nil},
+		"many cells":        {"rollback-versions", false, []string{"fetching etcd v"}},
 		"quiet":             {"default", true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -40,5 +41,22 @@ func TestPreviewPredictions(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestTheEstimateFollowsTheSources(t *testing.T) {
+	t.Parallel()
+	compiled, released := toolchain.Forecast{CompileTime: 4 * time.Minute}, toolchain.Forecast{TriesRelease: true, CompileTime: 40 * time.Minute}
+	for want, forecasts := range map[string]map[string]toolchain.Forecast{
+		": a few minutes to download": {"kubernetes": {TriesRelease: true}},
+		": up to about 2m to compile": {"kwok": compiled},
+		": a few minutes to download, or up to about 20m to compile if the releases are unreachable": {"kubernetes": released},
+		": up to about 2m to compile, or up to about 22m to compile if the releases are unreachable": {"kwok": compiled, "kubernetes": released},
+	} {
+		got := describeBuildWait([]toolchain.Request{{Component: "kwok"}, {Component: "kubernetes"}},
+			func(r toolchain.Request) toolchain.Forecast { return forecasts[r.Component] }, 2)
+		if !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want the ending %q", got, want)
+		}
 	}
 }

@@ -188,9 +188,27 @@ func (a *app) generateTest(ctx context.Context, paths []string, f *testFlags) (*
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	defer a.newStatus().Watch(f.Progress)()
-	return testplan.Generate(ctx, testplan.Request{Request: request, Workloads: f.workloads, All: f.all, Overrides: f.run.Overrides,
-		Questions: lists.Map(f.questions, func(id string) scorecard.Question { return scorecard.Question(id) })})
+	q := testplan.Request{Request: request, Workloads: f.workloads, All: f.all, Overrides: f.run.Overrides,
+		Questions: lists.Map(f.questions, func(id string) scorecard.Question { return scorecard.Question(id) })}
+	status := a.newStatus()
+	if !f.printDrill && f.run.pods.KubeContext == "" && a.requireLinux() == nil { // the runs are on this machine
+		q.WhyNoProxy = func() string { return a.whyNoTraefik(ctx, status) }
+	}
+	defer status.Watch(f.Progress)()
+	return testplan.Generate(ctx, q)
+}
+
+// whyNoTraefik downloads Traefik unless it is cached. If that fails, it warns and returns a reason for the scorecard.
+func (a *app) whyNoTraefik(ctx context.Context, status *progress.Printer) string {
+	b, err := a.builder(status)
+	if err != nil {
+		return "" // the executor reports it
+	}
+	if _, err = b.Build(ctx, toolchain.Request{Component: scenario.Traefik}); err == nil || ctx.Err() != nil {
+		return ""
+	}
+	progress.PrintError(a.Err, fmt.Sprintf("warning: %v; the test continues without real requests", err))
+	return "Traefik could not be downloaded"
 }
 
 // selection returns the arguments that make one nightly test differ from another. It leaves out versions

@@ -74,6 +74,12 @@ type NodeChecker interface {
 	CheckNodes(nodes, zones []string) error
 }
 
+// VersionReceiver is implemented by parameters that read their files differently for some releases.
+type VersionReceiver interface {
+	// SetVersions is called when a run is planned, before Definition.LoadParamFiles.
+	SetVersions(versions map[string]string)
+}
+
 // ClusterChecker is implemented by parameters that some clusters cannot run although they have the
 // required capabilities.
 type ClusterChecker interface {

@@ -55,9 +55,10 @@ func (t *tally) addExactly(fam *family, n float64, latency time.Duration) {
 	value := float64(latency) / float64(fam.unit)
 	t.count += n
 	t.sum += n * value
-	for i, bound := range fam.buckets {
-		if value <= bound {
-			t.buckets[i] += n
+	t.fillBuckets(fam, func(bound float64) float64 {
+		if value > bound {
+			return 0
 		}
-	}
+		return n
+	})
 }

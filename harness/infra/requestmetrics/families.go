@@ -22,6 +22,8 @@ type family struct {
 	// A summary has quantiles, and no series for its buckets.
 	quantiles []float64
 	isSummary bool
+	// isNative is true for a native histogram. Like a counter, it is one series, whose name is in counter.
+	isNative bool
 	// The next four fields are those of a Metric.
 	newVersionLabels labels
 	statusFormat     StatusFormat

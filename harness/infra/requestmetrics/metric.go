@@ -27,6 +27,8 @@ const (
 	Counter MetricType = "counter"
 	// Histogram measures their duration.
 	Histogram MetricType = "histogram"
+	// NativeHistogram measures it in one series, with exponential buckets.
+	NativeHistogram MetricType = "native-histogram"
 	// Summary measures it with quantiles that each pod computes.
 	Summary MetricType = "summary"
 )
@@ -163,10 +165,12 @@ func (m Metric) validateShape() error {
 		return slices.ContainsFunc(Config{}.families(), func(f *family) bool { return slices.Contains(f.names(), name) })
 	}
 	switch {
-	case !metricName.MatchString(m.Name):
-		return fmt.Errorf("invalid name; expected one that matches %s", metricName)
-	case m.Type != "" && m.Type != Counter && m.Type != Histogram && m.Type != Summary:
-		return fmt.Errorf("unknown type %q; expected %s, %s or %s", m.Type, Counter, Histogram, Summary)
+	case m.Name == "":
+		return errors.New("the name is missing")
+	case !slices.Contains([]MetricType{"", Counter, Histogram, NativeHistogram, Summary}, m.Type):
+		return fmt.Errorf("unknown type %q; expected %s, %s, %s or %s", m.Type, Counter, Histogram, NativeHistogram, Summary)
+	case m.Type == NativeHistogram && len(m.Buckets)+len(m.Quantiles) > 0:
+		return errors.New("a native histogram has fixed buckets and no quantiles; remove them")
 	case isBucket(m.Name):
 		return fmt.Errorf("the name ends in _bucket; declare %s with type %s", strings.TrimSuffix(m.Name, "_bucket"), Histogram)
 	case slices.ContainsFunc(m.family("").names(), isBuiltIn):
@@ -204,9 +208,27 @@ func (m Metric) validateOutcomes() error {
 	return nil
 }
 
-func (m Metric) validateLabels() error {
-	names := slices.Concat(slices.Sorted(maps.Keys(m.Labels)), slices.Sorted(maps.Keys(m.ErrorLabels)),
+// ValidateForPrometheus2 returns an error if only Prometheus 3 can store the metric.
+func (m Metric) ValidateForPrometheus2() error {
+	names := append(m.labelNames(), m.StatusLabel)
+	switch i := slices.IndexFunc(names, func(name string) bool { return name != "" && !labelName.MatchString(name) }); {
+	case m.Type == NativeHistogram:
+		return fmt.Errorf("metric %q: a native histogram needs Prometheus 3", m.Name)
+	case !metricName.MatchString(m.Name):
+		return fmt.Errorf("metric %q: invalid name; expected one that matches %s", m.Name, metricName)
+	case i >= 0:
+		return fmt.Errorf("metric %q: invalid label name %q; expected one that matches %s", m.Name, names[i], labelName)
+	}
+	return nil
+}
+
+func (m Metric) labelNames() []string {
+	return slices.Concat(slices.Sorted(maps.Keys(m.Labels)), slices.Sorted(maps.Keys(m.ErrorLabels)),
 		slices.Sorted(maps.Keys(m.NewVersionLabels)))
+}
+
+func (m Metric) validateLabels() error {
+	names := m.labelNames()
 	if m.StatusLabel != "" {
 		if slices.Contains(names, m.StatusLabel) {
 			return fmt.Errorf("label %s is also the statusLabel; remove it from labels", m.StatusLabel)
@@ -215,8 +237,8 @@ func (m Metric) validateLabels() error {
 	}
 	for _, name := range names {
 		switch {
-		case !labelName.MatchString(name):
-			return fmt.Errorf("invalid label name %q; expected one that matches %s", name, labelName)
+		case name == "" || strings.HasPrefix(name, "__"):
+			return fmt.Errorf("invalid label name %q; expected one that does not start with two underscores", name)
 		case strings.Contains(m.ErrorLabels[name]+m.NewVersionLabels[name], "${"):
 			return fmt.Errorf("label %s: only labels can have placeholders; move it there", name)
 		case name == instanceLabel || name == bucketLabel:
@@ -247,7 +269,7 @@ func (m Metric) family(namespace string) *family {
 		}
 		return l
 	}
-	if m.Type != Histogram && m.Type != Summary {
+	if cmp.Or(m.Type, Counter) == Counter {
 		return out
 	}
 	out.counter, out.histogram, out.buckets = "", m.Name, clientBuckets
@@ -257,6 +279,9 @@ func (m Metric) family(namespace string) *family {
 	}
 	if len(m.Buckets) > 0 {
 		out.buckets = m.Buckets
+	}
+	if m.Type == NativeHistogram {
+		out.counter, out.histogram, out.buckets, out.isNative = m.Name, "", nativeBuckets(), true
 	}
 	return out
 }

@@ -14,7 +14,8 @@ func TestValidateMetrics(t *testing.T) {
 	t.Parallel()
 	for want, metrics := range map[string][]Metric{
 		"":                      testMetrics,
-		"invalid name":          {{Name: "http-requests"}},
+		"name is missing":       {{}},
+		"has fixed buckets":     {{Name: "a", Type: NativeHistogram, Buckets: []float64{1}}},
 		"unknown type":          {{Name: "a", Type: "gauge"}},
 		"ends in _bucket":       {{Name: "a_bucket"}},
 		"always exported":       {{Name: istioHistogram, Type: Histogram}},

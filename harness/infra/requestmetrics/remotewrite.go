@@ -26,7 +26,7 @@ var staleMarker = math.Float64frombits(0x7ff0000000000002)
 // series holds the encoded fields of a TimeSeries message of remote write 1.0:
 //
 //	WriteRequest { repeated TimeSeries = 1 }
-//	TimeSeries   { repeated Label = 1; repeated Sample = 2 }
+//	TimeSeries   { repeated Label = 1; repeated Sample = 2; repeated Histogram = 4 }
 //	Label        { string name = 1; string value = 2 }
 //	Sample       { double value = 1; int64 milliseconds = 2 }
 type series struct{ labels, samples []byte }
@@ -54,10 +54,16 @@ func (b *batch) add(s *series, at time.Duration, value float64) {
 	if len(s.samples) == 0 {
 		*b = append(*b, s)
 	}
-	sample := protowire.AppendTag(make([]byte, 0, 20), 1, protowire.Fixed64Type)
-	sample = protowire.AppendFixed64(sample, math.Float64bits(value))
-	sample = protowire.AppendTag(sample, 2, protowire.VarintType)
-	s.samples = appendField(s.samples, 2, protowire.AppendVarint(sample, uint64(epoch.Add(at).UnixMilli())))
+	sample := appendDouble(make([]byte, 0, 20), 1, value)
+	s.samples = appendField(s.samples, 2, appendVarint(sample, 2, uint64(epoch.Add(at).UnixMilli())))
+}
+
+func appendDouble(b []byte, number protowire.Number, value float64) []byte {
+	return protowire.AppendFixed64(protowire.AppendTag(b, number, protowire.Fixed64Type), math.Float64bits(value))
+}
+
+func appendVarint(b []byte, number protowire.Number, value uint64) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(b, number, protowire.VarintType), value)
 }
 
 // errRejected means that Prometheus responded to a write with an error, so samples are lost.

@@ -166,6 +166,9 @@ func (e *Exporter) evaluate(ctx context.Context, r *ruleState, start, end time.D
 	}
 	out := map[time.Duration][]sample{}
 	for _, stream := range response.Data.Result {
+		if len(stream.Histograms) > 0 {
+			r.failure = "Reckon cannot record native histograms"
+		}
 		l := labels{}
 		for name, value := range stream.Metric {
 			l[string(name)] = string(value)

@@ -58,7 +58,7 @@ type tallyKey struct {
 type tally struct {
 	labels     labels
 	count, sum float64
-	buckets    []float64 // cumulative
+	buckets    []float64 // cumulative, unless the histogram is native
 	// series is nil until the first scrape. It is keyed by the encoded labels, and was built for pod.
 	series map[string]scrapedSeries
 	pod    scrape.Pod
@@ -156,8 +156,20 @@ func (s *simulation) observe(f recording.RequestFlow, status int, n float64, lat
 		median := float64(latency) / float64(fam.unit)
 		t.count += n
 		t.sum += n * median * math.Exp(latencySigma*latencySigma/2)
-		for i, bound := range fam.buckets {
-			t.buckets[i] += n * math.Erfc(math.Log(median/bound)/(latencySigma*math.Sqrt2)) / 2
+		t.fillBuckets(fam, func(bound float64) float64 {
+			return n * math.Erfc(math.Log(median/bound)/(latencySigma*math.Sqrt2)) / 2
+		})
+	}
+}
+
+// fillBuckets adds requests, of which upTo(bound) took at most that long.
+func (t *tally) fillBuckets(fam *family, upTo func(bound float64) float64) {
+	var lower float64
+	for i, bound := range fam.buckets {
+		n := upTo(bound)
+		t.buckets[i] += max(0, n-lower)
+		if fam.isNative {
+			lower = n
 		}
 	}
 }

@@ -60,17 +60,20 @@ func (s *simulation) scrape() {
 	for key, t := range s.tallies {
 		pod, exists := s.pods[key.pod]
 		if key.family.isInPod && !exists {
-			s.setSeries(t, nil)
+			s.setSeries(key.family, t, nil)
 			delete(s.tallies, key)
 			continue
 		}
 		if t.series == nil || !maps.Equal(pod.Labels, t.pod.Labels) || !slices.Equal(pod.OtherServices, t.pod.OtherServices) {
 			t.pod = pod
-			s.setSeries(t, key.family.newSeries(t.labels, pod))
+			s.setSeries(key.family, t, key.family.newSeries(t.labels, pod))
 		}
 		values := t.values(key.family)
 		for _, one := range t.series {
-			if s.now%one.interval == 0 {
+			switch isDue := s.now%one.interval == 0; {
+			case isDue && key.family.isNative:
+				s.batch.addHistogram(one.series, s.now, t)
+			case isDue:
 				s.batch.add(one.series, s.now, values[one.index])
 			}
 		}
@@ -78,14 +81,18 @@ func (s *simulation) scrape() {
 }
 
 // setSeries replaces the series of a tally. If relabeling gives two of them the same labels, the first wins.
-func (s *simulation) setSeries(t *tally, desired map[string]scrapedSeries) {
+func (s *simulation) setSeries(f *family, t *tally, desired map[string]scrapedSeries) {
 	kept := map[string]scrapedSeries{}
 	for id, one := range t.series {
 		if _, isDesired := desired[id]; isDesired {
 			kept[id] = one
 			continue
 		}
-		s.batch.add(one.series, s.now, staleMarker)
+		if f.isNative { // Prometheus would store a float before the earlier histograms of the same write
+			s.batch.addHistogram(one.series, s.now, &tally{sum: staleMarker})
+		} else {
+			s.batch.add(one.series, s.now, staleMarker)
+		}
 		delete(s.exported, id)
 	}
 	for id, one := range desired {

@@ -55,7 +55,7 @@ const keyFormat = 2
 
 // Build returns a component from the cache, or from the first source that can provide it.
 // Concurrent builds of the same version wait for the first and share its result. An error comes
-// from the last source and mentions the earlier failures. It is a *CompileError, a *VersionError
+// from the last source, or from the download if nothing was compiled, and mentions the other failures. It is a *CompileError, a *VersionError
 // (ErrVersionUnavailable or ErrGoTooOld), or matches ErrUnknownComponent, ErrNoNetwork,
 // ErrChecksumMismatch, ErrNoSpace, ErrNoGo or ErrUnbuildableDirectory. If ctx is canceled, Build
 // kills the compilers and returns the cause.
@@ -75,6 +75,34 @@ func (b *Builder) IsCached(req Request) bool {
 	}
 	_, ok := p.findCached()
 	return ok
+}
+
+// A Forecast describes how Build would obtain a component that is not cached.
+type Forecast struct {
+	// TriesRelease is true if Build first tries to download the official release.
+	TriesRelease bool
+	// CompileTime is the CPU time that Build needs without that download. It is 0 for a conda-forge package.
+	CompileTime time.Duration
+}
+
+// Forecast predicts the sources of a request, without using the network.
+func (b *Builder) Forecast(req Request) Forecast {
+	p, err := b.plan(req)
+	if err != nil {
+		return Forecast{} // Build reports it
+	}
+	out := Forecast{TriesRelease: p.candidates[0].artifact.Origin.Kind == FromRelease}
+	_, noClient := findConda(p.env)
+	for _, c := range p.candidates {
+		switch a := c.artifact; {
+		case a.Origin.Kind == FromConda && noClient == nil && a.Version == p.component.CondaVersion:
+			return out
+		case isCompiled(a.Origin.Kind):
+			out.CompileTime = p.component.CompileTime
+			return out
+		}
+	}
+	return out
 }
 
 // buildPlan is a request for a component, resolved to the sources that can provide it.
@@ -253,6 +281,7 @@ func (p buildPlan) obtain(ctx context.Context) (Artifact, error) {
 	for _, reason := range refused {
 		m.message(PhaseFallback, reason)
 	}
+	var download error
 	for i, o := range offers {
 		got, err := p.make(ctx, c, o)
 		if err == nil {
@@ -262,11 +291,18 @@ func (p buildPlan) obtain(ctx context.Context) (Artifact, error) {
 		if ctx.Err() != nil || errors.Is(err, ErrNoSpace) {
 			return Artifact{}, err
 		}
-		if i == len(offers)-1 {
+		reason := o.artifact.Origin.Kind + ": " + oneLine(err.Error())
+		switch isLast := i == len(offers)-1; {
+		case isLast && o.artifact.Origin.Kind == FromConda && download != nil:
+			return Artifact{}, fmt.Errorf("%s %s: %w; if you have a mirror, set RECKON_MIRRORS (also tried %s)",
+				c.Name, offers[0].artifact.Version, download, reason)
+		case isLast:
 			return Artifact{}, withEarlierErrors(refused, err)
+		case o.artifact.Origin.Kind == FromRelease:
+			download = err
 		}
-		refused = append(refused, o.artifact.Origin.Kind+": "+oneLine(err.Error()))
-		m.message(PhaseFallback, refused[len(refused)-1])
+		refused = append(refused, reason)
+		m.message(PhaseFallback, reason)
 	}
 	panic("a component without a source") // sources returns at least one
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -57,7 +58,7 @@ func (c *compilation) compile(ctx context.Context, dir string, packages, flags [
 	if c.component.CGO {
 		env = append(env, "CGO_ENABLED=1")
 	}
-	if tags := c.component.Tags; len(tags) > 0 {
+	if tags := slices.Concat(c.component.Tags, c.component.TrimTags); len(tags) > 0 {
 		flags = append(flags, "-tags="+strings.Join(tags, ","))
 	}
 	if err := c.list(ctx, dir, packages, flags, env); err != nil {

@@ -15,6 +15,9 @@ type Component struct {
 	Default string // version used when none is requested
 	Pin     string // directory under pins/ with the go.mod and go.sum for Default
 
+	// FormerPins holds the Pin of earlier defaults by version, so that their cache keys stay valid.
+	FormerPins map[string]string `json:"-"`
+
 	// ModuleVersions is nil unless the Go module's versions differ from the release numbers.
 	ModuleVersions *versionMapping `json:"-"`
 
@@ -48,6 +51,8 @@ type Component struct {
 	ModuleRefusal string `json:"-"`
 	// CondaPackages maps conda-forge packages to the programs that they provide.
 	CondaPackages map[string][]string `json:"-"`
+	// CondaVersion is a release that conda-forge is known to have.
+	CondaVersion string `json:"-"`
 
 	// Recipe selects a special build method. Empty means the published release or module.
 	Recipe BuildRecipe `json:",omitempty"`
@@ -65,6 +70,8 @@ type Component struct {
 
 	// Tags are the Go build tags to compile the programs with.
 	Tags []string `json:",omitempty"`
+	// TrimTags are build tags that only omit code that Reckon does not use, so the cache key omits them.
+	TrimTags []string `json:"-"`
 
 	// CGO is true if the programs need a C compiler. They are linked statically, because they run
 	// on another root file system.
@@ -120,6 +127,7 @@ func kubernetes() Component {
 			LatestURL:    "https://dl.k8s.io/release/stable{-line}.txt",
 		},
 		CondaPackages: map[string][]string{"kubernetes-server": {"kube-apiserver", "kube-controller-manager", "kube-scheduler"}},
+		CondaVersion:  "v1.34.3",
 		CompileTime:   40 * time.Minute,
 		Oldest:        "v1.29.4",
 		Known: []string{

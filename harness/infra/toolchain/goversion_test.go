@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"debug/buildinfo"
 	"errors"
 	"os"
 	"os/exec"
@@ -9,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/mod/modfile"
+
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // oldGo imitates Go 1.22. It compiles nothing, and switches to the real Go if GOTOOLCHAIN=auto.
@@ -51,6 +54,33 @@ func TestOldGoSwitchesToolchainsIfAllowed(t *testing.T) {
 			if want != "" && (!errors.Is(err, ErrGoTooOld) || !strings.Contains(err.Error(), want)) {
 				t.Errorf("error %v, want %s", err, want)
 			}
+		})
+	}
+}
+
+// This test downloads two toolchains through the module proxy, and compiles the runtime with each.
+func TestANewerGoIsDownloaded(t *testing.T) {
+	tier.Wide.SkipUnlessEnabled(t)
+	t.Parallel()
+	proxy, err := exec.Command("go", "env", "GOPROXY").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for setting, want := range map[string]string{"auto": "go1.27.0", "go1.27.3": "go1.27.3"} {
+		t.Run(setting, func(t *testing.T) {
+			b := newFixture(t)
+			b.publish("v1.4.0", widgetFiles("1.27"))
+			b.builder.Env = append(b.builder.Env, "GOTOOLCHAIN="+setting, "GOSUMDB=sum.golang.org", "GONOSUMDB="+widgetModule,
+				"GOPROXY="+lookup(b.builder.Env, "GOPROXY")+","+strings.TrimSpace(string(proxy)))
+			a := b.build(Request{Component: "widget", Version: "v1.4.0"})
+			info, err := buildinfo.ReadFile(a.Binaries[0].Path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if a.GoVersion != want || info.GoVersion != want || !strings.HasPrefix(run(t, a.Binaries[0].Path), "v1.4.0") {
+				t.Errorf("compiled by %s and recorded as %s, want %s", info.GoVersion, a.GoVersion, want)
+			}
+			b.noLeftovers()
 		})
 	}
 }

@@ -24,16 +24,20 @@ type moduleSource struct{ compilation }
 // time.
 func (s *moduleSource) Identify() (sourceIdentity, error) {
 	id := sourceIdentity{Version: s.version, Kind: FromModule, Inputs: s.component.packages()}
-	if !s.pinned() {
+	if s.pinName() == "" {
 		return id, nil
 	}
-	p, err := committedPin(s.component.Pin)
+	p, err := committedPin(s.pinName())
 	id.Inputs = append(id.Inputs, string(p.mod), string(p.sum))
 	return id, err
 }
 
-func (s *moduleSource) pinned() bool {
-	return s.version == s.component.Default && s.component.Pin != ""
+// pinName returns the directory of the version's committed pin, or "" if it has none.
+func (s *moduleSource) pinName() string {
+	if s.version == s.component.Default {
+		return s.component.Pin
+	}
+	return s.component.FormerPins[s.version]
 }
 
 // Make compiles the component's Go module with pinned dependencies. It then copies assets such as
@@ -109,8 +113,8 @@ func (s *moduleSource) root(ctx context.Context, build string) (string, error) {
 // or else cached ones, or else new ones that it resolves in temp. The caller must hold the
 // version's cache lock.
 func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
-	if s.pinned() {
-		return committedPin(s.component.Pin)
+	if name := s.pinName(); name != "" {
+		return committedPin(name)
 	}
 	if old := s.component.Oldest; old != "" && semver.Compare(s.version, old) < 0 {
 		return pin{}, s.versionError(ErrVersionUnavailable, "releases before "+old+" do not compile with current Go versions")

@@ -21,8 +21,8 @@ import (
 var pins embed.FS
 
 // pin is the go.mod and go.sum of a small wrapper module that requires a component and pins all its
-// dependencies. kwok and CoreDNS are not under test, so their committed pins use Kubernetes'
-// versions of shared modules. Four fifths of their packages are then compiled only once.
+// dependencies. kwok, CoreDNS and Prometheus are not under test, so their committed pins use
+// Kubernetes' versions of shared modules, which are then compiled only once.
 type pin struct{ mod, sum []byte }
 
 // committedPin returns the embedded go.mod and go.sum for a component's default version.

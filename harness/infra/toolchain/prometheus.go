@@ -5,25 +5,28 @@ import (
 	"time"
 )
 
-// prometheus describes the Prometheus server. Every source has the default version. conda-forge has few
-// others.
+// prometheus describes the Prometheus server. A compiled one has no web UI, which only the tag builtinassets
+// adds.
 func prometheus() Component {
 	const release = "https://github.com/prometheus/prometheus/releases/download/{version}/"
 	return Component{
-		Name: "prometheus", Module: "github.com/prometheus/prometheus", Default: "v2.34.0", Pin: "prometheus",
+		Name: "prometheus", Module: "github.com/prometheus/prometheus", Default: "v3.14.0", Pin: "prometheus",
+		FormerPins:     map[string]string{"v2.34.0": "prometheus-v2.34.0"},
 		ModuleVersions: &versionMapping{toModule: prometheusModuleVersion, toRelease: prometheusRelease},
 		Programs:       []Program{{Name: "prometheus", Package: "cmd/prometheus"}},
 		LDFlags:        []string{"github.com/prometheus/common/version.Version={version}"},
-		UsesLinknames:  true, // golang.org/x/net of 2022
+		TrimTags:       []string{"remove_all_sd"}, // keeps the file-based service discovery
+		UsesLinknames:  true,                      // golang.org/x/net of 2022
 		Release: &ReleaseLocation{
 			FileURL:      release + "prometheus-{number}.linux-{arch}.tar.gz",
 			ProgramPath:  "prometheus-{number}.linux-{arch}/{program}",
 			ChecksumsURL: release + "sha256sums.txt",
 		},
 		CondaPackages: map[string][]string{"prometheus": {"prometheus"}},
-		CompileTime:   10 * time.Minute,
+		CondaVersion:  "v2.34.0",
+		CompileTime:   5 * time.Minute,
 		Oldest:        "v2.34.0",
-		Known:         []string{"v2.34.0"},
+		Known:         []string{"v2.34.0", "v3.14.0"},
 	}
 }
 

@@ -18,3 +18,20 @@ func TestPrometheusReleasesMapToModuleVersions(t *testing.T) {
 		t.Errorf("a tag from before Go modules maps to %q", got)
 	}
 }
+
+// Caches and bundles hold builds under these keys, from when v2.34.0 was the default.
+func TestEarlierBuildsOfPrometheusKeepTheirKeys(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[string]string{"v2.34.0": "1e8d77465b37", "v3.5.0": "41848d127d5c"} {
+		p, err := (&Builder{CacheDir: t.TempDir(), Env: []string{"RECKON_SOURCE=module"}}).plan(Request{Component: "prometheus", Version: version})
+		if err != nil {
+			t.Fatal(err)
+		}
+		a := p.candidates[0].artifact
+		a.Platform = "linux/amd64"
+		id, _ := p.candidates[0].source.Identify() // plan has called it
+		if got := p.key(p.component, a, id)[:12]; got != want {
+			t.Errorf("%s: got the key %s, want %s", version, got, want)
+		}
+	}
+}

@@ -12,6 +12,7 @@ func traefik() Component {
 			FileURL: release + "linux_{arch}.tar.gz", ProgramPath: "{program}", ChecksumsURL: release + "checksums.txt",
 		},
 		CondaPackages: map[string][]string{"traefik": {"traefik"}},
+		CondaVersion:  "v3.7.1",
 		ModuleRefusal: "its Go module needs a nested module that only its repository has",
 		Oldest:        "v3.7.1",
 		Known:         []string{"v3.7.1"},

@@ -24,7 +24,7 @@ func ParseErrorRatio(text string) (ErrorRatio, bool) {
 	if !isHarmless(text) {
 		return ErrorRatio{}, false
 	}
-	expr, err := metricsql.Parse(text)
+	expr, err := parseExpr(text)
 	var q Query
 	if err != nil || q.visit(expr, 0, 0) != nil || len(q.Selectors) < 2 {
 		return ErrorRatio{}, false

@@ -55,7 +55,7 @@ func EvaluateWithoutRequests(text string, data Data) (Result, bool) {
 		d, err := sandboxed.Call(text)
 		return d.WithoutRequests[data], err == nil && !d.IsSyntaxError
 	}
-	expr, err := metricsql.Parse(text)
+	expr, err := parseExpr(text)
 	if err != nil {
 		return Result{}, false
 	}

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"regexp"
 
-	"github.com/VictoriaMetrics/metricsql"
-
 	"reckon.dev/reckon/harness/util/sandbox"
 )
 
@@ -35,7 +33,7 @@ type description struct {
 var sandboxed = sandbox.NewFunction("promql", describeQuery)
 
 func describeQuery(text string) description {
-	expr, err := metricsql.Parse(text)
+	expr, err := parseExpr(text)
 	if err != nil {
 		return description{Invalid: "invalid query: " + err.Error(), IsSyntaxError: true}
 	}

@@ -42,7 +42,7 @@ func Parse(text string) (Query, error) {
 	if !isHarmless(text) {
 		return parseInSandbox(text)
 	}
-	expr, err := metricsql.Parse(text)
+	expr, err := parseExpr(text)
 	if err != nil {
 		return Query{}, fmt.Errorf("invalid query: %w", err)
 	}

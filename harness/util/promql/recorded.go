@@ -11,7 +11,7 @@ func EvaluateThroughRules(text string, data Data, recorded map[string]string) (R
 	if len(recorded) == 0 || !isHarmless(text) {
 		return EvaluateWithoutRequests(text, data)
 	}
-	expr, err := metricsql.Parse(text)
+	expr, err := parseExpr(text)
 	if err != nil {
 		return Result{}, false
 	}
@@ -57,7 +57,7 @@ func (in *inliner) expand(e *metricsql.MetricExpr) metricsql.Expr {
 	if !isRecorded || filters[0].Label != NameLabel || missesFallback || in.count >= maxInlinedRules || !isHarmless(text) {
 		return e
 	}
-	rule, err := metricsql.Parse(text)
+	rule, err := parseExpr(text)
 	if err != nil {
 		return e
 	}

@@ -24,7 +24,7 @@ const (
 var ErrUnknownSyntax = errors.New("the query uses syntax that Reckon cannot parse")
 
 var recentSyntax = regexp.MustCompile(
-	`\b(histogram_(count|sum|fraction)|limit_ratio|double_exponential_smoothing|info|ts_of_\w+|x(rate|increase|delta))\s*\(|` +
+	`\b(limit_ratio|double_exponential_smoothing|info|ts_of_\w+|x(rate|increase|delta))\s*\(|` +
 		`\b(anchored|smoothed)\b|[<>]/|(\[[^\]]*[-+*/%^(][^\]]*\])|\boffset\s+[-+]?(\(|step|range|min|max)`)
 
 // parserRule matches the name of a grammar rule, with which the parser starts an error.
@@ -79,7 +79,7 @@ func Validate(text string, d Dialect) error {
 	case d == MetricsQL || !isHarmless(text):
 		return nil
 	}
-	expr, err := metricsql.Parse(text)
+	expr, err := parseExpr(text)
 	if err == nil {
 		metricsql.VisitAll(expr, func(e metricsql.Expr) {
 			if err == nil {

@@ -11,18 +11,20 @@ import (
 func TestValidate(t *testing.T) {
 	t.Parallel()
 	for query, want := range map[string]string{
-		`sum(rate(x{path="(",code=~"5\\d\\d"}[1m])) # :)`: "<nil>",
-		"max_over_time(sum(x{a=~`\\d`})[5m:])":            "<nil>",
-		`histogram_count(rate(x[1m]))`:                    promql.ErrUnknownSyntax.Error(),
-		" # nothing":                                      "it is empty",
-		`x{code="5}`:                                      "a string is not closed",
-		`sum(x))`:                                         `a ")" is not opened`,
-		`x{code=~"5\d\d"}`:                                `unknown escape sequence \d`,
-		`rat(x[1m])`:                                      `"rat"`,
-		`rate(x)`:                                         "rate needs one argument with a range",
-		`rate(sum(x)[1m])`:                                "a range can only follow a selector",
-		`rate(x[0s])`:                                     "a range must be longer than 0s",
-		`sum(x[1m])`:                                      "sum cannot aggregate a range",
+		`sum(rate(x{path="(",code=~"5\\d\\d"}[1m])) # :)`:           "<nil>",
+		"max_over_time(sum(x{a=~`\\d`})[5m:])":                      "<nil>",
+		`histogram_count(rate(x[1m]))`:                              "",
+		`histogram_fraction(0, 0.5, rate({"a.b", "c.d"="e"}[120]))`: "",
+		`limit_ratio(0.5, x)`:                                       promql.ErrUnknownSyntax.Error(),
+		" # nothing":                                                "it is empty",
+		`x{code="5}`:                                                "a string is not closed",
+		`sum(x))`:                                                   `a ")" is not opened`,
+		`x{code=~"5\d\d"}`:                                          `unknown escape sequence \d`,
+		`rat(x[1m])`:                                                `"rat"`,
+		`rate(x)`:                                                   "rate needs one argument with a range",
+		`rate(sum(x)[1m])`:                                          "a range can only follow a selector",
+		`rate(x[0s])`:                                               "a range must be longer than 0s",
+		`sum(x[1m])`:                                                "sum cannot aggregate a range",
 	} {
 		if got := fmt.Sprint(promql.Validate(query, promql.PromQL)); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", query, got, want)

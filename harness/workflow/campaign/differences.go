@@ -33,7 +33,7 @@ func (e *MismatchError) Error() string {
 }
 
 // OverridesForResume returns the overrides that reproduce the campaign's plan. The campaign keeps
-// the default Kubernetes version that it began with, even if the default has changed since. It also
+// the default versions of Kubernetes and Prometheus that it began with, even if they have changed. It also
 // keeps the releases of its version queries, and real times if it began with them.
 func (m *Manifest) OverridesForResume() plan.Overrides {
 	o := m.Overrides
@@ -43,6 +43,11 @@ func (m *Manifest) OverridesForResume() plan.Overrides {
 		if !c.PinsKubernetesVersion() {
 			o.DefaultKubernetes = c.Versions[scenario.Kubernetes]
 			break
+		}
+	}
+	for _, c := range m.Plan.Cells {
+		if v := c.Versions[scenario.Prometheus]; v != "" && !strings.Contains(c.Name, scenario.Prometheus+"=") {
+			o.DefaultPrometheus = v
 		}
 	}
 	return o

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -111,5 +112,21 @@ func TestCellsFromBeforeRealRequestsResumeAsTheyWereStored(t *testing.T) {
 		if got := CellToResume(stored, now).Params; string(got) != c.stored {
 			t.Errorf("stored %s: the remaining runs get %s", c.stored, got)
 		}
+	}
+}
+
+func TestACampaignKeepsItsPrometheus(t *testing.T) {
+	t.Parallel()
+	d := drills.ForScenario("analysis")
+	stored, err := plan.New(d, plan.Overrides{DefaultPrometheus: "v2.34.0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	now, err := plan.New(d, (&Manifest{Plan: stored}).OverridesForResume())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := plansDiffer(stored.Cells, now.Cells); len(got) > 0 || now.Cells[0].Versions["prometheus"] != "v2.34.0" {
+		t.Errorf("got the versions %v and the differences %q", now.Cells[0].Versions, got)
 	}
 }

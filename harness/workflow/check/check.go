@@ -23,6 +23,8 @@ type Options struct {
 	// VersionSource tells where the version comes from: a file that pins it, or a flag. It is empty for
 	// the default version.
 	VersionSource string
+	// PrometheusVersion is the release that the analyses query. If it is empty, Prometheus 3 is assumed.
+	PrometheusVersion string
 	// TraefikGroups lists the values that the repository gives to the controller's --traefik-api-group.
 	TraefikGroups []string
 	// FailOn is the mildest severity that fails the check. Empty means errors only.

@@ -75,6 +75,9 @@ func (w *reportBuilder) metricFinding(m metricUse, rule string, shownBy analysis
 	if w.ReferenceTo != nil {
 		out.ReproduceArgs = []string{"run", analysis.Scenario.Name, "--version", scenario.ArgoRollouts + "=" + w.version,
 			"--rollout", w.ReferenceTo(m.rollout).String(), "--set", "case=" + string(shownBy)}
+		if w.PrometheusVersion != "" {
+			out.ReproduceArgs = append(out.ReproduceArgs, "--version", scenario.Prometheus+"="+w.PrometheusVersion)
+		}
 	}
 	w.locate(&out.Finding, m.Template, m.Field+field)
 	return out
@@ -88,17 +91,37 @@ func (m metricUse) setting(field string, value any, description, cost string) []
 // victoriaMetrics matches the usual names, ports and paths of that server.
 var victoriaMetrics = regexp.MustCompile(`(?i)victoria|\bvm|:84(27|28|29|81)\b|/select/`)
 
+func (m metricUse) dialect() promql.Dialect {
+	if address := m.Provider.Prometheus.Address; victoriaMetrics.MatchString(address) || manifest.HasPlaceholder(address) {
+		return promql.MetricsQL
+	}
+	return promql.PromQL
+}
+
+// onPrometheus3 returns a finding that holds only on Prometheus 3, unless the metric queries another server.
+func (w *reportBuilder) onPrometheus3(m metricUse, f ruleFinding) []ruleFinding {
+	if analysis.IsPrometheus2(w.PrometheusVersion) || m.dialect() != promql.PromQL {
+		return nil
+	}
+	if w.PrometheusVersion == "" {
+		f.Severity = findings.SeverityWarning
+		f.Summary += " This assumes Prometheus 3; select your release with --version prometheus=VERSION."
+	}
+	return []ruleFinding{f}
+}
+
 // checkQuery returns the finding about a query that the server rejects.
 func (w *reportBuilder) checkQuery(m metricUse) []ruleFinding {
 	p := m.Provider.Prometheus
 	if p == nil {
 		return nil
 	}
-	dialect := promql.PromQL
-	if victoriaMetrics.MatchString(p.Address) || manifest.HasPlaceholder(p.Address) {
-		dialect = promql.MetricsQL
+	err := promql.Validate(p.Query, m.dialect())
+	if err == nil && promql.CallsHoltWinters(p.Query) {
+		return w.onPrometheus3(m, w.metricFinding(m, invalidQueryRuleID, analysis.CaseHealthy, queryField, fmt.Sprintf(
+			"The query of %s calls holt_winters, which Prometheus 3 has removed. Every measurement is an error, and the controller "+
+				"aborts the update, even if the new version is healthy.", metricSubject(m.Metric))))
 	}
-	err := promql.Validate(p.Query, dialect)
 	if err == nil {
 		return nil
 	}

@@ -68,6 +68,9 @@ func (w *reportBuilder) checkSelectors(m metricUse) []ruleFinding {
 			"The query of %s has a wrong selector: %s. That selector never gets data, so the metric cannot tell a bad version "+
 				"from a healthy one.", subject, wrong.Reason))
 		out.Violations[0].BadOutcome = subject + " does not measure the new version"
+		if wrong.DependsOnVersion {
+			return w.onPrometheus3(m, out)
+		}
 		if wrong.Premise != "" {
 			out.Severity = findings.SeverityWarning
 			out.Summary += " This assumes that " + wrong.Premise + "."

@@ -22,6 +22,8 @@ type Request struct {
 	Render render.Options
 	// Version is the Argo Rollouts version. Empty means the one that the files pin, or else the default.
 	Version string
+	// PrometheusVersion is as in Options.
+	PrometheusVersion string
 	// FromVersion, if set, is an older version. Only what Version adds to its findings is new.
 	FromVersion string
 	// FromInstalled sets FromVersion to the version that the files pin.
@@ -181,7 +183,7 @@ func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, er
 // check checks the revision. A report that is only compared with another needs no fixSource.
 func (v *revision) check(q Request, version string, fixSource *render.Result) *findings.Report {
 	selected := v.selectVersion(version)
-	o := Options{ArgoRolloutsVersion: selected.version, VersionSource: selected.source,
+	o := Options{ArgoRolloutsVersion: selected.version, VersionSource: selected.source, PrometheusVersion: q.PrometheusVersion,
 		FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
 		IsWholeRepository: q.coversRepository(), FixSource: fixSource, Progress: q.Render.Progress}
 	if v.source != nil {

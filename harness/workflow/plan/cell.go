@@ -223,6 +223,9 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 			out[c.Name] = c.Default
 		}
 	}
+	if out[scenario.Prometheus] != "" {
+		out[scenario.Prometheus] = cmp.Or(w.DefaultPrometheus, out[scenario.Prometheus])
+	}
 	if v := cmp.Or(d.Spec.Cluster.KubernetesVersion, w.DefaultKubernetes); v != "" {
 		out[scenario.Kubernetes] = v
 	}

@@ -58,6 +58,8 @@ type Overrides struct {
 	// DefaultKubernetes replaces the built-in default version, which applies where neither the
 	// drill nor a flag names one. A resumed campaign sets it to the version that it began with.
 	DefaultKubernetes string `json:"-"`
+	// DefaultPrometheus does the same for Prometheus.
+	DefaultPrometheus string `json:"-"`
 	// Resolver resolves the version queries in the drill and in the other fields.
 	Resolver Resolver `json:"-"`
 	// Loader, if set, lets several plans share the manifests that it has rendered.

@@ -26,6 +26,9 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 	if err := prepareRequests(params, on, from); err != nil {
 		return locateError(err, s, node, from)
 	}
+	if receiver, ok := params.(scenario.VersionReceiver); ok {
+		receiver.SetVersions(ModelVersions(cell.Versions))
+	}
 	if err := w.loadParamFiles(s, params, from); err != nil {
 		return locateError(err, s, node, from)
 	}

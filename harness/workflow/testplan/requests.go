@@ -52,6 +52,19 @@ func (s *subject) addRequests(r *run) {
 	}
 }
 
+// dropRequestsWithoutProxy makes all runs do without real requests if the proxy is unavailable.
+func (q Request) dropRequestsWithoutProxy(runs []*run) {
+	sending := lists.Filter(runs, (*run).sendsRequests)
+	if len(sending) == 0 || q.WhyNoProxy == nil {
+		return
+	}
+	if reason := q.WhyNoProxy(); reason != "" {
+		for _, r := range sending {
+			r.dropRequests(reason)
+		}
+	}
+}
+
 // lossAssumption returns what a loss of requests to deleted pods assumes, and the remedy.
 func lossAssumption(when string) string {
 	return fmt.Sprintf("This assumes that the application stops listening %s, and that your proxy takes up to 2 s to notice, as Traefik does. "+

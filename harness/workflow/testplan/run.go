@@ -32,6 +32,8 @@ type run struct {
 	topic, label string
 	// version is that of Argo Rollouts, or empty if the scenario does not take one.
 	version string
+	// prometheus is the version of Prometheus, if the user selected one and the scenario needs it.
+	prometheus string
 	// workloadParam is the parameter that takes the reference to the workload.
 	workloadParam, reference string
 	// params holds the other parameters. Its values are YAML, as in --set.
@@ -66,6 +68,9 @@ func (r *run) args() []string {
 	}
 	if r.version != "" {
 		out = append(out, "--version", scenario.ArgoRollouts+"="+r.version)
+	}
+	if r.prometheus != "" {
+		out = append(out, "--version", scenario.Prometheus+"="+r.prometheus)
 	}
 	if r.workloadParam != "" {
 		out = append(out, "--"+r.workloadParam, r.reference)
@@ -123,7 +128,11 @@ func drillText(runs []*run, o plan.Overrides) []byte {
 	for _, r := range runs {
 		fmt.Fprintf(&b, "    - name: %s\n      label: %s\n", r.scenario, yamlString(r.label))
 		if r.version != "" {
-			fmt.Fprintf(&b, "      matrix: {%s: [%s]}\n", scenario.ArgoRollouts, yamlString(r.version))
+			axes := fmt.Sprintf("%s: [%s]", scenario.ArgoRollouts, yamlString(r.version))
+			if r.prometheus != "" {
+				axes += fmt.Sprintf(", %s: [%s]", scenario.Prometheus, yamlString(r.prometheus))
+			}
+			fmt.Fprintf(&b, "      matrix: {%s}\n", axes)
 		}
 		b.WriteString("      params:\n")
 		if r.workloadParam != "" {
@@ -164,6 +173,9 @@ func planRuns(q Request, runs []*run) (*Generated, error) {
 			r.label = label[:min(len(label), maxLabelLength-len(suffix))] + suffix
 		}
 		byLabel[r.label] = r
+		if r.scenario == analysis.Scenario.Name {
+			r.prometheus = q.PrometheusVersion
+		}
 	}
 	q.Overrides.Loader = cmp.Or(q.Overrides.Loader, new(render.Loader))
 	for { // each round takes requests from runs or removes runs, until all can be planned

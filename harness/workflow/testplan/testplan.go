@@ -26,6 +26,8 @@ type Request struct {
 	// Questions defaults to all but the one about a lost zone.
 	Questions []scorecard.Question
 	Overrides plan.Overrides
+	// WhyNoProxy, if set, is called if a run would send real requests. It returns why none can, or "".
+	WhyNoProxy func() string
 }
 
 // Generated is a planned test.
@@ -44,11 +46,12 @@ func Generate(ctx context.Context, q Request) (*Generated, error) {
 	if err != nil {
 		return nil, err
 	}
+	d, err := exit.CallInterruptibly(ctx, func() (*draft, error) { return build(q, in) })
+	if err != nil {
+		return nil, err
+	}
+	q.dropRequestsWithoutProxy(d.runs) // an interrupt must not abandon a download
 	return exit.CallInterruptibly(ctx, func() (*Generated, error) {
-		d, err := build(q, in)
-		if err != nil {
-			return nil, err
-		}
 		out, err := planRuns(q, d.runs)
 		if err != nil {
 			return nil, err

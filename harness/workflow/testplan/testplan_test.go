@@ -249,3 +249,36 @@ func TestAnIngressFromElsewhereCanRejectTheRollout(t *testing.T) {
 		t.Errorf("got %d runs and %s", len(g.Plan.Cells), got)
 	}
 }
+
+func TestRunsDoWithoutAnUnavailableProxy(t *testing.T) {
+	q := inRepository(t, map[string]string{"web.yaml": routedYAML("") + ingressYAML("web")})
+	q.Questions = []scorecard.Question{scorecard.QuestionUpdate}
+	for reason, caveat := range map[string]string{"": "", "it is gone": "no real requests, because it is gone"} {
+		q.WhyNoProxy = func() string { return reason }
+		g := mustGenerate(t, q)
+		hasProxy := g.Plan.Cells[0].Versions[scenario.Traefik] != ""
+		if trial := g.Sheet.Rows[0].Entries[0].Trials[0]; trial.Caveat != caveat || hasProxy != (reason == "") {
+			t.Errorf("reason %q: got %+v with the versions %v", reason, trial, g.Plan.Cells[0].Versions)
+		}
+	}
+}
+
+func TestTheVersionOfPrometheusReachesRunsAndFindings(t *testing.T) {
+	template := strings.NewReplacer("rate(", "holt_winters(", "[2m]", "[2m], 0.5, 0.5").Replace(errorRateTemplate)
+	q := inRepository(t, map[string]string{"web.yaml": template +
+		workloadYAML("Rollout", "web", 4, "strategy: {canary: {steps: [{setWeight: 50}, {analysis: {templates: [{templateName: errors}]}}]}}")})
+	q.Questions = []scorecard.Question{scorecard.QuestionGoodRelease}
+	for selected, want := range map[string]string{"": "v3.14.0 [warning]", "v3.5.0": "v3.5.0 [error]", "v2.34.0": "v2.34.0 []"} {
+		q.PrometheusVersion = selected
+		g := mustGenerate(t, q)
+		trial := g.Sheet.Rows[0].Entries[0].Trials[0]
+		var severities []string
+		for _, f := range trial.Findings {
+			severities = append(severities, string(f.Severity))
+		}
+		got := fmt.Sprint(g.Plan.Cells[0].Versions[scenario.Prometheus], " ", severities)
+		if got != want || strings.Contains(strings.Join(trial.Args, " "), "--version prometheus="+selected) != (selected != "") {
+			t.Errorf("got %s and the command %v, want %s", got, trial.Args, want)
+		}
+	}
+}

@@ -187,7 +187,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 		ParamAssignments: []string{"from=" + f.OldVersion, "to=" + f.NewVersion},
 		Versions:         f.Versions, KubernetesVersion: f.KubernetesVersion, Provider: f.Provider, NodeImage: f.NodeImage,
 		Repetitions: f.Repetitions, Parallel: f.Parallel,
-		DefaultKubernetes: f.DefaultKubernetes, RealTime: f.RealTime, Resolver: f.Resolver,
+		DefaultKubernetes: f.DefaultKubernetes, DefaultPrometheus: f.DefaultPrometheus, RealTime: f.RealTime, Resolver: f.Resolver,
 	}
 	if f.Component == scenario.Kubernetes {
 		o.ParamAssignments = append(o.ParamAssignments, "through=["+strings.Join(way, ", ")+"]")

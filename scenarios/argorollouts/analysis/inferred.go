@@ -91,13 +91,19 @@ func (p *Params) inferNamespace() {
 	}
 }
 
+func (p *Params) readWorkload(in planInput) inference.Workload {
+	w := inference.ReadWorkload(in.manifests, in.rollout, p.metricsNamespace(), p.Scrape)
+	w.OnPrometheus2 = p.onPrometheus2
+	return w
+}
+
 // inferMetrics derives the metrics that the queries read and the user has not declared.
 func (p *Params) inferMetrics(in planInput) {
 	queries := lists.Map(in.queries, func(q plannedQuery) inference.Query {
 		template, _ := q.metric.get("provider.prometheus.query").(string)
 		return inference.Query{Query: q.Query, Template: template, Threshold: slices.Max(append(thresholdsOf(p.conditionsOf(q)), 0))}
 	})
-	result := inference.Infer(inference.ReadWorkload(in.manifests, in.rollout, p.metricsNamespace(), p.Scrape), queries, p.Metrics)
+	result := inference.Infer(p.readWorkload(in), queries, p.Metrics)
 	out := &p.Inferred
 	p.Scrape, out.Metrics, out.Assumptions = result.Scrape, result.Metrics, append(out.Assumptions, result.Assumptions...)
 	var wrong []UnmeasuredMetric

@@ -70,7 +70,7 @@ func (p *Params) plannedQueries() (out []plannedQuery) {
 				continue
 			}
 			text = substituteArgs(text, args)
-			if query, err := p.Rules.Expand(text); err == nil {
+			if query, err := p.Rules.Expand(text); err == nil && !(p.onPrometheus2 && promql.CallsNativeFunction(text)) {
 				out = append(out, plannedQuery{m, analysis, text, query.Query})
 			}
 		}

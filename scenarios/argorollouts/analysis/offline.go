@@ -37,7 +37,7 @@ func FindWrongSelectors(v rolloutproblem.Validator, f *manifest.Set, ro manifest
 		template, _ := q.metric.get("provider.prometheus.query").(string)
 		return inference.Query{Query: q.Query, Template: template}
 	})
-	for i, gap := range inference.Infer(inference.ReadWorkload(f, ro, p.metricsNamespace(), p.Scrape), queries, nil).Gaps {
+	for i, gap := range inference.Infer(p.readWorkload(in), queries, nil).Gaps {
 		if q := in.queries[i]; gap != nil && gap.Kind == inference.Empty && !gap.HasPlaceholder {
 			out = append(out, WrongSelector{q.analysis, fmt.Sprint(q.metric.get("name")), gap})
 		}

@@ -42,6 +42,14 @@ type Params struct {
 	LeavesErrorsToProviders bool `json:"leavesErrorsToProviders,omitempty" derived:"yes"`
 	// ChosenSpeedup is set when the run is planned, unless the user set Speedup or --real-time.
 	ChosenSpeedup int `json:"chosenSpeedup,omitempty" derived:"yes"`
+
+	// onPrometheus2 is valid only while the run is planned.
+	onPrometheus2 bool
+}
+
+// SetVersions implements scenario.VersionReceiver.
+func (p *Params) SetVersions(versions map[string]string) {
+	p.onPrometheus2 = IsPrometheus2(versions[scenario.Prometheus])
 }
 
 // SimulatedSecondsPerSecond returns the factor by which the run's time is shortened.

@@ -101,6 +101,23 @@ func queryValues(t *testing.T, server *prometheus.Server, query string) []float6
 
 // measureSimulated returns the result of a query in each of canaryPhases, on the series of a planned run.
 func measureSimulated(t *testing.T, p *Params, query string) (out [2][]float64) {
+	answers, unknown := querySimulated(t, prometheustest.Start(t), p, nil, query)
+	if len(unknown) > 0 {
+		t.Errorf("unknown selectors: %+v", unknown)
+	}
+	for phase, q := range answers {
+		out[phase] = lists.Map(q.Values, func(text string) float64 {
+			value, err := strconv.ParseFloat(text, 64)
+			must(t, err)
+			return value
+		})
+	}
+	return out
+}
+
+// querySimulated returns what the exporter of a planned run records for a query in each of canaryPhases.
+func querySimulated(t *testing.T, server *prometheus.Server, p *Params, versions map[string]string,
+	query string) (out [2]recording.Query, unknown []recording.UnknownSelector) {
 	flow := func(role, other, hash string, percent float64) recording.RequestFlow {
 		return recording.RequestFlow{Percent: percent, Service: "web-" + role, OtherServices: []string{"web-" + other},
 			Pod:       "web-" + hash + "-1",
@@ -109,14 +126,14 @@ func measureSimulated(t *testing.T, p *Params, query string) (out [2][]float64) 
 	flows := []recording.RequestFlow{flow("stable", "canary", inference.StableHash, 90), flow("canary", "stable", inference.LatestHash, 10)}
 	flows[1].PodLabels["role"] = "canary"
 	answers := make(chan recording.Query, 1)
-	config := requestmetrics.Config{PrometheusURL: prometheustest.Start(t).URL(), Speed: 1, Namespace: p.metricsNamespace(),
-		Workload: "web", Metrics: p.exportedMetrics(), Scrape: p.scrapeFor(nil)}
+	config := requestmetrics.Config{PrometheusURL: server.URL(), Speed: 1, Namespace: p.metricsNamespace(),
+		Workload: "web", Metrics: p.exportedMetrics(), Scrape: p.scrapeFor(versions)}
 	config.Flows = func(context.Context) ([]recording.RequestFlow, error) { return flows, nil }
 	config.Record = func(r recording.Record) {
 		if r.Query != nil {
 			answers <- *r.Query
 		} else if r.UnknownSelector != nil {
-			t.Errorf("unknown selector: %+v", r.UnknownSelector)
+			unknown = append(unknown, *r.UnknownSelector)
 		}
 	}
 	exporter, err := requestmetrics.Start(t.Context(), config, requestmetrics.Load{})
@@ -128,14 +145,10 @@ func measureSimulated(t *testing.T, p *Params, query string) (out [2][]float64) 
 		response, err := http.PostForm(exporter.URL()+"/api/v1/query", url.Values{"query": {query}})
 		must(t, err)
 		must(t, response.Body.Close())
-		out[phase] = lists.Map((<-answers).Values, func(text string) float64 {
-			value, err := strconv.ParseFloat(text, 64)
-			must(t, err)
-			return value
-		})
+		out[phase] = <-answers
 	}
 	must(t, exporter.Close())
-	return out
+	return out, unknown
 }
 
 func must(t *testing.T, err error) {

@@ -30,7 +30,7 @@ type symptom struct {
 var (
 	symptomErrors  = symptom{"errors", regexp.MustCompile(`(?i)(code|status|outcome|result)\w*[=!]|err|fail|success|[=~]"5`)}
 	symptomAny     = symptom{"requests", regexp.MustCompile(``)}
-	symptomLatency = symptom{"latency", regexp.MustCompile(`^\w*(_bucket|_sum)\b|[{,]quantile=`)}
+	symptomLatency = symptom{"latency", regexp.MustCompile(`^[\w.]*(_bucket|_sum)\b|[{,]quantile=`)}
 	symptomCrashes = symptom{name: "crashes"}
 	// symptomScripted shows in every metric that is not of Prometheus.
 	symptomScripted = symptom{name: "scripted measurements"}
@@ -49,8 +49,10 @@ func (u *recordedUpdate) metricsFor(s symptom) []recordedMetric {
 		return slices.Clone(u.scripted)
 	}
 	return lists.Filter(u.metrics, func(m recordedMetric) bool {
-		query, err := u.rules.Expand(m.spec.Provider.Prometheus.Query)
-		return err != nil || slices.ContainsFunc(query.Selectors, s.showsIn)
+		text := m.spec.Provider.Prometheus.Query
+		query, err := u.rules.Expand(text)
+		readsNativeLatency := s == symptomLatency && promql.FitsNativeHistogram(strings.ReplaceAll(text, "histogram_count", ""))
+		return err != nil || readsNativeLatency || slices.ContainsFunc(query.Selectors, s.showsIn)
 	})
 }
 

@@ -51,7 +51,11 @@ func (p *Params) check(versions map[string]string) error {
 		return scenario.NewFieldError("slowLatency", "%s is not above latency (%s); raise it", p.SlowLatency, p.Latency)
 	}
 	for i, metric := range p.Metrics {
-		if err := metric.Validate(); err != nil {
+		err := metric.Validate()
+		if err == nil && p.onPrometheus2 {
+			err = metric.ValidateForPrometheus2()
+		}
+		if err != nil {
 			return scenario.NewFieldError(fmt.Sprintf("metrics[%d]", i), "%v", err)
 		}
 	}

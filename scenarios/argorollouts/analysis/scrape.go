@@ -55,15 +55,12 @@ func (p *Params) checkScrape() error {
 // scrapeFor returns how a release of Prometheus stores the scraped series.
 func (p *Params) scrapeFor(versions map[string]string) scrape.Config {
 	out := p.Scrape
-	out.HasFloatBounds = out.HasFloatBounds || isPrometheus3(versions)
+	out.HasFloatBounds = out.HasFloatBounds || !IsPrometheus2(versions[scenario.Prometheus])
 	return out
 }
 
-func isPrometheus3(versions map[string]string) bool {
-	var major int
-	_, _ = fmt.Sscanf(versions[scenario.Prometheus], "v%d.", &major) // a binary of the user's has no known version
-	return major >= 3
-}
+// IsPrometheus2 reports whether a release precedes Prometheus 3. An empty one stands for the default.
+func IsPrometheus2(release string) bool { return strings.HasPrefix(release, "v2.") }
 
 // The two spellings of a bucket's bound that is a whole number.
 var (
@@ -127,7 +124,7 @@ func (p *Params) scrapeNotes(versions map[string]string) []string {
 	var out []string
 	for _, q := range p.plannedQueries() {
 		name := fmt.Sprint("metric ", q.metric.get("name"))
-		for _, note := range []string{p.intervalNote(q), p.podLabelNote(q), p.boundNote(q, versions), p.hostNote(q)} {
+		for _, note := range []string{p.intervalNote(q), p.podLabelNote(q), p.versionNote(q, versions), p.hostNote(q)} {
 			if note != "" {
 				out = append(out, name+" "+note)
 			}
@@ -186,12 +183,16 @@ func (p *Params) podLabelNote(q plannedQuery) string {
 		"PodMonitor does only with podTargetLabels (set copiesPodLabels)", strings.Join(lists.Unique(assumed), ", "))
 }
 
-func (p *Params) boundNote(q plannedQuery, versions map[string]string) string {
+// versionNote explains how a query depends on the major version of Prometheus, or returns "".
+func (p *Params) versionNote(q plannedQuery, versions map[string]string) string {
+	if promql.CallsHoltWinters(q.text) {
+		return "calls holt_winters, which Prometheus 3 rejects"
+	}
 	if m := q.boundLike(wholeBound); m != "" {
 		return fmt.Sprintf(`selects %s, which matches nothing on Prometheus 3; le=~"%s(\\.0)?" works on every version`,
 			m, strings.Trim(m, `le="`))
 	}
-	if m := q.boundLike(floatBound); m != "" && !isPrometheus3(versions) {
+	if m := q.boundLike(floatBound); m != "" && IsPrometheus2(versions[scenario.Prometheus]) {
 		return fmt.Sprintf("selects %s, so the test assumes Prometheus 3, or a client library that spells bounds that way", m)
 	}
 	return ""

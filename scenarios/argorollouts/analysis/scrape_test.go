@@ -31,7 +31,6 @@ func TestScrapeNotes(t *testing.T) {
 		edits                 []string
 		change                func(*Params)
 		prometheus            string
-		hasFloatBounds        bool
 	}{
 		{query: own, want: "metric requests needs a scrape interval of at most 30s; the test uses 1s (from ServiceMonitor shop/web)"},
 		{query: own, edits: []string{"interval: 1s", "interval: 1m"}, want: "at most 30s, but the interval is 1m (from ServiceMonitor shop/web)"},
@@ -42,10 +41,11 @@ func TestScrapeNotes(t *testing.T) {
 		{query: nginx, edits: []string{"shop.example", `""`}, change: func(p *Params) { p.CountsUndefinedHosts = true }, unwanted: hostNote},
 		{query: byHash, want: labelNote},
 		{query: strings.Replace(byHash, "istio_", "http_", 1), want: "labels that ServiceMonitor shop/web", unwanted: labelNote},
-		{query: bucket("500"), want: `le=~"500(\\.0)?" works on every version`},
-		{query: bucket("500"), prometheus: "v3.5.0", want: "matches nothing on Prometheus 3", hasFloatBounds: true},
-		{query: bucket("500.0"), want: "assumes Prometheus 3", hasFloatBounds: true},
+		{query: bucket("500"), prometheus: "v2.34.0", want: `le=~"500(\\.0)?" works on every version`},
+		{query: bucket("500"), prometheus: "v3.5.0", want: "matches nothing on Prometheus 3"},
+		{query: bucket("500.0"), prometheus: "v2.34.0", want: "assumes Prometheus 3"},
 		{query: bucket("0.5"), unwanted: "Prometheus 3"},
+		{query: "holt_winters(istio_requests_total[5m], 0.5, 0.5)", want: "which Prometheus 3 rejects"},
 	} {
 		p := planQuery(t, c.query, "result[0] < 1", c.edits...)
 		if c.change != nil {
@@ -57,7 +57,7 @@ func TestScrapeNotes(t *testing.T) {
 		if !strings.Contains(notes, c.want) || c.unwanted != "" && strings.Contains(notes, c.unwanted) {
 			t.Errorf("%s: expected %q and not %q in:\n%s", c.query, c.want, c.unwanted, notes)
 		}
-		if got := p.scrapeFor(versions).HasFloatBounds; got != c.hasFloatBounds {
+		if got := p.scrapeFor(versions).HasFloatBounds; got != (c.prometheus != "v2.34.0" || c.query == bucket("500.0")) {
 			t.Errorf("%s on Prometheus %q: HasFloatBounds is %t", c.query, c.prometheus, got)
 		}
 	}

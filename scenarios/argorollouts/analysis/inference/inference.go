@@ -47,6 +47,8 @@ type Gap struct {
 	Premise string
 	// HasPlaceholder is true if the gap rests on a value that a later step of the deployment replaces.
 	HasPlaceholder bool
+	// DependsOnVersion is true if Prometheus 2 does not have the gap.
+	DependsOnVersion bool
 	// matcher is the one that no series satisfies, if Kind is Empty.
 	matcher string
 }
@@ -132,7 +134,7 @@ func Infer(w Workload, queries []Query, declared []requestmetrics.Metric) Result
 		case gap.Kind == Empty || firstEmpty != nil: // the rest of the query has no data either
 			gap = newGap(Mismatch, "%s", cmp.Or(firstEmpty, gap).Reason)
 		}
-		out.Gaps = append(out.Gaps, gap)
+		out.Gaps = append(out.Gaps, cmp.Or(gap, wholeBoundGap(w, queries[i])))
 	}
 	for _, d := range metrics {
 		out.Metrics, out.Assumptions = append(out.Metrics, d.Metric), append(out.Assumptions, d.assumptions...)
@@ -202,7 +204,7 @@ func set(labels *map[string]string, name, value string) {
 }
 
 func (d *draft) infer(pods *podSelector, all []use) *Gap {
-	if gap := d.inferType(all); gap != nil {
+	if gap := d.inferType(all, pods.OnPrometheus2); gap != nil {
 		return gap
 	}
 	byLabel := matchersByLabel(d.uses)
@@ -211,6 +213,8 @@ func (d *draft) infer(pods *podSelector, all []use) *Gap {
 		switch matchers := byLabel[label]; {
 		case label == "le" || label == "quantile":
 			gap = d.inferBounds(matchers)
+		case !pods.OnPrometheus2 && scrape.LabelName(label) != label && pods.isPodLabel(scrape.LabelName(label)):
+			gap = newGap(Mismatch, "no series has %s, because the scrape renames that pod label to %s", matchers[0], scrape.LabelName(label))
 		case pods.describesPods(label, matchers):
 			gap = pods.infer(d, label, matchers)
 		case isOutcomeLabel(label, matchers):
@@ -228,6 +232,9 @@ func (d *draft) infer(pods *podSelector, all []use) *Gap {
 	}
 	if d.Counts == requestmetrics.Errors && d.StatusLabel == "" && len(d.ErrorLabels) == 0 {
 		d.relyOn(d.Name+" exists with the value 0 before the first error", "if it has labels of its own, add one to errorLabels")
+	}
+	if err := d.ValidateForPrometheus2(); err != nil && pods.OnPrometheus2 {
+		return newGap(Unknown, "%v", err)
 	}
 	return nil
 }

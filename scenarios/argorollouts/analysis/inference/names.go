@@ -9,12 +9,14 @@ import (
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/harness/util/scrape"
 	"reckon.dev/reckon/harness/util/text"
 )
 
-// words returns a pattern that matches any of the alternatives as a whole word of a snake_case name.
+// words returns a pattern that matches any of the alternatives as a whole word of a name, between
+// underscores or dots.
 func words(alternatives string) *regexp.Regexp {
-	return regexp.MustCompile(`(?i)(^|_)(` + alternatives + `)(_|$)`)
+	return regexp.MustCompile(`(?i)(^|[_.])(` + alternatives + `)([_.]|$)`)
 }
 
 var (
@@ -84,7 +86,7 @@ func foreignGap(name string) *Gap {
 }
 
 // inferType sets the type and the unit. all holds the uses of all metrics.
-func (d *draft) inferType(all []use) *Gap {
+func (d *draft) inferType(all []use, onPrometheus2 bool) *Gap {
 	if gap := foreignGap(d.Name); gap != nil {
 		return gap
 	}
@@ -101,6 +103,10 @@ func (d *draft) inferType(all []use) *Gap {
 		if anyUse(func(u use) bool { return u.has("quantile") }) && !anyUse(func(u use) bool { return u.name == d.Name+"_bucket" }) {
 			d.Type = requestmetrics.Summary
 		}
+		d.inferUnit()
+	case isLatency && !onPrometheus2 && !anyUse(func(u use) bool { return !isBare(u) || !promql.FitsNativeHistogram(u.query.Template) }):
+		d.Type = requestmetrics.NativeHistogram
+		d.relyOn(d.Name+" is a native histogram", "a classic one needs the suffix _bucket")
 		d.inferUnit()
 	case isLatency || !anyUse(isBare) || !isCumulative || !requestWord.MatchString(d.Name) && !isInErrorRatio:
 		return newGap(Unknown, "%s is neither a count of the served requests nor their duration", d.Name)
@@ -146,6 +152,27 @@ func (d *draft) inferBounds(matchers []promql.Matcher) *Gap {
 			default:
 				d.Buckets = insertSorted(d.BucketBounds(), bound)
 			}
+		}
+	}
+	return nil
+}
+
+var wholeNumber = regexp.MustCompile(`^\d+$`)
+
+// wholeBoundGap returns a gap if a query selects buckets only in a spelling that Prometheus 3 does not store.
+func wholeBoundGap(w Workload, q Query) *Gap {
+	restoresBounds := slices.ContainsFunc(slices.Concat(w.Scrape.App, w.Scrape.Sidecar), func(job scrape.Job) bool {
+		return slices.ContainsFunc(job.MetricRelabelings, func(r scrape.Relabeling) bool { return r.TargetLabel == "le" })
+	})
+	for _, m := range slices.Concat(q.Selectors...) {
+		if m.Label != "le" || !isPositive(m) || w.OnPrometheus2 || restoresBounds {
+			continue
+		}
+		bounds := examples(m)
+		if len(bounds) > 0 && !slices.ContainsFunc(bounds, func(b string) bool { return !wholeNumber.MatchString(b) || m.Matches(b+".0") }) {
+			gap := emptyGap(m, `%s matches nothing, because Prometheus 3 stores "%s.0"; le=~"%[2]s(\\.0)?" works on every version`, m, bounds[0])
+			gap.DependsOnVersion = true
+			return gap
 		}
 	}
 	return nil

@@ -29,7 +29,10 @@ const hashLabel = v1alpha1.DefaultRolloutUniqueLabelKey
 
 // Workload holds what the manifests show about the pods of a Rollout during an update.
 type Workload struct {
-	Scrape    scrape.Config
+	Scrape scrape.Config
+	// OnPrometheus2 rules out native histograms and UTF-8 names, and keeps the spelling of bucket bounds.
+	OnPrometheus2 bool
+
 	namespace string
 	// pods has one pod of the new version, one of the stable version, and one for each template of an Experiment.
 	pods     []scrape.Pod

@@ -15,9 +15,12 @@ import (
 )
 
 // Start starts an empty server that runs until the test ends. It skips the test if Prometheus is not installed.
-func Start(t *testing.T) *prometheus.Server {
+func Start(t *testing.T) *prometheus.Server { return StartRelease(t, "") }
+
+// StartRelease is like Start for a release that the Makefile installs beside the default one.
+func StartRelease(t *testing.T, release string) *prometheus.Server {
 	t.Helper()
-	binary := filepath.Join(tier.BinariesDir(t), prometheus.ComponentName)
+	binary := filepath.Join(tier.BinariesDir(t), release, prometheus.ComponentName)
 	if _, err := os.Stat(binary); err != nil {
 		t.Skipf("Prometheus is not installed: %v", err)
 	}
