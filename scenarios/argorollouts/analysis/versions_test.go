@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/testutil/tier"
+	"reckon.dev/reckon/scenarios/argorollouts/analysis/inference"
 )
 
 const oldPrometheus = "v2.34.0"
@@ -24,7 +25,7 @@ var queriesByVersion = []struct{ name, query, on3, on2 string }{
 	{"first_over_time", `sum(http_requests_total{NEW,code=~"5.."} - first_over_time(http_requests_total{NEW,code=~"5.."}[2s]))`, "4", "rejected"},
 	{"holt_winters", `holt_winters(sum(rate(http_requests_total{NEW,code=~"5.."}[5s]))[5s:1s], 0.5, 0.5)`, "rejected", "4"},
 	{"a whole number as bound", `sum(rate(http_request_duration_seconds_bucket{NEW,le="5"}[10s]))`, "empty", "2e+01"},
-	{"both spellings of a bound", `sum(rate(http_request_duration_seconds_bucket{NEW,le=~"5|5.0"}[10s]))`, "2e+01", "2e+01"},
+	{"both spellings of a bound", `sum(rate(http_request_duration_seconds_bucket{NEW,le=~"5([.]0)?"}[10s]))`, "2e+01", "2e+01"},
 	{"a quoted label name", `sum(rate(http_requests_total{NEW,"http.response.status_code"=~"5.."}[10s]))`, "4", "refused"},
 	{"a quoted metric name", `sum(rate({"http.server.requests",NEW,code=~"5.."}[10s]))`, "4", "refused"},
 	{"a pod label that the scrape renames", `sum(rate(http_requests_total{"rollouts-pod-template-hash"="{{args.hash}}"}[10s]))`, "refused", "refused"},
@@ -47,7 +48,7 @@ func planOnVersion(t *testing.T, query string, versions map[string]string) (p *P
 		return nil, ""
 	}
 	must(t, err)
-	return p, substituteArgs(query, p.argsAt(analysisPaths(p.UserObjects().Workload())[0]))
+	return p, substituteArgs(query, map[string]string{"hash": inference.LatestHash})
 }
 
 func TestPlanningFollowsTheVersionOfPrometheus(t *testing.T) {

@@ -18,9 +18,9 @@ import (
 func Start(t *testing.T) *prometheus.Server { return StartRelease(t, "") }
 
 // StartRelease is like Start for a release that the Makefile installs beside the default one.
-func StartRelease(t *testing.T, release string) *prometheus.Server {
+func StartRelease(t *testing.T, version string) *prometheus.Server {
 	t.Helper()
-	binary := filepath.Join(tier.BinariesDir(t), release, prometheus.ComponentName)
+	binary := filepath.Join(tier.BinariesDir(t), version, prometheus.ComponentName)
 	if _, err := os.Stat(binary); err != nil {
 		t.Skipf("Prometheus is not installed: %v", err)
 	}
