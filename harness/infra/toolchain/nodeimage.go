@@ -83,7 +83,8 @@ func (s *nodeSource) build(ctx context.Context) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, nodeFormat) // the tag must change with the format
 	for _, name := range s.nodeParts() {
-		part, err := s.session.builder.Build(ctx, s.part(Component{Name: name}))
+		c, _ := find(s.session.components, name) // Identify has found it
+		part, err := s.session.builder.Build(ctx, s.part(c))
 		if err != nil {
 			return "", err
 		}
