@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -118,11 +119,11 @@ func TestCellsFromBeforeRealRequestsResumeAsTheyWereStored(t *testing.T) {
 func TestACampaignKeepsItsPrometheus(t *testing.T) {
 	t.Parallel()
 	d := drills.ForScenario("analysis")
-	stored, err := plan.New(d, plan.Overrides{DefaultPrometheus: "v2.34.0"})
+	stored, err := plan.New(d, plan.Overrides{DefaultPrometheus: "v2.34.0"}, rolloutproblem.Validator{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	now, err := plan.New(d, (&Manifest{Plan: stored}).OverridesForResume())
+	now, err := plan.New(d, (&Manifest{Plan: stored}).OverridesForResume(), rolloutproblem.Validator{})
 	if err != nil {
 		t.Fatal(err)
 	}
