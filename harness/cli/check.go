@@ -225,7 +225,9 @@ var failingSeverities = []string{string(findings.SeverityError), string(findings
 // parseVersionValues assigns each --version to its component. The last one for a component counts.
 func (f *checkFlags) parseVersionValues() error {
 	for _, value := range f.versionValues {
-		switch release, isPrometheus := strings.CutPrefix(value, scenario.Prometheus+"="); {
+		release, isPrometheus := strings.CutPrefix(value, scenario.Prometheus+"=")
+		release = drills.CanonicalVersion(release)
+		switch {
 		case !isPrometheus && (f.fromGiven || f.toGiven):
 			return errors.New("--from and --to select the versions of Argo Rollouts; remove --version " + value)
 		case !isPrometheus:

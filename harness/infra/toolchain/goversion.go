@@ -48,7 +48,7 @@ func (c *compilation) requireGo(ctx context.Context, gomod []byte) error {
 	reason := fmt.Sprintf("compiling it needs Go %s or newer, but %s is installed", number, c.gocmd.release)
 	setting := c.gocmd.toolchainSetting(ctx)
 	switch canSwitch := allowsSwitch(setting); {
-	case canSwitch && err != nil:
+	case err != nil && (canSwitch || strings.HasPrefix(setting, "go1.")):
 		reason += fmt.Sprintf(", and switching toolchains failed (%v); install a newer Go", err)
 	case canSwitch || setting == "":
 		reason += "; install a newer Go"

@@ -22,6 +22,7 @@ case "$*,$GOTOOLCHAIN" in
 "env GOROOT GOVERSION,auto") GOTOOLCHAIN=local exec "$REAL_GO" "$@" ;;
 "env GOROOT GOVERSION,local") printf '/old\ngo1.22.0\n' ;;
 "env GOROOT GOVERSION,path") echo 'go: cannot find "go1.26.0" in PATH' >&2; exit 1 ;;
+"env GOROOT GOVERSION,go1.27.3") echo 'go: download go1.27.3: 403 Forbidden' >&2; exit 1 ;;
 *) echo 'go: go.mod requires go >= 1.24 (running go 1.22.0)' >&2; exit 1 ;;
 esac
 `
@@ -33,9 +34,10 @@ func TestOldGoSwitchesToolchainsIfAllowed(t *testing.T) {
 		t.Skip(err)
 	}
 	for setting, want := range map[string]string{
-		"auto":  "",
-		"local": "needs Go 1.24.0 or newer, but go1.22.0 is installed, and GOTOOLCHAIN=local forbids a newer toolchain; install a newer Go, or set GOTOOLCHAIN=auto",
-		"path":  `switching toolchains failed (go env: exit status 1: go: cannot find "go1.26.0" in PATH)`,
+		"auto":     "",
+		"go1.27.3": "switching toolchains failed (go env: exit status 1: go: download go1.27.3: 403 Forbidden)",
+		"local":    "needs Go 1.24.0 or newer, but go1.22.0 is installed, and GOTOOLCHAIN=local forbids a newer toolchain; install a newer Go, or set GOTOOLCHAIN=auto",
+		"path":     `switching toolchains failed (go env: exit status 1: go: cannot find "go1.26.0" in PATH)`,
 	} {
 		t.Run(setting, func(t *testing.T) {
 			t.Parallel()
