@@ -81,7 +81,7 @@ func TestTheVersionsOfAnUpgrade(t *testing.T) {
 		{"v1.8.3", "test --to=" + drill, exit.CodeUsage, "one of the two versions is missing"},
 		{"v1.8.3", "test --from v1.8.3" + drill, exit.CodeUsage, "one of the two versions is missing"},
 		{"v1.8.3", "test --to latest --against HEAD" + drill, exit.CodeUsage, "[against to]"},
-		{"v1.8.3", "test --to latest --version v1.8.3" + drill, exit.CodeUsage, "[to version]"},
+		{"v1.8.3", "test --to latest --version v1.8.3" + drill, exit.CodeUsage, "remove --version v1.8.3"},
 	} {
 		t.Run(c.pinned+" "+c.args, func(t *testing.T) {
 			t.Chdir(t.TempDir())
