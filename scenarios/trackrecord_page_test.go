@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/tools/pages/trackrecord"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -138,7 +139,10 @@ func TestCommandsRunTheirCells(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				wantCell(t, command, c)
+				t.Run(c.Name, func(t *testing.T) {
+					tier.SkipUnlessSampled(t)
+					wantCell(t, command, c)
+				})
 			}
 		})
 	}

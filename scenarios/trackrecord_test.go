@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -96,9 +98,19 @@ func wantCurrent(t *testing.T, page string, got []byte) {
 // committed returns the verdicts of all committed recordings.
 func committed(t *testing.T) []trackrecord.Baseline {
 	t.Helper()
-	files, err := filepath.Glob(baselines + "*/*/" + engine.VerdictFile)
-	if err != nil || len(files) == 0 {
+	all, err := readVerdicts()
+	if err != nil || len(all) == 0 {
 		t.Fatalf("no baselines: %v", err)
+	}
+	return slices.Clone(all)
+}
+
+// readVerdicts reads the committed verdicts once. TestBaselines, which may rewrite them, is not
+// parallel and so has ended by then.
+var readVerdicts = sync.OnceValues(func() ([]trackrecord.Baseline, error) {
+	files, err := filepath.Glob(baselines + "*/*/" + engine.VerdictFile)
+	if err != nil {
+		return nil, err
 	}
 	out := make([]trackrecord.Baseline, len(files))
 	for i, file := range files {
@@ -108,8 +120,8 @@ func committed(t *testing.T) []trackrecord.Baseline {
 			err = json.Unmarshal(text, &out[i].Verdict)
 		}
 		if err != nil {
-			t.Fatal(err)
+			return nil, err
 		}
 	}
-	return out
-}
+	return out, nil
+})

@@ -172,7 +172,7 @@ var damages = map[string]damage{
 func TestDamageNeverMakesACheckGreener(t *testing.T) {
 	for reader, files := range repositoriesWithErrors {
 		t.Run(reader, func(t *testing.T) {
-			if !slices.Contains([]string{"plain", "Kustomize", "Application"}, reader) { // the last one renders a chart
+			if reader != "plain" && reader != "Kustomize" {
 				tier.Long.SkipUnlessEnabled(t)
 			}
 			t.Chdir(t.TempDir())

@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -138,6 +139,7 @@ func checkInAllFormats(t *testing.T, top string, args ...string) (code int, outp
 func TestCheckReportsEachEscape(t *testing.T) {
 	for i, e := range escapes {
 		t.Run(e.link+e.file, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			top, files := t.TempDir(), decoyTree()
 			args := addEscape(files, top, i, "outside", "relative")
 			if err := writeTree(top, files); err != nil {

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/scenariotest"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/scenarios"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 )
@@ -44,6 +45,18 @@ func eachScenario(t *testing.T, test func(*testing.T, scenario.Scenario)) {
 			test(t, s)
 		})
 	}
+}
+
+// eachCell runs test as a subtest for each of the cells, or for a sample in the quick tier.
+func eachCell(t *testing.T, test func(t *testing.T, s scenario.Scenario, cell string)) {
+	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
+		for _, cell := range cells[s.Name] {
+			t.Run(cell, func(t *testing.T) {
+				tier.SkipUnlessSampled(t)
+				test(t, s, cell)
+			})
+		}
+	})
 }
 
 // testInput is a scenario's parameters together with its other input.
@@ -128,17 +141,15 @@ func TestPredictionsMatchGoldenFiles(t *testing.T) {
 // TestPredictionsAreWellFormed checks that predictions read only defined series, that each claim
 // cites a source, and that parameters predict the same after a JSON round trip.
 func TestPredictionsAreWellFormed(t *testing.T) {
-	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
-		for _, cell := range cells[s.Name] {
-			for _, version := range append([]string{unknownRelease}, versions...) {
-				in, name := input(t, s, version, cell), cell+" on "+version
-				key := predict(t, s, in)
-				scenariotest.CheckSeriesDefined(t, name, key)
-				scenariotest.CheckWellFormed(t, name, key)
-				written, err := json.Marshal(in.Params)
-				if err != nil || text(key) != text(predict(t, s, input(t, s, version, string(written[1:len(written)-1])))) {
-					t.Errorf("%s: the prediction differs after a JSON round trip (%v)", name, err)
-				}
+	eachCell(t, func(t *testing.T, s scenario.Scenario, cell string) {
+		for _, version := range append([]string{unknownRelease}, versions...) {
+			in, name := input(t, s, version, cell), cell+" on "+version
+			key := predict(t, s, in)
+			scenariotest.CheckSeriesDefined(t, name, key)
+			scenariotest.CheckWellFormed(t, name, key)
+			written, err := json.Marshal(in.Params)
+			if err != nil || text(key) != text(predict(t, s, input(t, s, version, string(written[1:len(written)-1])))) {
+				t.Errorf("%s: the prediction differs after a JSON round trip (%v)", name, err)
 			}
 		}
 	})

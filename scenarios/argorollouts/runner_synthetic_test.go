@@ -192,32 +192,30 @@ func (tp *syntheticRecording) verdict(t testing.TB, key judge.Prediction) judge.
 // passes. It also checks that the recording breaks every exact claim that differs in the previous
 // release's prediction.
 func TestSimulatedRecordingSatisfiesPrediction(t *testing.T) {
-	eachScenario(t, func(t *testing.T, s scenario.Scenario) {
-		for _, cell := range cells[s.Name] {
-			var wrong judge.Prediction
-			for _, version := range versions {
-				in := input(t, s, version, cell)
-				key, tp := predict(t, s, in), record(planOf(in))
-				v := tp.verdict(t, key)
-				if v.Outcome != judge.Pass {
-					t.Errorf("%s on %s: %s: %q", cell, version, v.Outcome, v.Reasons)
-				}
-				for _, g := range v.Guards {
-					if g.Worst == nil || *g.Worst-*g.PredictedWorst > 0.001 || *g.PredictedWorst-*g.Worst > 0.001 {
-						t.Errorf("%s on %s: guard %s: %s, expected %g", cell, version, g.ID, g.Why, *g.PredictedWorst)
-					}
-				}
-				wrong.Claims = slices.DeleteFunc(wrong.Claims,
-					func(c judge.Claim) bool { return !contradicts(c, key) })
-				if len(wrong.Claims) > 0 {
-					for _, c := range tp.verdict(t, wrong).Claims {
-						if c.Status == judge.StatusHeld {
-							t.Errorf("%s on %s: claim %s of the release before holds: %s", cell, version, c.ID, c.Predicted)
-						}
-					}
-				}
-				wrong = key
+	eachCell(t, func(t *testing.T, s scenario.Scenario, cell string) {
+		var wrong judge.Prediction
+		for _, version := range versions {
+			in := input(t, s, version, cell)
+			key, tp := predict(t, s, in), record(planOf(in))
+			v := tp.verdict(t, key)
+			if v.Outcome != judge.Pass {
+				t.Errorf("%s on %s: %s: %q", cell, version, v.Outcome, v.Reasons)
 			}
+			for _, g := range v.Guards {
+				if g.Worst == nil || *g.Worst-*g.PredictedWorst > 0.001 || *g.PredictedWorst-*g.Worst > 0.001 {
+					t.Errorf("%s on %s: guard %s: %s, expected %g", cell, version, g.ID, g.Why, *g.PredictedWorst)
+				}
+			}
+			wrong.Claims = slices.DeleteFunc(wrong.Claims,
+				func(c judge.Claim) bool { return !contradicts(c, key) })
+			if len(wrong.Claims) > 0 {
+				for _, c := range tp.verdict(t, wrong).Claims {
+					if c.Status == judge.StatusHeld {
+						t.Errorf("%s on %s: claim %s of the release before holds: %s", cell, version, c.ID, c.Predicted)
+					}
+				}
+			}
+			wrong = key
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
@@ -208,6 +209,7 @@ func TestSelfHealResetsEachRoutersWeights(t *testing.T) {
 	} {
 		for deployer, fixes := range map[string]int{argoDeployer(selfHeal): 1, fluxDeployer(): 2} {
 			t.Run(fmt.Sprintf("%.40s with %d fixes", routing, fixes), func(t *testing.T) {
+				tier.SkipUnlessSampled(t)
 				t.Parallel()
 				files := fileTree{"deployer.yaml": deployer, "app/cart.yaml": cartCanary(routing), "app/route.yaml": route}
 				_, f := expectRule(t, files, "self-heal", isError, fixes)
@@ -283,6 +285,7 @@ func TestWhatSelfHealResets(t *testing.T) {
 			objects: strings.Replace(blueGreen, "selector: {app: cart}", "selector: {app: cart, rollouts-pod-template-hash: abc}", 1)},
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			t.Parallel()
 			r, _ := expectRule(t, fileTree{"deployer.yaml": c.deployer, "app/cart.yaml": c.objects}, "self-heal", c.want, 1)
 			isPartial := slices.ContainsFunc(r.Coverage.Partial, func(n findings.WorkloadNote) bool { return strings.Contains(n.Text, "self-heal") })

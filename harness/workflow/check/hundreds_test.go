@@ -11,10 +11,12 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // Of 300 services, 224 inherit the steps of the example chart and 76 have their own.
 func TestThreeHundredServicesByCause(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	dir, n := t.TempDir(), 0
 	err := os.CopyFS(filepath.Join(dir, "base"), os.DirFS("../../../manifests/fleet/base"))

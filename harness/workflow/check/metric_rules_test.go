@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 const (
@@ -213,7 +214,10 @@ func breakOneField(random *rand.Rand, template string) string {
 // A mistake may hide warnings only if it is reported as an error.
 func TestBreakingATemplateIsNeverGreener(t *testing.T) {
 	t.Parallel()
-	random := rand.New(rand.NewPCG(1, 2))
+	random, tries := rand.New(rand.NewPCG(1, 2)), 20
+	if tier.Long.Enabled() {
+		tries = 100
+	}
 	template := strings.Replace(healthTemplate, "len(result) == 0 || isNaN(result[0]) || ", "", 1)
 	for _, strategy := range []string{backgroundOnly, stepOnly, experimentOnly} {
 		ro := cartRollout("replicas: 10", cartPod, strategy)
@@ -226,7 +230,7 @@ func TestBreakingATemplateIsNeverGreener(t *testing.T) {
 		if !slices.Equal(before, []string{"warning analysis-empty", "warning analysis-nan"}) {
 			t.Fatalf("the valid template has %v", before)
 		}
-		for range 100 {
+		for range tries {
 			broken := breakOneField(random, template)
 			after := rules(broken)
 			hasError := slices.ContainsFunc(after, func(f string) bool { return strings.HasPrefix(f, "error") })

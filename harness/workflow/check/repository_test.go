@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
@@ -174,6 +175,7 @@ func TestOnlyNewErrorsFailAChange(t *testing.T) {
 			want:  "unchecked b.yaml", needsOldFiles: true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			t.Parallel()
 			dir := c.before.commit(t)
 			requests := map[string]check.Request{"--against": {Paths: c.paths, Against: "HEAD"}}
