@@ -62,10 +62,14 @@ export RECKON_TEST_SAMPLE
 TEST = $(GO) test -vet off -timeout $(if $(filter wide,$(TIER)),4h,1h)
 WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 
+# The quick tier does not link the tests of maintainers' tools, nor those that need kind.
+NOT_QUICK := %/tools/snapshot %/tools/renew %/tools/randomdrill %/componenttest
+PACKAGES = $(if $(filter quick,$(TIER)),$(filter-out $(NOT_QUICK),$(shell $(GO) list -e -find ./...)),./...)
+
 # Packages that start clusters go first. They mostly wait, so two more packages than cores run at
 # once. In the quick tier, a property test tries 20 inputs instead of 100.
 test: components
-	$(SHARED) $(WITH_COMPONENTS) $(if $(filter quick,$(TIER)),RAPID_CHECKS=$${RAPID_CHECKS:-20}) $(TEST) -p $$(($$(nproc) + 2)) ./harness/reckontest ./harness/cli ./harness/workflow/engine ./...
+	@$(SHARED) $(WITH_COMPONENTS) $(if $(filter quick,$(TIER)),RAPID_CHECKS=$${RAPID_CHECKS:-20}) $(TEST) -p $$(($$(nproc) + 2)) ./harness/reckontest ./harness/cli ./harness/workflow/engine $(PACKAGES)
 
 test-wide: TIER = wide
 test-wide: test

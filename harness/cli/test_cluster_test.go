@@ -8,11 +8,13 @@ import (
 	"syscall"
 	"testing"
 
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
 // The manifest is removed before the test resumes, which must need only the results directory.
 func TestAnInterruptedTestResumesToAScorecard(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	p := newSandbox(t)
 	file := saveFile(t, filepath.Join(t.TempDir(), "web.yaml"), smallDeployment)

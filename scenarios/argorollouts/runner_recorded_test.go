@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
@@ -241,6 +242,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	for _, dir := range enginetest.SampleRecordings(baselines(t)) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			t.Parallel()
 			// Most alterations affect separate series and can share a recording. These two need
 			// their own: the first depends on several series, and a later alteration undoes the

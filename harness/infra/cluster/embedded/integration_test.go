@@ -80,6 +80,9 @@ func TestCluster(t *testing.T) {
 	t.Run("GateDecidesReadiness", func(t *testing.T) { checkGate(t, c) })
 	t.Run("PodWithoutGateIsReady", func(t *testing.T) { checkUngated(t, c) })
 	t.Run("DeletionsThatAreCutOffEnd", func(t *testing.T) { checkCutOff(t, c) })
+	if !tier.Long.Enabled() {
+		return // each restart costs about as much as the cluster's start
+	}
 	t.Run("APIServerRestart", func(t *testing.T) { checkRestart(t, c) })
 	t.Run("ControllerManagerRestart", func(t *testing.T) { checkManagerRestart(t, c) })
 	t.Run("RestartIsRefused", func(t *testing.T) { checkRefusedRestarts(t, c) })

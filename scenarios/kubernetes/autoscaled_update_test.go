@@ -1,4 +1,4 @@
-package autoscaled_test
+package kubernetes_test
 
 import (
 	"fmt"
@@ -14,11 +14,11 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/autoscaled"
 )
 
-// versions has one release from each version group of the models, and one that no group covers.
-var versions = []string{"v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2", "v1.99.0"}
+// autoscaledVersions has one release from each version group of the models, and one that no group covers.
+var autoscaledVersions = []string{"v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2", "v1.99.0"}
 
-// params returns the default parameters with change applied.
-func params(change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
+// autoscaledParams returns the default parameters with change applied.
+func autoscaledParams(change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
 	p := autoscaled.UpdateScenario.Defaults()
 	if change != nil {
 		change(p)
@@ -26,14 +26,14 @@ func params(change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
 	return p
 }
 
-func check(p *autoscaled.UpdateParams) error {
+func checkAutoscaled(p *autoscaled.UpdateParams) error {
 	if err := scenario.CheckBounds(p); err != nil {
 		return err
 	}
 	return autoscaled.UpdateScenario.Check(p, nil)
 }
 
-func predict(t testing.TB, version string, p *autoscaled.UpdateParams) judge.Prediction {
+func predictAutoscaled(t testing.TB, version string, p *autoscaled.UpdateParams) judge.Prediction {
 	t.Helper()
 	out, err := autoscaled.UpdateScenario.Predict(p, scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: version}})
 	if err != nil {
@@ -42,17 +42,17 @@ func predict(t testing.TB, version string, p *autoscaled.UpdateParams) judge.Pre
 	return out
 }
 
-// forEachCase calls yield with parameters that cover all branches of the prediction.
-func forEachCase(yield func(name, version string, p *autoscaled.UpdateParams)) {
-	for _, version := range versions {
+// forEachAutoscaledCase calls yield with parameters that cover all branches of the prediction.
+func forEachAutoscaledCase(yield func(name, version string, p *autoscaled.UpdateParams)) {
+	for _, version := range autoscaledVersions {
 		for _, replicas := range []int{1, 3, 8} {
 			for _, usage := range []int{1, 50, 85, 90, 100, 110, 130, 400} {
 				for _, upper := range []int{3, 10, 30} {
 					for _, surge := range []deployment.IntOrPercent{deployment.Int(0), deployment.Percent(25), deployment.Percent(100)} {
-						p := params(func(p *autoscaled.UpdateParams) {
+						p := autoscaledParams(func(p *autoscaled.UpdateParams) {
 							p.Replicas, p.UsagePercentOfTarget, p.MaxReplicas, p.MaxSurge = replicas, usage, upper, surge
 						})
-						if check(p) == nil {
+						if checkAutoscaled(p) == nil {
 							yield(fmt.Sprintf("%s: %d replicas, usage %d, most %d, surge %s", version, replicas, usage, upper, surge),
 								version, p)
 						}
@@ -63,12 +63,12 @@ func forEachCase(yield func(name, version string, p *autoscaled.UpdateParams)) {
 	}
 }
 
-func TestPredictionsUseDefinedSeries(t *testing.T) {
+func TestAutoscaledPredictionsUseDefinedSeries(t *testing.T) {
 	t.Parallel()
 	n := 0
-	forEachCase(func(name, version string, p *autoscaled.UpdateParams) {
+	forEachAutoscaledCase(func(name, version string, p *autoscaled.UpdateParams) {
 		n++
-		prediction := predict(t, version, p)
+		prediction := predictAutoscaled(t, version, p)
 		scenariotest.CheckSeriesDefined(t, name, prediction)
 	})
 	if n < 200 {
@@ -76,10 +76,10 @@ func TestPredictionsUseDefinedSeries(t *testing.T) {
 	}
 }
 
-func TestClaimsAreWellFormed(t *testing.T) {
+func TestAutoscaledClaimsAreWellFormed(t *testing.T) {
 	t.Parallel()
-	forEachCase(func(name, version string, p *autoscaled.UpdateParams) {
-		prediction := predict(t, version, p)
+	forEachAutoscaledCase(func(name, version string, p *autoscaled.UpdateParams) {
+		prediction := predictAutoscaled(t, version, p)
 		scenariotest.CheckWellFormed(t, name, prediction)
 		if !slices.ContainsFunc(prediction.Notes, func(n string) bool { return strings.Contains(n, "API is simulated") }) {
 			t.Errorf("%s: no note says that the metrics are simulated", name)
@@ -87,11 +87,11 @@ func TestClaimsAreWellFormed(t *testing.T) {
 	})
 }
 
-// TestPredictions checks the predictions for common configurations.
-func TestPredictions(t *testing.T) {
+// TestAutoscaledPredictions checks the predictions for common configurations.
+func TestAutoscaledPredictions(t *testing.T) {
 	t.Parallel()
 	at := func(usage, upper int, change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
-		return params(func(p *autoscaled.UpdateParams) {
+		return autoscaledParams(func(p *autoscaled.UpdateParams) {
 			p.UsagePercentOfTarget, p.MaxReplicas = usage, upper
 			if change != nil {
 				change(p)
@@ -119,10 +119,10 @@ func TestPredictions(t *testing.T) {
 		"far below the target, a full surge scales up":               {at(60, 10, double), "replicas", "highest exactly 10 pods"},
 		"the update is seen more than once in general":               {at(100, 20, nil), "syncs", "at least 2 syncs"},
 	} {
-		if err := check(c.params); err != nil {
+		if err := checkAutoscaled(c.params); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		prediction := predict(t, "v1.37.2", c.params)
+		prediction := predictAutoscaled(t, "v1.37.2", c.params)
 		i := slices.IndexFunc(prediction.Claims, func(x judge.Claim) bool { return x.ID == c.id })
 		if got := prediction.Claims[i].Check.Predicted(); got != c.want {
 			t.Errorf("%s: %s is %q, want %q", name, c.id, got, c.want)
@@ -130,7 +130,7 @@ func TestPredictions(t *testing.T) {
 	}
 }
 
-func TestInvalidParametersAreRejected(t *testing.T) {
+func TestAutoscaledInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*autoscaled.UpdateParams){
 		"<nil>": nil,
@@ -149,7 +149,7 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		},
 		"usage: 0 is too small, expected 1 to 1000": func(p *autoscaled.UpdateParams) { p.UsagePercentOfTarget = 0 },
 	} {
-		if err := check(params(change)); fmt.Sprint(err) != want {
+		if err := checkAutoscaled(autoscaledParams(change)); fmt.Sprint(err) != want {
 			t.Errorf("error %v, want %s", err, want)
 		}
 	}

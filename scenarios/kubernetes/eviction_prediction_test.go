@@ -1,4 +1,4 @@
-package eviction_test
+package kubernetes_test
 
 import (
 	"fmt"
@@ -13,10 +13,10 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// versions has one release for each set of refusal messages, and one that the model does not cover.
-var versions = []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"}
+// evictionVersions has one release for each set of refusal messages, and one that the model does not cover.
+var evictionVersions = []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"}
 
-func predict(t testing.TB, p *eviction.Params, version string) judge.Prediction {
+func predictEviction(t testing.TB, p *eviction.Params, version string) judge.Prediction {
 	t.Helper()
 	out, err := eviction.Scenario.Predict(p, scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: version}})
 	if err != nil {
@@ -25,14 +25,14 @@ func predict(t testing.TB, p *eviction.Params, version string) judge.Prediction 
 	return out
 }
 
-func params(change func(*eviction.Params)) *eviction.Params {
+func evictionParams(change func(*eviction.Params)) *eviction.Params {
 	p := eviction.Scenario.Defaults()
 	change(p)
 	return p
 }
 
-// forEachCase calls yield for every valid parameter combination, at a few replica counts.
-func forEachCase(t testing.TB, yield func(name string, p *eviction.Params, version string)) {
+// forEachEvictionCase calls yield for every valid parameter combination, at a few replica counts.
+func forEachEvictionCase(t testing.TB, yield func(name string, p *eviction.Params, version string)) {
 	t.Helper()
 	limits := []deployment.IntOrPercent{deployment.Int(0), deployment.Int(2), deployment.Percent(50)}
 	for _, replicas := range []int{1, 3} {
@@ -41,8 +41,8 @@ func forEachCase(t testing.TB, yield func(name string, p *eviction.Params, versi
 				for _, policy := range []string{eviction.PolicyUnset, "AlwaysAllow"} {
 					for _, how := range []string{eviction.MethodEvictions, eviction.MethodDrain, eviction.MethodKubectl} {
 						for _, replacement := range []string{eviction.ReplacementAfterStartup, eviction.ReplacementNeverReady} {
-							for i, version := range versions {
-								p := params(func(p *eviction.Params) {
+							for i, version := range evictionVersions {
+								p := evictionParams(func(p *eviction.Params) {
 									p.Replicas, p.PDBLimitField, p.PDBLimit, p.UnhealthyPodEvictionPolicy, p.Method, p.ReplacementReadiness = replicas,
 										budget, limit, policy, how, replacement
 									p.UnreadyPods, p.PDBCount = i%(replicas+1), 1+i%2
@@ -63,18 +63,18 @@ func forEachCase(t testing.TB, yield func(name string, p *eviction.Params, versi
 	}
 }
 
-func TestPredictionsUseDefinedSeries(t *testing.T) {
+func TestEvictionPredictionsUseDefinedSeries(t *testing.T) {
 	t.Parallel()
-	forEachCase(t, func(name string, p *eviction.Params, version string) {
-		out := predict(t, p, version)
+	forEachEvictionCase(t, func(name string, p *eviction.Params, version string) {
+		out := predictEviction(t, p, version)
 		scenariotest.CheckSeriesDefined(t, name, out)
 	})
 }
 
-func TestClaimsAreWellFormed(t *testing.T) {
+func TestEvictionClaimsAreWellFormed(t *testing.T) {
 	t.Parallel()
-	forEachCase(t, func(name string, p *eviction.Params, version string) {
-		out := predict(t, p, version)
+	forEachEvictionCase(t, func(name string, p *eviction.Params, version string) {
+		out := predictEviction(t, p, version)
 		scenariotest.CheckWellFormed(t, name, out)
 		if len(out.Notes) > 0 {
 			t.Errorf("%s: notes %q", name, out.Notes)
@@ -87,7 +87,7 @@ func TestClaimsAreWellFormed(t *testing.T) {
 
 func predicted(t testing.TB, p *eviction.Params, id string) string {
 	t.Helper()
-	for _, c := range predict(t, p, "v1.37.2").Claims {
+	for _, c := range predictEviction(t, p, "v1.37.2").Claims {
 		if c.ID == id {
 			return c.Check.Predicted()
 		}
@@ -95,11 +95,11 @@ func predicted(t testing.TB, p *eviction.Params, id string) string {
 	return "no claim"
 }
 
-// TestPredictions checks the predictions for common configurations.
-func TestPredictions(t *testing.T) {
+// TestEvictionPredictions checks the predictions for common configurations.
+func TestEvictionPredictions(t *testing.T) {
 	t.Parallel()
 	one := func(change func(*eviction.Params)) *eviction.Params {
-		return params(func(p *eviction.Params) {
+		return evictionParams(func(p *eviction.Params) {
 			p.Replicas, p.PDBLimit, p.Evictions = 1, deployment.Int(1), 3
 			change(p)
 		})
@@ -121,11 +121,11 @@ func TestPredictions(t *testing.T) {
 		"AlwaysAllow evicts a crash-looping pod": {one(func(p *eviction.Params) {
 			p.UnreadyPods, p.Method, p.UnhealthyPodEvictionPolicy = 1, eviction.MethodDrain, "AlwaysAllow"
 		}), "answers", "201"},
-		"a second budget is an error": {params(func(p *eviction.Params) { p.PDBCount = 2 }), "answers", "500 → 500 → 500"},
-		"a drain fails at once with two PDBs": {params(func(p *eviction.Params) {
+		"a second budget is an error": {evictionParams(func(p *eviction.Params) { p.PDBCount = 2 }), "answers", "500 → 500 → 500"},
+		"a drain fails at once with two PDBs": {evictionParams(func(p *eviction.Params) {
 			p.PDBCount, p.Method = 2, eviction.MethodDrain
 		}), "left-on-node", "3 pods"},
-		"a drain waits for the new pods": {params(func(p *eviction.Params) { p.Method = eviction.MethodDrain }),
+		"a drain waits for the new pods": {evictionParams(func(p *eviction.Params) { p.Method = eviction.MethodDrain }),
 			"answers", "201 → 429 → 429 → 201 → 429 → 201"},
 		"the cause names both numbers": {one(func(*eviction.Params) {}), "cause",
 			"The disruption budget drill needs 1 healthy pods and has 1 currently"},
@@ -147,10 +147,10 @@ func TestPredictions(t *testing.T) {
 func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 	t.Parallel()
 	onDrain := func(change func(*eviction.Params)) *eviction.Params {
-		return params(func(p *eviction.Params) { p.Method = eviction.MethodDrain; change(p) })
+		return evictionParams(func(p *eviction.Params) { p.Method = eviction.MethodDrain; change(p) })
 	}
 	kubectl := func(change func(*eviction.Params)) *eviction.Params {
-		return params(func(p *eviction.Params) {
+		return evictionParams(func(p *eviction.Params) {
 			p.Method, p.PDBLimitField = eviction.MethodKubectl, eviction.NoPDB
 			change(p)
 		})
@@ -160,8 +160,8 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		limits map[string]float64
 		want   string // id, limit and expected value of each guard
 	}{
-		"evictions":       {params(func(*eviction.Params) {}), nil, "gap 0 0"},
-		"a drill's limit": {params(func(*eviction.Params) {}), map[string]float64{workload.OutageGuard: 1}, "gap 1 0"},
+		"evictions":       {evictionParams(func(*eviction.Params) {}), nil, "gap 0 0"},
+		"a drill's limit": {evictionParams(func(*eviction.Params) {}), map[string]float64{workload.OutageGuard: 1}, "gap 1 0"},
 		"a drain":         {onDrain(func(*eviction.Params) {}), nil, "gap 0 0, left 0 0"},
 		"a drain that never finishes": {onDrain(func(p *eviction.Params) {
 			p.ReplacementReadiness = eviction.ReplacementNeverReady
@@ -194,18 +194,18 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 	}
 }
 
-func TestInvalidParametersAreRejected(t *testing.T) {
+func TestEvictionInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, p := range map[string]*eviction.Params{
-		"unready: 4 unready pods exceed the 3 replicas; lower unready or raise replicas": params(func(p *eviction.Params) { p.UnreadyPods = 4 }),
-		"budgets: cannot create 2 PodDisruptionBudgets with budget=none; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
+		"unready: 4 unready pods exceed the 3 replicas; lower unready or raise replicas": evictionParams(func(p *eviction.Params) { p.UnreadyPods = 4 }),
+		"budgets: cannot create 2 PodDisruptionBudgets with budget=none; set budget to minAvailable or maxUnavailable": evictionParams(func(p *eviction.Params) {
 			p.PDBLimitField, p.PDBCount = eviction.NoPDB, 2
 		}),
-		"unhealthyPodEvictionPolicy: an eviction policy for unhealthy pods needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
+		"unhealthyPodEvictionPolicy: an eviction policy for unhealthy pods needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable": evictionParams(func(p *eviction.Params) {
 			p.PDBLimitField, p.UnhealthyPodEvictionPolicy = eviction.NoPDB, "AlwaysAllow"
 		}),
-		"replicas: 0 is too small, expected 1 to 100":                                              params(func(p *eviction.Params) { p.Replicas = 0 }),
-		`how: unknown value "drains", expected evictions | drain | kubectl, did you mean "drain"?`: params(func(p *eviction.Params) { p.Method = "drains" }),
+		"replicas: 0 is too small, expected 1 to 100":                                              evictionParams(func(p *eviction.Params) { p.Replicas = 0 }),
+		`how: unknown value "drains", expected evictions | drain | kubectl, did you mean "drain"?`: evictionParams(func(p *eviction.Params) { p.Method = "drains" }),
 	} {
 		if err := eviction.Scenario.Check(p, nil); fmt.Sprint(err) != want {
 			t.Errorf("error %v, want %s", err, want)
