@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -30,11 +29,13 @@ type recordBuilder struct {
 	history.Record
 	manifest *campaign.Manifest
 	runs     campaign.RunIndex
+	// setupIndex holds the position of each of Setups, by its text.
+	setupIndex map[string]int
 }
 
 // recordCampaign summarizes a campaign from its stored verdicts. It reads no recording.
 func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (*history.Record, error) {
-	b := &recordBuilder{manifest: c.Manifest, runs: runs, Record: history.Record{
+	b := &recordBuilder{manifest: c.Manifest, runs: runs, setupIndex: map[string]int{}, Record: history.Record{
 		Format: history.RecordFormat, ID: c.ID, Began: c.StartTime.UTC(), Drill: drillName(c.Manifest), Dir: c.Dir(c.ResultsDir)}}
 	switch {
 	case c.Test != nil:
@@ -52,12 +53,11 @@ func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (*history.Rec
 }
 
 func (b *recordBuilder) add(c history.CellRecord, s history.Setup) {
-	c.Setup = slices.IndexFunc(b.Setups, func(other history.Setup) bool {
-		return maps.Equal(s.Versions, other.Versions) && maps.Equal(s.Settings, other.Settings)
-	})
-	if c.Setup < 0 {
-		c.Setup, b.Setups = len(b.Setups), append(b.Setups, s)
+	key := fmt.Sprintf("%q", s)
+	if _, ok := b.setupIndex[key]; !ok {
+		b.setupIndex[key], b.Setups = len(b.Setups), append(b.Setups, s)
 	}
+	c.Setup = b.setupIndex[key]
 	c.Reason = shortReason(c.Reason)
 	c.Report = cmp.Or(c.Report, filepath.Join(b.Dir, campaign.HTMLReportFile))
 	if _, err := os.Stat(c.Report); err != nil {

@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -193,12 +194,17 @@ func (x *Executor) prepare(ctx context.Context, cells []plan.Cell) error {
 	if err := prepareNodeImages(ctx, x.engine, cells); err != nil {
 		return err
 	}
-	for _, c := range cells {
-		parts, err := x.engine.BuildComponents(ctx, c)
+	needs := func(c plan.Cell) string {
+		return fmt.Sprint(c.Provider, c.Versions, c.UpgradeVersions, c.PluginPaths, engine.BuildRequests(c))
+	}
+	for _, same := range lists.GroupBy(cells, needs) {
+		parts, err := x.engine.BuildComponents(ctx, same[0])
 		if err != nil {
 			return err
 		}
-		x.parts[c.Name] = parts
+		for _, c := range same {
+			x.parts[c.Name] = parts
+		}
 	}
 	return nil
 }
