@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/cli"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -146,6 +147,7 @@ func TestVersionQueries(t *testing.T) {
 		"bisect scenario:rollback-window --set routing=subsets --good v1.7.x --bad latest --baselines": {0, 2, "from v1.7.2 to v1.10.1"},
 	} {
 		t.Run(line, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			requests.Store(0)
 			if strings.HasPrefix(line, "gate") {
 				line += " --results " + results

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/scenariotest"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/scenarios/kubernetes/autoscaled"
 )
 
@@ -64,6 +65,7 @@ func forEachAutoscaledCase(yield func(name, version string, p *autoscaled.Update
 }
 
 func TestAutoscaledPredictionsUseDefinedSeries(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t) // it sweeps all parameter combinations
 	t.Parallel()
 	n := 0
 	forEachAutoscaledCase(func(name, version string, p *autoscaled.UpdateParams) {

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/scenariotest"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/scenarios/kubernetes/eviction"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -64,6 +65,7 @@ func forEachEvictionCase(t testing.TB, yield func(name string, p *eviction.Param
 }
 
 func TestEvictionPredictionsUseDefinedSeries(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t) // it sweeps all parameter combinations
 	t.Parallel()
 	forEachEvictionCase(t, func(name string, p *eviction.Params, version string) {
 		out := predictEviction(t, p, version)

@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/scenariotest"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/scenarios/kubernetes/revisions"
 )
 
@@ -66,6 +67,7 @@ func predict(t testing.TB, version string, p *revisions.Params) judge.Prediction
 }
 
 func TestPredictionsUseDefinedSeries(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t) // it sweeps all parameter combinations
 	t.Parallel()
 	n := 0
 	forEachCase(func(name, version string, p *revisions.Params) {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // This compares one real run of each drill with the bands of 1,000 simulated runs, using the
@@ -49,6 +51,7 @@ func TestMeasuredRunsMatchBands(t *testing.T) {
 			84, 0, 0, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			plan := SimulationPlan{Connections: c.n, Replicas: c.k, Lifetime: waiting(time.Minute),
 				InitialDistribution: AgesInEquilibrium, Events: slices.Concat(c.events...), RequestLimit: c.limit,
 				MaxReconnectDelay: EnvoyMaxReconnectDelay}

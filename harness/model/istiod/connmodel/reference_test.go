@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // Parameters for comparing this simulator with the reference one. Means are compared in combined
@@ -96,6 +98,7 @@ func TestSimulatorAgreesWithAnIndependentOne(t *testing.T) {
 	rows := readReference(t)
 	for name, plan := range referencePlans() {
 		t.Run(name, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			if len(rows[name]) < 3 {
 				t.Fatalf("%d rows in the reference", len(rows[name]))
 			}
