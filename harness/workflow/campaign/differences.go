@@ -38,7 +38,9 @@ func (e *MismatchError) Error() string {
 func (m *Manifest) OverridesForResume() plan.Overrides {
 	o := m.Overrides
 	o.Resolver = plan.Resolver(nil).Prefer(m.Plan.Resolved)
-	o.RealTime = !slices.ContainsFunc(m.Plan.Cells, func(c plan.Cell) bool { return len(c.ShortenedTimes()) > 0 })
+	o.RealTime = !slices.ContainsFunc(m.Plan.Cells, func(c plan.Cell) bool {
+		return len(c.ShortenedTimes()) > 0 || fieldsOf(c.Params)["chosenSpeedup"] != "" // an analysis stores only its factor
+	})
 	for _, c := range m.Plan.Cells {
 		if !c.PinsKubernetesVersion() {
 			o.DefaultKubernetes = c.Versions[scenario.Kubernetes]
