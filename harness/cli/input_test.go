@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/cli"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -128,6 +129,7 @@ func TestCompletion(t *testing.T) {
 
 // Campaigns can be compared by name or by directory, in full or for one version.
 func TestCompareCampaigns(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	results := completedCampaign(t, nil)
 	const name = "20261130T120000Z-rollback-versions"

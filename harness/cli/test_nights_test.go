@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
@@ -44,6 +45,7 @@ func testOfNight(t *testing.T, day int, scope scorecard.Scope, rows ...int) stri
 var markup = regexp.MustCompile(`(?s)<script.*?</script>|<style.*?</style>|<[^>]*>`)
 
 func TestHistoryOfTestsOverNights(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	const unsafe, safe = 0, 1
 	upgrade, upToDate := scorecard.Scope{From: "v1.8.3", Version: "v1.9.2"}, scorecard.Scope{From: "v1.9.2", Version: "v1.9.2"}

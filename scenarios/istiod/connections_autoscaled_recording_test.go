@@ -5,6 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/istiod/connections"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
@@ -13,6 +14,7 @@ import (
 const autoscaledRecording = "connections/testdata/autoscaled-without-behavior"
 
 func TestAutoscaledRecordingPasses(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	enginetest.AssertPass(t, autoscaledRecording)
 }

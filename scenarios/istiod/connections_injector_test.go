@@ -6,6 +6,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
@@ -17,6 +18,7 @@ const (
 )
 
 func TestRefusedPodsAreCreatedOnceIstiodIsBack(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	enginetest.AssertPass(t, recovery)
 }

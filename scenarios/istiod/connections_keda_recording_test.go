@@ -102,6 +102,7 @@ func TestTamperedKEDARecordingsBreakClaims(t *testing.T) {
 }
 
 func TestMissedScaleOutOnASlowMachineIsInconclusive(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	tp := enginetest.Load(t, kedaIncident)
 	setAttemptDelay(tp, 2*time.Second)

@@ -68,6 +68,7 @@ func TestPossiblyRandomMismatchIsInconclusive(t *testing.T) {
 
 // Two of six replicas got SIGSTOP, so a third of the proxies keep a connection that never responds.
 func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	v := enginetest.Load(t, "../../results/baselines/istiod-ways/istiod-mass-eviction-hung-1").Verdict()
 	g := v.Guards[0]

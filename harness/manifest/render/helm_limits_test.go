@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"reckon.dev/reckon/harness/util/testutil/tier"
 )
 
 // A chart that passes a limit is reported, and everything else is still rendered.
@@ -55,6 +57,7 @@ func TestChartLimits(t *testing.T) {
 		"nested archives": {files: map[string]string{"charts/sub.tgz": nestedArchives(t, 80)}, want: memory},
 	} {
 		t.Run(name, func(t *testing.T) { // not in parallel, to keep the test's memory small
+			tier.SkipUnlessSampled(t)
 			files := mergeFiles(base, map[string]string{"bad/Chart.yaml": chartNamed("bad"), "bad/templates/x.yaml": c.template,
 				"bad/templates/_web.tpl": "kind: Deployment\n"})
 			for name, text := range c.files {
