@@ -165,6 +165,7 @@ pictures:
 
 # Regenerates the pages that come from committed recordings: catalogue, track record, gates and the
 # list of recordings.
+track-record: TIER = long
 track-record:
 	$(SHARED) $(TEST) ./scenarios -run 'TestTrackRecord|TestCatalogue|TestBaselinesPage|TestExpectedResults' -update
 	$(SHARED) $(TEST) ./harness/cli -run TestGatePages -update

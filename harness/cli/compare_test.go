@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -42,6 +43,7 @@ func TestCompare(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.SkipUnlessSampled(t)
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, append([]string{"compare"}, c.args...)...)
 			if code != c.code || !strings.Contains(stdout, c.summary) || !strings.Contains(stdout, fmt.Sprintf("\nExit code %d: ", code)) {
@@ -77,6 +79,7 @@ func TestCompareAsPage(t *testing.T) {
 
 // In the releases of results/baselines, the difference appears and then disappears again.
 func TestBisectOverRecordings(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		args   []string
