@@ -47,8 +47,8 @@ func describeBuildWait(missing []toolchain.Request, forecast func(toolchain.Requ
 	var names []string
 	var certain, withoutReleases time.Duration
 	for _, req := range missing {
+		names = append(names, req.Component+" "+cmp.Or(req.SourceDir, req.Version, toolchain.ComponentByName(req.Component).Default))
 		f := forecast(req)
-		names = append(names, req.Component+" "+cmp.Or(req.SourceDir, f.Version, req.Version))
 		withoutReleases += f.CompileTime
 		if !f.TriesRelease {
 			certain += f.CompileTime

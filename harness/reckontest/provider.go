@@ -14,7 +14,6 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/cluster/embedded"
 	"reckon.dev/reckon/harness/infra/cluster/providers"
-	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/engine"
 )
@@ -76,11 +75,10 @@ func (p *embeddedProvider) start(ctx context.Context) error {
 		return err
 	}
 	parts := engine.Artifacts{}
-	if parts[scenario.Kubernetes], err = m.build(ctx, scenario.Kubernetes, p.version, false); err != nil {
-		return err
-	}
-	for _, name := range []string{"etcd", "kwok"} {
-		if parts[name], err = m.builder.Build(ctx, toolchain.Request{Component: name}); err != nil {
+	for _, c := range []struct{ name, version string }{
+		{scenario.Kubernetes, p.version}, {"etcd", defaultVersion("etcd")}, {"kwok", defaultVersion("kwok")},
+	} {
+		if parts[c.name], err = m.build(ctx, c.name, c.version, false); err != nil {
 			return err
 		}
 	}

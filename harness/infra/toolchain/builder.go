@@ -79,8 +79,6 @@ func (b *Builder) IsCached(req Request) bool {
 
 // A Forecast describes how Build would obtain a component that is not cached.
 type Forecast struct {
-	// Version is the one that Build tries first.
-	Version string
 	// TriesRelease is true if Build first tries to download the official release.
 	TriesRelease bool
 	// CompileTime is the CPU time that Build needs without that download. It is 0 for a conda-forge package.
@@ -93,16 +91,11 @@ func (b *Builder) Forecast(req Request) Forecast {
 	if err != nil {
 		return Forecast{} // Build reports it
 	}
-	out := Forecast{Version: p.version}
+	out := Forecast{TriesRelease: p.candidates[0].artifact.Origin.Kind == FromRelease}
 	_, noClient := findConda(p.env)
 	for _, c := range p.candidates {
 		switch a := c.artifact; {
-		case a.Origin.Kind == FromRelease:
-			out.TriesRelease = true
 		case a.Origin.Kind == FromConda && noClient == nil && a.Version == p.component.CondaVersion:
-			if !out.TriesRelease {
-				out.Version = a.Version
-			}
 			return out
 		case isCompiled(a.Origin.Kind):
 			out.CompileTime = p.component.CompileTime
@@ -118,7 +111,6 @@ type buildPlan struct {
 	component  Component
 	candidates []candidate // at least one
 	meter      *progressReporter
-	version    string   // the requested one, which names the lock; a candidate may stand in with another
 	skipped    []string // why allowed sources are not candidates
 }
 
@@ -132,7 +124,7 @@ func (b *Builder) plan(req Request) (buildPlan, error) {
 		return buildPlan{}, err
 	}
 	if req.Version == "" && req.SourceDir == "" {
-		req.Version, req.isUnpinned = c.Default, true
+		req.Version = c.Default
 	}
 	if req.SkipEdits {
 		c.Edits = nil
@@ -150,10 +142,7 @@ func (b *Builder) plan(req Request) (buildPlan, error) {
 		return buildPlan{}, err
 	}
 	offers, err := s.candidates(c, sources)
-	if err == nil && req.SourceDir != "" {
-		req.Version = offers[0].artifact.Version
-	}
-	return buildPlan{s, c, offers, m, req.Version, skipped}, err
+	return buildPlan{s, c, offers, m, skipped}, err
 }
 
 // candidate is one way to obtain a component, together with the cache entry that it would produce.
@@ -260,18 +249,15 @@ func (s *session) key(c Component, a Artifact, id sourceIdentity) string {
 }
 
 // findCached returns the cache entry of the first candidate that has one. A damaged entry counts as
-// missing, and one that stands in for the requested version comes last.
-func (p buildPlan) findCached() (found Artifact, ok bool) {
+// missing.
+func (p buildPlan) findCached() (Artifact, bool) {
 	for _, o := range p.candidates {
 		got, err := load(p.cache.entryDir(o.artifact.Component, o.artifact.Version, o.artifact.CacheKey))
 		if err == nil && got.CacheKey == o.artifact.CacheKey {
-			found, ok = got, true
-		}
-		if ok && found.Version == p.version {
-			break
+			return got, true
 		}
 	}
-	return found, ok
+	return Artifact{}, false
 }
 
 // obtain returns the component from the cache, or else builds it from the first source that
@@ -282,7 +268,7 @@ func (p buildPlan) obtain(ctx context.Context) (Artifact, error) {
 		m.phase(PhaseReady)
 		return got, nil
 	}
-	l, err := p.cache.lock(ctx, c.Name, p.version, m)
+	l, err := p.cache.lock(ctx, c.Name, offers[0].artifact.Version, m)
 	if err != nil {
 		return Artifact{}, err
 	}
@@ -297,10 +283,7 @@ func (p buildPlan) obtain(ctx context.Context) (Artifact, error) {
 	}
 	var download error
 	for i, o := range offers {
-		if c.CondaStandsIn {
-			m.event.Version = o.artifact.Version
-		}
-		got, err := p.make(ctx, o)
+		got, err := p.make(ctx, c, o)
 		if err == nil {
 			m.message(PhaseReady, "from "+o.artifact.Origin.Kind)
 			return got, nil
@@ -312,7 +295,7 @@ func (p buildPlan) obtain(ctx context.Context) (Artifact, error) {
 		switch isLast := i == len(offers)-1; {
 		case isLast && o.artifact.Origin.Kind == FromConda && download != nil:
 			return Artifact{}, fmt.Errorf("%s %s: %w; if you have a mirror, set RECKON_MIRRORS (also tried %s)",
-				c.Name, p.version, download, reason)
+				c.Name, offers[0].artifact.Version, download, reason)
 		case isLast:
 			return Artifact{}, withEarlierErrors(refused, err)
 		case o.artifact.Origin.Kind == FromRelease:
@@ -333,17 +316,17 @@ func withEarlierErrors(refused []string, err error) error {
 }
 
 // make downloads or compiles a component from one source and adds it to the cache atomically.
-func (p buildPlan) make(ctx context.Context, o candidate) (Artifact, error) {
-	a, began := o.artifact, p.now()
-	entry := p.cache.entryDir(a.Component, a.Version, a.CacheKey)
-	err := p.cache.inTemp(a.Component, p.version, func(dir, work string) error {
+func (s *session) make(ctx context.Context, c Component, o candidate) (Artifact, error) {
+	a, began := o.artifact, s.now()
+	entry := s.cache.entryDir(a.Component, a.Version, a.CacheKey)
+	err := s.cache.inTemp(a.Component, a.Version, func(dir, work string) error {
 		var err error
 		if a.Origin, err = o.source.Make(ctx, dir, work); err != nil {
 			return err
 		}
-		a.GoVersion, a.BuiltAt = o.source.compiler(), p.now().UTC()
+		a.GoVersion, a.BuiltAt = o.source.compiler(), s.now().UTC()
 		a.BuildSeconds = a.BuiltAt.Sub(began).Seconds()
-		if err := writeManifest(dir, a, p.component.Programs); err != nil {
+		if err := writeManifest(dir, a, c.Programs); err != nil {
 			return err
 		}
 		return replaceDir(dir, entry)

@@ -29,8 +29,6 @@ type Request struct {
 
 	// ipv4Only excludes programs that listen on the IPv6 loopback address.
 	ipv4Only bool
-	// isUnpinned is true if the caller left Version empty.
-	isUnpinned bool
 }
 
 // ParseRequest parses NAME, NAME@VERSION, NAME=VERSION or NAME=DIRECTORY. The value is a directory

@@ -53,8 +53,6 @@ type Component struct {
 	CondaPackages map[string][]string `json:"-"`
 	// CondaVersion is a release that conda-forge is known to have.
 	CondaVersion string `json:"-"`
-	// CondaStandsIn is true if conda-forge does not have Default, and CondaVersion serves a request for no version.
-	CondaStandsIn bool `json:"-"`
 
 	// Recipe selects a special build method. Empty means the published release or module.
 	Recipe BuildRecipe `json:",omitempty"`
@@ -159,12 +157,9 @@ func etcd() Component {
 			ProgramPath:  "etcd-{version}-linux-{arch}/{program}",
 			ChecksumsURL: "https://github.com/etcd-io/etcd/releases/download/{version}/SHA256SUMS",
 		},
-		CondaPackages: map[string][]string{"etcd": {"etcd"}},
-		CondaVersion:  "v3.4.16",
-		CondaStandsIn: true,
-		CompileTime:   2 * time.Minute,
-		Oldest:        "v3.6.0",
-		Known:         []string{"v3.6.16"},
+		CompileTime: 2 * time.Minute,
+		Oldest:      "v3.6.0",
+		Known:       []string{"v3.6.16"},
 	}
 }
 

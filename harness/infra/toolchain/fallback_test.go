@@ -51,9 +51,9 @@ func TestOtherSourcesTakeOverWithoutAnySetting(t *testing.T) {
 		want     string
 		forecast Forecast
 	}{
-		"a file with micromamba":    {file, true, FromConda, Forecast{Version: "v1.0.0", TriesRelease: true}},
-		"an image with micromamba":  {image, true, FromConda, Forecast{Version: "v1.0.0", TriesRelease: true}},
-		"a file without micromamba": {file, false, FromModule, Forecast{Version: "v1.0.0", TriesRelease: true, CompileTime: time.Minute}},
+		"a file with micromamba":    {file, true, FromConda, Forecast{TriesRelease: true}},
+		"an image with micromamba":  {image, true, FromConda, Forecast{TriesRelease: true}},
+		"a file without micromamba": {file, false, FromModule, Forecast{TriesRelease: true, CompileTime: time.Minute}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -79,21 +79,4 @@ func TestTheFailedDownloadLeadsIfNothingCanBeCompiled(t *testing.T) {
 		!strings.Contains(err.Error(), "RECKON_MIRRORS") || !strings.Contains(err.Error(), ErrNoConda.Error()) {
 		t.Errorf("got %v", err)
 	}
-}
-
-func TestAnotherReleaseFromCondaStandsInUnlessAVersionIsRequested(t *testing.T) {
-	t.Parallel()
-	b := newFixture(t)
-	b.publish("v1.4.0", widgetFiles("1.24"))
-	c := b.withUnreachableReleases(ReleaseLocation{FileURL: binary}, true)
-	c.Default, c.CondaStandsIn = "v1.4.0", true
-	for _, step := range []struct{ requested, want string }{
-		{"", "v1.0.0 conda-forge"}, {"v1.4.0", "v1.4.0 module"}, {"", "v1.4.0 module"}, {"v1.0.0", "v1.0.0 conda-forge"},
-	} {
-		a := b.build(Request{Component: "widget", Version: step.requested})
-		if got := a.Version + " " + a.Origin.Kind; got != step.want {
-			t.Errorf("request for %q: got %s, want %s", step.requested, got, step.want)
-		}
-	}
-	b.noLeftovers()
 }

@@ -83,8 +83,7 @@ func (s *nodeSource) build(ctx context.Context) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, nodeFormat) // the tag must change with the format
 	for _, name := range s.nodeParts() {
-		c, _ := find(s.session.components, name) // Identify has found it
-		part, err := s.session.builder.Build(ctx, s.part(c))
+		part, err := s.session.builder.Build(ctx, s.part(Component{Name: name}))
 		if err != nil {
 			return "", err
 		}

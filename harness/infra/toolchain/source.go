@@ -102,7 +102,7 @@ func (s *session) sources(c Component, req Request, m *progressReporter) ([]sour
 	if err := checkVersion(c, req.Version); err != nil {
 		return nil, err
 	}
-	published := s.published(job, req)
+	published := s.published(job, req.ipv4Only)
 	if len(published) == 0 {
 		return nil, fmt.Errorf("%w: %s %s cannot be compiled, because %s; choose a release, and allow the source %s or %s in RECKON_SOURCE",
 			ErrVersionUnavailable, c.Name, req.Version, c.ModuleRefusal, FromRelease, FromConda)
@@ -115,7 +115,7 @@ func (s *session) allows(kind string) bool { return len(s.from) == 0 || slices.C
 
 // published returns the allowed ways to obtain a published version of a component, in the order to
 // try them.
-func (s *session) published(job compilation, req Request) []source {
+func (s *session) published(job compilation, ipv4Only bool) []source {
 	order := s.from
 	if len(order) == 0 {
 		order = SelectableSources()
@@ -123,13 +123,9 @@ func (s *session) published(job compilation, req Request) []source {
 	var out []source
 	for _, kind := range order {
 		switch c := job.component; {
-		case kind == FromRelease && c.Release.hasVersion(job.version) && !(req.ipv4Only && c.releaseNeedsIPv6()):
+		case kind == FromRelease && c.Release.hasVersion(job.version) && !(ipv4Only && c.releaseNeedsIPv6()):
 			out = append(out, &releaseSource{job})
-		case kind == FromConda && c.CondaStandsIn && (req.isUnpinned || job.version == c.CondaVersion):
-			standIn := job
-			standIn.version = c.CondaVersion
-			out = append(out, &condaSource{standIn})
-		case kind == FromConda && !c.CondaStandsIn && len(c.CondaPackages) > 0:
+		case kind == FromConda && len(c.CondaPackages) > 0:
 			out = append(out, &condaSource{job})
 		case kind == FromModule && c.ModuleRefusal == "":
 			out = append(out, &moduleSource{job})

@@ -6,7 +6,6 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/process"
@@ -60,8 +59,6 @@ type blueprint struct {
 	ports  map[string]int
 	bins   map[string]string
 	audit  bool
-	// etcdVersion starts with the release of etcd, such as v3.6.16, if that is known.
-	etcdVersion string
 	// managerFlags follow the default flags of kube-controller-manager, and so override them.
 	managerFlags []string
 
@@ -130,28 +127,26 @@ var nodeMonitoringArgs = map[cluster.NodeMonitoring]map[string][]string{
 
 func (b blueprint) etcd() []string {
 	client, peer := b.url(portEtcd), b.url(portEtcdPeer)
-	// With a separate port for HTTP, etcd serves gRPC natively and not through net/http, which is slower.
-	listeners := []string{"--listen-client-urls=" + client, "--listen-client-http-urls=" + b.url(portEtcdHTTP)}
-	if strings.HasPrefix(b.etcdVersion, "v3.4.") { // conda-forge's release does not have that flag
-		listeners = []string{"--listen-client-urls=" + client + "," + b.url(portEtcdHTTP)}
-	}
-	return append(listeners,
-		"--name="+b.name,
-		"--data-dir="+b.layout.etcdData(),
-		"--advertise-client-urls="+client,
+	return []string{
+		"--name=" + b.name,
+		"--data-dir=" + b.layout.etcdData(),
+		"--listen-client-urls=" + client,
+		"--advertise-client-urls=" + client,
+		// With a separate port for HTTP, etcd serves gRPC natively and not through net/http, which is slower.
+		"--listen-client-http-urls=" + b.url(portEtcdHTTP),
 		"--client-cert-auth=true",
-		"--trusted-ca-file="+b.layout.cert(certEtcdCA),
-		"--cert-file="+b.layout.cert(certEtcd),
-		"--key-file="+b.layout.key(certEtcd),
+		"--trusted-ca-file=" + b.layout.cert(certEtcdCA),
+		"--cert-file=" + b.layout.cert(certEtcd),
+		"--key-file=" + b.layout.key(certEtcd),
 		// etcd requires a peer listener even with a single member.
-		"--listen-peer-urls="+peer,
-		"--initial-advertise-peer-urls="+peer,
-		"--initial-cluster="+b.name+"="+peer,
-		"--initial-cluster-token="+b.name,
+		"--listen-peer-urls=" + peer,
+		"--initial-advertise-peer-urls=" + peer,
+		"--initial-cluster=" + b.name + "=" + peer,
+		"--initial-cluster-token=" + b.name,
 		"--peer-client-cert-auth=true",
-		"--peer-trusted-ca-file="+b.layout.cert(certEtcdCA),
-		"--peer-cert-file="+b.layout.cert(certEtcdPeer),
-		"--peer-key-file="+b.layout.key(certEtcdPeer),
+		"--peer-trusted-ca-file=" + b.layout.cert(certEtcdCA),
+		"--peer-cert-file=" + b.layout.cert(certEtcdPeer),
+		"--peer-key-file=" + b.layout.key(certEtcdPeer),
 		// Skip fsync: the cluster is temporary, so its data need not survive a power failure.
 		"--unsafe-no-fsync=true",
 		// Short timeouts (in milliseconds) let the only etcd member elect itself leader quickly.
@@ -159,7 +154,7 @@ func (b blueprint) etcd() []string {
 		"--heartbeat-interval=50",
 		"--election-timeout=250",
 		"--log-level=warn",
-	)
+	}
 }
 
 // auditPolicy omits read requests and requests from nodes.

@@ -20,7 +20,7 @@ import (
 func fakeBinaries(t *testing.T, script string) Binaries {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "fake")
-	if err := os.WriteFile(path, []byte("#!/bin/sh\n[ \"$1\" = --version ] && exit\n"+script+"\n"), 0o700); err != nil {
+	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	return Binaries{Etcd: path, APIServer: path, ControllerManager: path, Scheduler: path, Kwok: path}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -167,11 +166,6 @@ func (c *Cluster) boot(ctx context.Context) error {
 // startEtcdAndAPIServer starts both together, because etcd is up before the API server needs it. It
 // returns when the API server responds, which is well before it is ready.
 func (c *Cluster) startEtcdAndAPIServer(ctx context.Context) error {
-	c.plan.etcdVersion = c.cfg.Versions[etcdName]
-	if c.plan.etcdVersion == "" {
-		out, _ := programVersion(ctx, c.plan.bins[etcdName]) // starting a broken binary gives the better error
-		c.plan.etcdVersion = strings.Replace(out, "etcd Version: ", "v", 1)
-	}
 	for _, component := range []string{etcdName, apiServerName} {
 		if err := c.start(ctx, component); err != nil {
 			return err
