@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/manifest/rolloutproblem"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/machine"
 )
 
@@ -34,7 +34,7 @@ func TestRunsThatFit(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p, err := New(d, Overrides{Repetitions: 20, ParamAssignments: c.set}, rolloutproblem.Validator{})
+			p, err := New(d, Overrides{Repetitions: 20, ParamAssignments: c.set}, rolloutvalidation.Validator)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -52,7 +52,7 @@ func TestHeavyCellsRunLastAndAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := New(d, Overrides{}, rolloutproblem.Validator{})
+	p, err := New(d, Overrides{}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestRunsWithRequestsOverlapAndShareACluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := New(d, Overrides{Repetitions: 10}, rolloutproblem.Validator{})
+	p, err := New(d, Overrides{Repetitions: 10}, rolloutvalidation.Validator)
 	if err != nil {
 		t.Fatal(err)
 	}
