@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // ArgoCDSettings holds the settings of Argo CD that apply to all Applications
@@ -25,23 +27,23 @@ func (s *ArgoCDSettings) AddConfigMap(data map[string]any) {
 	}
 	byKind := embeddedMap(data[customizationsKey]) // the older form, with one key for all kinds
 	for _, groupKind := range slices.Sorted(maps.Keys(byKind)) {
-		s.addRules(groupKind, MapAt(byKind, groupKind)["ignoreDifferences"])
+		s.addRules(groupKind, tree.MapAt(byKind, groupKind)["ignoreDifferences"])
 	}
 }
 
 // AddChartValues adds the values of the Helm chart argo-cd. Its older versions use server.config.
 func (s *ArgoCDSettings) AddChartValues(values map[string]any) {
-	s.AddConfigMap(MapAt(values, "configs", "cm"))
-	s.AddConfigMap(MapAt(values, "server", "config"))
+	s.AddConfigMap(tree.MapAt(values, "configs", "cm"))
+	s.AddConfigMap(tree.MapAt(values, "server", "config"))
 }
 
 // AddOperatorSpec adds the spec of an ArgoCD object, from which the Argo CD operator writes argocd-cm.
 func (s *ArgoCDSettings) AddOperatorSpec(spec map[string]any) {
-	s.AddConfigMap(MapAt(spec, "extraConfig"))
-	ignored := MapAt(spec, "resourceIgnoreDifferences")
+	s.AddConfigMap(tree.MapAt(spec, "extraConfig"))
+	ignored := tree.MapAt(spec, "resourceIgnoreDifferences")
 	s.addRules("all", ignored["all"])
-	for _, e := range MapsIn(ignored, "resourceIdentifiers") {
-		s.addRules(StringAt(e, "group")+"/"+StringAt(e, "kind"), e["customization"])
+	for _, e := range tree.MapsAt(ignored, "resourceIdentifiers") {
+		s.addRules(tree.StringAt(e, "group")+"/"+tree.StringAt(e, "kind"), e["customization"])
 	}
 }
 

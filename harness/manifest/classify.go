@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // API groups of Argo Rollouts and of Istio's traffic management resources.
@@ -178,4 +179,4 @@ func (f *Set) resolveReferences() {
 }
 
 // targetKind returns the kind that an autoscaler scales.
-func targetKind(o Object) string { return StringAt(o.Object, "spec", "scaleTargetRef", "kind") }
+func targetKind(o Object) string { return tree.StringAt(o.Object, "spec", "scaleTargetRef", "kind") }

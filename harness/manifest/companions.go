@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // indexWorkloads collects the Deployments and StatefulSets that no Rollout refers to, and indexes
@@ -15,14 +17,14 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 	f.indexDependencies()
 	referred := map[string]bool{}
 	for _, ro := range f.Rollouts {
-		referred[ro.GetNamespace()+"/"+StringAt(ro.Object, "spec", "workloadRef", "name")] = true
+		referred[ro.GetNamespace()+"/"+tree.StringAt(ro.Object, "spec", "workloadRef", "name")] = true
 	}
 	f.scalers, f.pdbs, f.filesByName = map[string][]Autoscaler{}, map[[3]string][]Object{}, map[string][]string{}
 	for _, o := range all {
 		switch o.GroupVersionKind().GroupKind().String() {
 		case "Deployment.apps", "StatefulSet.apps":
 			normalize(&o, namespace)
-			if MapAt(o.Object, "spec", "selector") != nil && !referred[o.GetNamespace()+"/"+o.GetName()] {
+			if tree.MapAt(o.Object, "spec", "selector") != nil && !referred[o.GetNamespace()+"/"+o.GetName()] {
 				f.Workloads = append(f.Workloads, o)
 			}
 		case "HorizontalPodAutoscaler.autoscaling", "ScaledObject.keda.sh":
@@ -48,7 +50,7 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 // indexPDB indexes a PodDisruptionBudget by the selector label that is least common, so that
 // finding a workload's PDBs never compares thousands of selectors.
 func (f *Set) indexPDB(budget Object) {
-	keys := pdbKeys(budget, MapAt(budget.Object, "spec", "selector", "matchLabels"))
+	keys := pdbKeys(budget, tree.MapAt(budget.Object, "spec", "selector", "matchLabels"))
 	key := slices.MinFunc(keys[min(1, len(keys)-1):], func(a, b [3]string) int { return len(f.pdbs[a]) - len(f.pdbs[b]) })
 	f.pdbs[key] = append(f.pdbs[key], budget)
 }
@@ -65,12 +67,12 @@ func pdbKeys(o Object, labels map[string]any) [][3]string {
 
 // PodTemplate returns a workload's pod template, following a Rollout's workloadRef.
 func (f *Set) PodTemplate(w Object) map[string]any {
-	return MapAt(f.TemplateSource(w).Object, "spec", "template")
+	return tree.MapAt(f.TemplateSource(w).Object, "spec", "template")
 }
 
 // TemplateSource returns the Deployment that a Rollout's workloadRef names, or else the workload itself.
 func (f *Set) TemplateSource(w Object) Object {
-	if name := StringAt(w.Object, "spec", "workloadRef", "name"); name != "" {
+	if name := tree.StringAt(w.Object, "spec", "workloadRef", "name"); name != "" {
 		return *cmp.Or(f.ResolveReference(w, "Deployment", name), &w)
 	}
 	return w
@@ -80,7 +82,7 @@ func (f *Set) TemplateSource(w Object) Object {
 // autoscaler. Among objects with the same name it chooses as AutoscalerFor does.
 func (f *Set) AutoscalerAndPDBsOf(w Object) []Object {
 	named := map[string][]Object{}
-	for _, key := range pdbKeys(w, MapAt(f.PodTemplate(w), "metadata", "labels")) {
+	for _, key := range pdbKeys(w, tree.MapAt(f.PodTemplate(w), "metadata", "labels")) {
 		for _, o := range f.pdbs[key] {
 			named[o.GetName()] = append(named[o.GetName()], o)
 		}

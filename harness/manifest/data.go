@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Whole returns an object with all its fields. ReadPaths and Parse read only the metadata of many kinds.
@@ -54,7 +56,7 @@ func (o Object) Data() (map[string]string, bool) {
 	}
 	out := map[string]string{}
 	for _, field := range []string{"data", "stringData"} {
-		for key, value := range MapAt(content, field) {
+		for key, value := range tree.MapAt(content, field) {
 			text, ok := value.(string)
 			if !ok && value != nil || strings.HasPrefix(text, "ENC[") {
 				return nil, false

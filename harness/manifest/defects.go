@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // specKeys are the keys of a spec that select what an Argo CD or Flux object deploys.
@@ -20,7 +22,7 @@ var sourceKeys = []string{"helm", "kustomize", "directory"}
 // be damaged, but it may as well be a patch or belong to another tool.
 func Defect(o Object) string {
 	gvk := o.GroupVersionKind()
-	spec := MapAt(o.Object, "spec")
+	spec := tree.MapAt(o.Object, "spec")
 	switch {
 	case !isKnownKind(gvk) && slices.Contains([]string{"Rollout", "Deployment", "StatefulSet", "HelmRelease"}, gvk.Kind):
 		return fmt.Sprintf("it is not checked, because its apiVersion is %s", o.GetAPIVersion())
@@ -40,7 +42,7 @@ func Defect(o Object) string {
 
 // misplacedKey describes a key of a spec that is misspelled or at the wrong level, or returns "".
 func misplacedKey(object map[string]any, keys []string) string {
-	spec := MapAt(object, "spec")
+	spec := tree.MapAt(object, "spec")
 	for _, key := range slices.Concat(keys, sourceKeys) {
 		if object[key] != nil {
 			return key + " is ignored at the top level; check its indentation"

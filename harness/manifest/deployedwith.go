@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // ObjectsDeployedWith returns the objects that affect how a workload of any kind rolls out or receives
@@ -66,7 +67,7 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 		switch o := out[i]; o.GetKind() {
 		case "AnalysisTemplate", "ClusterAnalysisTemplate":
 			r := &referenceCollector{namespace: w.GetNamespace()}
-			r.templates(MapAt(o.Object, "spec"))
+			r.templates(tree.MapAt(o.Object, "spec"))
 			resolve(r.out)
 		case "Service":
 			addRoutes(f.routesTo(o))
@@ -114,14 +115,14 @@ func (f *Set) indexDependencies() {
 	for i, o := range f.Dependencies {
 		switch o.GetKind() {
 		case "Service":
-			keys := lists.Filter(pdbKeys(o, MapAt(o.Object, "spec", "selector"))[1:],
+			keys := lists.Filter(pdbKeys(o, tree.MapAt(o.Object, "spec", "selector"))[1:],
 				func(key [3]string) bool { return key[1] != v1alpha1.DefaultRolloutUniqueLabelKey })
 			if len(keys) > 0 {
 				key := slices.MinFunc(keys, func(a, b [3]string) int { return len(f.services[a]) - len(f.services[b]) })
 				f.services[key] = append(f.services[key], i)
 			}
 		case "DestinationRule":
-			key := [2]string{o.GetNamespace(), ServiceNameOfHost(StringAt(o.Object, "spec", "host"))}
+			key := [2]string{o.GetNamespace(), ServiceNameOfHost(tree.StringAt(o.Object, "spec", "host"))}
 			f.destinationRules[key] = append(f.destinationRules[key], o)
 		}
 	}
@@ -130,11 +131,11 @@ func (f *Set) indexDependencies() {
 // possiblePodLabels returns the labels of a workload's pod template, followed by those that a Rollout
 // adds to the pods of each role.
 func (f *Set) possiblePodLabels(w Object) []map[string]any {
-	strategy := MapAt(w.Object, "spec", "strategy")
+	strategy := tree.MapAt(w.Object, "spec", "strategy")
 	return []map[string]any{
-		MapAt(f.PodTemplate(w), "metadata", "labels"),
-		MapAt(strategy, "canary", "stableMetadata", "labels"), MapAt(strategy, "canary", "canaryMetadata", "labels"),
-		MapAt(strategy, "blueGreen", "activeMetadata", "labels"), MapAt(strategy, "blueGreen", "previewMetadata", "labels"),
+		tree.MapAt(f.PodTemplate(w), "metadata", "labels"),
+		tree.MapAt(strategy, "canary", "stableMetadata", "labels"), tree.MapAt(strategy, "canary", "canaryMetadata", "labels"),
+		tree.MapAt(strategy, "blueGreen", "activeMetadata", "labels"), tree.MapAt(strategy, "blueGreen", "previewMetadata", "labels"),
 	}
 }
 
@@ -142,7 +143,7 @@ func (f *Set) possiblePodLabels(w Object) []map[string]any {
 // the pod template hash, which an exported Service has.
 func mayMatch(service Object, podLabels []map[string]any) bool {
 	matched := false
-	for name, value := range MapAt(service.Object, "spec", "selector") {
+	for name, value := range tree.MapAt(service.Object, "spec", "selector") {
 		if name == v1alpha1.DefaultRolloutUniqueLabelKey {
 			continue
 		}
@@ -158,13 +159,13 @@ func mayMatch(service Object, podLabels []map[string]any) bool {
 // PDBSelects reports whether a PodDisruptionBudget selects pods with the given labels.
 func PDBSelects(budget, podLabels map[string]any) bool {
 	var written metav1.LabelSelector
-	raw := MapAt(budget, "spec", "selector")
+	raw := tree.MapAt(budget, "spec", "selector")
 	if raw == nil || ConvertUnstructured(raw, &written) != nil {
 		return false
 	}
 	set := labels.Set{}
 	for name := range podLabels {
-		set[name] = StringAt(podLabels, name)
+		set[name] = tree.StringAt(podLabels, name)
 	}
 	selector, err := metav1.LabelSelectorAsSelector(&written)
 	return err == nil && selector.Matches(set)

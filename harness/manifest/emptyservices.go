@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // AllowEmptyServicesAnnotation on a Rollout states whether its Traefik has the option allowEmptyServices.
@@ -60,7 +61,7 @@ func traefikSettingsIn(objects []Object) (out []TraefikSetting) {
 			out = append(out, TraefikSetting{DropsEmptyServices: true, IsAssumed: true, Source: o.Location()})
 		case kind == "Deployment" || kind == "DaemonSet":
 			whole, _ := o.Whole() // an unreadable object shows nothing
-			for _, c := range MapsIn(MapAt(whole.Object, "spec", "template", "spec"), "containers") {
+			for _, c := range tree.MapsAt(whole.Object, "spec", "template", "spec", "containers") {
 				if allows, known := traefikContainerOption(c); known {
 					out = append(out, TraefikSetting{DropsEmptyServices: !allows, Source: o.Location()})
 				}
@@ -73,13 +74,13 @@ func traefikSettingsIn(objects []Object) (out []TraefikSetting) {
 // traefikContainerOption reads the option from a container's flags or environment. known is false for
 // another program, and for a Traefik that does not enable its CRD provider there.
 func traefikContainerOption(container map[string]any) (allows, known bool) {
-	if !strings.HasPrefix(path.Base(StringAt(container, "image")), "traefik") {
+	if !strings.HasPrefix(path.Base(tree.StringAt(container, "image")), "traefik") {
 		return false, false
 	}
-	settings := slices.Concat(itemsOfType[string](container["command"]), itemsOfType[string](container["args"]))
-	for _, env := range MapsIn(container, "env") {
-		if name, ok := strings.CutPrefix(StringAt(env, "name"), "TRAEFIK_"); ok {
-			settings = append(settings, "--"+strings.ReplaceAll(name, "_", ".")+"="+StringAt(env, "value"))
+	settings := slices.Concat(tree.StringsAt(container, "command"), tree.StringsAt(container, "args"))
+	for _, env := range tree.MapsAt(container, "env") {
+		if name, ok := strings.CutPrefix(tree.StringAt(env, "name"), "TRAEFIK_"); ok {
+			settings = append(settings, "--"+strings.ReplaceAll(name, "_", ".")+"="+tree.StringAt(env, "value"))
 		}
 	}
 	allows, known = TraefikFlagValue(settings)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // routeKinds are the kinds that send traffic to Services.
@@ -23,7 +25,7 @@ func indexEntryPoints(all []Object, namespace string) entryPoints {
 	for _, o := range all {
 		switch kind := o.GetKind(); {
 		case kind == "Service" && isLoadedKind(o):
-			if keys := pdbKeys(o, MapAt(o.Object, "spec", "selector"))[1:]; len(keys) > 0 {
+			if keys := pdbKeys(o, tree.MapAt(o.Object, "spec", "selector"))[1:]; len(keys) > 0 {
 				key := slices.MinFunc(keys, func(a, b [3]string) int { return len(out.services[a]) - len(out.services[b]) })
 				out.services[key] = append(out.services[key], o)
 			}
@@ -47,9 +49,9 @@ func appendBackends(names []string, key string, value any) []string {
 	case map[string]any:
 		switch key {
 		case "service", "services", "backendRefs", "to":
-			return append(names, StringAt(v, "name"))
+			return append(names, tree.StringAt(v, "name"))
 		case "destination":
-			return append(names, ServiceNameOfHost(StringAt(v, "host")))
+			return append(names, ServiceNameOfHost(tree.StringAt(v, "host")))
 		}
 		for field, child := range v {
 			names = appendBackends(names, field, child)
@@ -68,8 +70,8 @@ func ServiceNameOfHost(host string) string {
 // and not through a Service that selects all its pods. That is so if the stable Service is the only one
 // that is exposed, apart from the canary Service, or if the manifests have no other way to the pods.
 func (f *Set) TrafficEntersStableService(ro Object) bool {
-	canary := MapAt(ro.Object, "spec", "strategy", "canary")
-	stableName, canaryName := StringAt(canary, "stableService"), StringAt(canary, "canaryService")
+	canary := tree.MapAt(ro.Object, "spec", "strategy", "canary")
+	stableName, canaryName := tree.StringAt(canary, "stableService"), tree.StringAt(canary, "canaryService")
 	if stableName == "" {
 		return false
 	}
@@ -79,7 +81,7 @@ func (f *Set) TrafficEntersStableService(ro Object) bool {
 	}
 	exists, exposed, hasOtherWay := false, isRouted(stableName), isRouted(canaryName) || ro.PartialReason != ""
 	for _, service := range f.servicesSelecting(ro) {
-		kind := StringAt(service.Object, "spec", "type")
+		kind := tree.StringAt(service.Object, "spec", "type")
 		isExposed := kind == "LoadBalancer" || kind == "NodePort" || isRouted(service.GetName())
 		switch name := service.GetName(); {
 		case name == stableName:
@@ -97,11 +99,11 @@ func (f *Set) TrafficEntersStableService(ro Object) bool {
 
 // servicesSelecting returns the Services whose selectors match a workload's pod template.
 func (f *Set) servicesSelecting(w Object) []Object {
-	labels := pdbKeys(w, MapAt(f.PodTemplate(w), "metadata", "labels"))
+	labels := pdbKeys(w, tree.MapAt(f.PodTemplate(w), "metadata", "labels"))
 	var out []Object
 	for _, key := range labels {
 		for _, service := range f.entryPoints.services[key] {
-			selector := pdbKeys(service, MapAt(service.Object, "spec", "selector"))
+			selector := pdbKeys(service, tree.MapAt(service.Object, "spec", "selector"))
 			if !slices.ContainsFunc(selector, func(k [3]string) bool { return !slices.Contains(labels, k) }) && f.sameEnvironment(service, w) {
 				out = append(out, service)
 			}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Ignoring tells whether a GitOps tool ignores a field. A greater value ignores more.
@@ -50,13 +51,13 @@ func IgnoreRulesOf(o Object) (out IgnoreRules) {
 	} else if o.Flux == nil {
 		return out
 	}
-	spec := MapAt(o.Flux.Object, "spec")
+	spec := tree.MapAt(o.Flux.Object, "spec")
 	if o.Flux.GetKind() == "HelmRelease" {
-		spec = MapAt(spec, "driftDetection")
+		spec = tree.MapAt(spec, "driftDetection")
 	}
-	for _, e := range MapsIn(spec, "ignore") {
-		if fluxTargets(MapAt(e, "target"), o) {
-			out.patterns = append(out.patterns, lists.Map(StringsAt(e, "paths"), parseJSONPointer)...)
+	for _, e := range tree.MapsAt(spec, "ignore") {
+		if fluxTargets(tree.MapAt(e, "target"), o) {
+			out.patterns = append(out.patterns, lists.Map(tree.StringsAt(e, "paths"), parseJSONPointer)...)
 		}
 	}
 	if optsOutOfFlux(o) {
@@ -66,7 +67,7 @@ func IgnoreRulesOf(o Object) (out IgnoreRules) {
 }
 
 func argoIgnoreRules(o Object) (out IgnoreRules) {
-	entries := MapsIn(MapAt(o.Application.Object, "spec"), "ignoreDifferences")
+	entries := tree.MapsAt(o.Application.Object, "spec", "ignoreDifferences")
 	if o.ArgoCD != nil {
 		entries = append(entries, o.ArgoCD.ignoreDifferences...)
 	}
@@ -74,15 +75,15 @@ func argoIgnoreRules(o Object) (out IgnoreRules) {
 		if !selectsObject(e, o) {
 			continue
 		}
-		for _, pointer := range StringsAt(e, "jsonPointers") {
+		for _, pointer := range tree.StringsAt(e, "jsonPointers") {
 			if strings.TrimSpace(pointer) != "" { // only Flux takes the empty pointer for the whole object
 				out.patterns = append(out.patterns, parseJSONPointer(pointer))
 			}
 		}
-		for _, expression := range StringsAt(e, "jqPathExpressions") {
+		for _, expression := range tree.StringsAt(e, "jqPathExpressions") {
 			out.patterns = append(out.patterns, parseJQPath(expression)...)
 		}
-		out.Managers = append(out.Managers, StringsAt(e, "managedFieldsManagers")...)
+		out.Managers = append(out.Managers, tree.StringsAt(e, "managedFieldsManagers")...)
 	}
 	return out
 }
@@ -133,12 +134,12 @@ func IgnoredFieldsOf(o Object) IgnoredFields {
 // selectsObject reports whether an entry of ignoreDifferences applies to o.
 func selectsObject(e map[string]any, o Object) bool {
 	matches := func(field, value string) bool {
-		is, _ := path.Match(StringAt(e, field), value) // a malformed pattern matches nothing
+		is, _ := path.Match(tree.StringAt(e, field), value) // a malformed pattern matches nothing
 		return is
 	}
 	return matches("group", o.GroupVersionKind().Group) && matches("kind", o.GetKind()) &&
-		cmp.Or(StringAt(e, "name"), o.GetName()) == o.GetName() &&
-		cmp.Or(StringAt(e, "namespace"), o.GetNamespace()) == o.GetNamespace()
+		cmp.Or(tree.StringAt(e, "name"), o.GetName()) == o.GetName() &&
+		cmp.Or(tree.StringAt(e, "namespace"), o.GetNamespace()) == o.GetNamespace()
 }
 
 // fluxTargets reports whether the target of a Flux ignore rule selects o. Names are regular
@@ -151,13 +152,13 @@ func fluxTargets(target map[string]any, o Object) bool {
 	for field, value := range map[string]string{
 		"group": kind.Group, "version": kind.Version, "kind": kind.Kind, "name": o.GetName(), "namespace": o.GetNamespace(),
 	} {
-		matches, _ := regexp.MatchString("^(?:"+cmp.Or(StringAt(target, field), ".*")+")$", value) // a malformed one matches nothing
+		matches, _ := regexp.MatchString("^(?:"+cmp.Or(tree.StringAt(target, field), ".*")+")$", value) // a malformed one matches nothing
 		if !matches {
 			return false
 		}
 	}
 	selects := func(field string, set labels.Set) bool {
-		selector, err := labels.Parse(StringAt(target, field))
+		selector, err := labels.Parse(tree.StringAt(target, field))
 		return err == nil && selector.Matches(set)
 	}
 	return selects("labelSelector", o.GetLabels()) && selects("annotationSelector", o.GetAnnotations())

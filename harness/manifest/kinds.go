@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A knownGroup is an API group with the kinds in it that can change the result of a check.
@@ -72,7 +73,7 @@ func misspelledType(o Object) (field string, err error) {
 	gvk := o.GroupVersionKind()
 	if slices.Contains(knownKinds, strings.Trim(o.GetKind(), typographicQuotes)) {
 		for _, field := range []string{"apiVersion", "kind"} {
-			if strings.ContainsAny(StringAt(o.Object, field), typographicQuotes) {
+			if strings.ContainsAny(tree.StringAt(o.Object, field), typographicQuotes) {
 				return field, fmt.Errorf("%s has typographic quotes; remove them", field)
 			}
 		}

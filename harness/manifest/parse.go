@@ -17,6 +17,7 @@ import (
 
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // document is one YAML document and the line of its file where it starts.
@@ -353,10 +354,10 @@ func flatten(content any) []any {
 		items, list = fields["items"].([]any)
 	}
 	if !list {
-		delete(MapAt(fields, "metadata"), "managedFields")
+		delete(tree.MapAt(fields, "metadata"), "managedFields")
 		return []any{content}
 	}
-	kind, typed := strings.CutSuffix(StringAt(fields, "kind"), "List")
+	kind, typed := strings.CutSuffix(tree.StringAt(fields, "kind"), "List")
 	var out []any
 	for _, item := range items {
 		if o, ok := item.(map[string]any); ok && typed && kind != "" && o["kind"] == nil { // a server omits the kind of items
@@ -391,7 +392,7 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 	case o.GetAPIVersion() == "" || o.GetKind() == "":
 		return nil, untypedError(o)
 	case o.GetName() == "" && o.GetKind() == "IstioOperator": // istioctl needs no name
-		if MapAt(fields, "metadata") == nil {
+		if tree.MapAt(fields, "metadata") == nil {
 			fields["metadata"] = map[string]any{}
 		}
 		o.SetName("istio")

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // PodLabels holds the labels of a workload's pods in each stage of their life. They differ only for a
@@ -25,14 +27,14 @@ type PodLabels struct {
 // template's value (SyncEphemeralPodMetadata in utils/replicaset/canary.go:671, v1.9.1).
 func PodLabelsOf(workload, template map[string]any) PodLabels {
 	strategy, forNew, forStable, service := "canary", "canaryMetadata", "stableMetadata", "canaryService"
-	if MapAt(workload, "spec", "strategy", "blueGreen") != nil {
+	if tree.MapAt(workload, "spec", "strategy", "blueGreen") != nil {
 		strategy, forNew, forStable, service = "blueGreen", "previewMetadata", "activeMetadata", "previewService"
 	}
-	fields, declared := MapAt(workload, "spec", "strategy", strategy), MapAt(template, "metadata", "labels")
-	canary, stable := MapAt(fields, forNew, "labels"), MapAt(fields, forStable, "labels")
+	fields, declared := tree.MapAt(workload, "spec", "strategy", strategy), tree.MapAt(template, "metadata", "labels")
+	canary, stable := tree.MapAt(fields, forNew, "labels"), tree.MapAt(fields, forStable, "labels")
 	kept := withLabels(declared, nil)
 	// The controller remembers its metadata only if that changes the template.
-	if !hasAll(declared, canary) || !hasAll(MapAt(template, "metadata", "annotations"), MapAt(fields, forNew, "annotations")) {
+	if !hasAll(declared, canary) || !hasAll(tree.MapAt(template, "metadata", "annotations"), tree.MapAt(fields, forNew, "annotations")) {
 		for name := range canary {
 			delete(kept, name)
 		}
@@ -40,7 +42,7 @@ func PodLabelsOf(workload, template map[string]any) PodLabels {
 	return PodLabels{
 		First: withLabels(declared, stable), Canary: withLabels(declared, canary), Promoted: withLabels(kept, stable),
 		CanaryPath: []string{"spec", "strategy", strategy, forNew}, StablePath: []string{"spec", "strategy", strategy, forStable},
-		canaryService: StringAt(fields, service),
+		canaryService: tree.StringAt(fields, service),
 	}
 }
 
@@ -55,7 +57,7 @@ func hasAll(labels, desired map[string]any) bool { return len(missingLabels(labe
 
 func missingLabels(labels, desired map[string]any) (names []string) {
 	for name := range desired {
-		if _, isSet := labels[name]; !isSet || StringAt(labels, name) != StringAt(desired, name) {
+		if _, isSet := labels[name]; !isSet || tree.StringAt(labels, name) != tree.StringAt(desired, name) {
 			names = append(names, name)
 		}
 	}
@@ -66,15 +68,15 @@ func missingLabels(labels, desired map[string]any) (names []string) {
 // UnmatchedLabels returns the sorted names of the labels in a Service's selector that pods do not match.
 // It ignores the pod template hash, which the controller manages.
 func UnmatchedLabels(service, podLabels map[string]any) []string {
-	return slices.DeleteFunc(missingLabels(podLabels, MapAt(service, "spec", "selector")),
+	return slices.DeleteFunc(missingLabels(podLabels, tree.MapAt(service, "spec", "selector")),
 		func(name string) bool { return name == v1alpha1.DefaultRolloutUniqueLabelKey })
 }
 
 // IsProductionService reports whether a Service selects the workload's pods before any update, and is not
 // its canary or preview Service.
 func (l PodLabels) IsProductionService(service map[string]any) bool {
-	return len(MapAt(service, "spec", "selector")) > 0 && len(UnmatchedLabels(service, l.First)) == 0 &&
-		StringAt(service, "metadata", "name") != l.canaryService
+	return len(tree.MapAt(service, "spec", "selector")) > 0 && len(UnmatchedLabels(service, l.First)) == 0 &&
+		tree.StringAt(service, "metadata", "name") != l.canaryService
 }
 
 // ProductionServices returns the Services of w for which l.IsProductionService holds.

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A Problem is a file or document that was not loaded.
@@ -222,7 +224,7 @@ func invalidField(o Object) (field []string, err error) {
 	if s, ok := AsAutoscaler(o); ok {
 		for _, at := range []string{s.MinField, s.MaxField} {
 			field = strings.Split(at, ".")
-			switch value := MapAt(o.Object, "spec")[field[1]]; value.(type) {
+			switch value := tree.MapAt(o.Object, "spec")[field[1]]; value.(type) {
 			case nil, int64:
 			default:
 				return field, fmt.Errorf("%s: %s is %#v, expected an integer without quotes", o, at, value)

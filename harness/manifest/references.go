@@ -3,6 +3,8 @@ package manifest
 import (
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Reference names an object that a workload depends on.
@@ -30,27 +32,27 @@ func (r Reference) QualifiedName() string {
 func RolloutReferences(ro Object) []Reference {
 	r := &referenceCollector{namespace: ro.GetNamespace()}
 	for _, strategy := range []string{"canary", "blueGreen"} {
-		s := MapAt(ro.Object, "spec", "strategy", strategy)
+		s := tree.MapAt(ro.Object, "spec", "strategy", strategy)
 		for _, field := range []string{"canaryService", "stableService", "activeService", "previewService"} {
-			r.add("Service", StringAt(s, field))
+			r.add("Service", tree.StringAt(s, field))
 		}
-		r.add("Service", StringAt(s, "pingPong", "pingService"))
-		r.add("Service", StringAt(s, "pingPong", "pongService"))
-		r.routing(MapAt(s, "trafficRouting"))
+		r.add("Service", tree.StringAt(s, "pingPong", "pingService"))
+		r.add("Service", tree.StringAt(s, "pingPong", "pongService"))
+		r.routing(tree.MapAt(s, "trafficRouting"))
 		for _, field := range []string{"analysis", "prePromotionAnalysis", "postPromotionAnalysis"} {
-			r.templates(MapAt(s, field))
+			r.templates(tree.MapAt(s, field))
 		}
-		for _, step := range MapsIn(s, "steps") {
-			r.templates(MapAt(step, "analysis"))
-			for _, analysis := range MapsIn(MapAt(step, "experiment"), "analyses") {
+		for _, step := range tree.MapsAt(s, "steps") {
+			r.templates(tree.MapAt(step, "analysis"))
+			for _, analysis := range tree.MapsAt(step, "experiment", "analyses") {
 				r.template(analysis)
 			}
 		}
 	}
-	if name := StringAt(ro.Object, "spec", "workloadRef", "name"); name != "" {
-		r.add(StringAt(ro.Object, "spec", "workloadRef", "kind"), name)
+	if name := tree.StringAt(ro.Object, "spec", "workloadRef", "name"); name != "" {
+		r.add(tree.StringAt(ro.Object, "spec", "workloadRef", "kind"), name)
 	}
-	r.pod(MapAt(ro.Object, "spec", "template", "spec"))
+	r.pod(tree.MapAt(ro.Object, "spec", "template", "spec"))
 	return r.out
 }
 
@@ -58,9 +60,9 @@ func RolloutReferences(ro Object) []Reference {
 // pods.
 func AdmissionReferences(o Object) []Reference {
 	r := &referenceCollector{namespace: o.GetNamespace()}
-	r.pod(MapAt(o.Object, "spec", "template", "spec"))
-	r.pod(MapAt(o.Object, "template", "spec")) // for a PodTemplate object
-	r.pod(MapAt(o.Object, "spec", "jobTemplate", "spec", "template", "spec"))
+	r.pod(tree.MapAt(o.Object, "spec", "template", "spec"))
+	r.pod(tree.MapAt(o.Object, "template", "spec")) // for a PodTemplate object
+	r.pod(tree.MapAt(o.Object, "spec", "jobTemplate", "spec", "template", "spec"))
 	return r.out
 }
 
@@ -80,20 +82,20 @@ func (r *referenceCollector) add(kind, name string) {
 }
 
 func (r *referenceCollector) routing(routing map[string]any) {
-	r.virtualService(StringAt(routing, "istio", "virtualService", "name"))
-	for _, vs := range MapsIn(MapAt(routing, "istio"), "virtualServices") {
-		r.virtualService(StringAt(vs, "name"))
+	r.virtualService(tree.StringAt(routing, "istio", "virtualService", "name"))
+	for _, vs := range tree.MapsAt(routing, "istio", "virtualServices") {
+		r.virtualService(tree.StringAt(vs, "name"))
 	}
-	r.add("DestinationRule", StringAt(routing, "istio", "destinationRule", "name"))
-	r.add("Ingress", StringAt(routing, "nginx", "stableIngress"))
-	for _, name := range itemsOfType[string](MapAt(routing, "nginx")["stableIngresses"]) {
+	r.add("DestinationRule", tree.StringAt(routing, "istio", "destinationRule", "name"))
+	r.add("Ingress", tree.StringAt(routing, "nginx", "stableIngress"))
+	for _, name := range tree.StringsAt(tree.MapAt(routing, "nginx"), "stableIngresses") {
 		r.add("Ingress", name)
 	}
-	r.add("Ingress", StringAt(routing, "alb", "ingress"))
-	for _, name := range itemsOfType[string](MapAt(routing, "alb")["ingresses"]) {
+	r.add("Ingress", tree.StringAt(routing, "alb", "ingress"))
+	for _, name := range tree.StringsAt(tree.MapAt(routing, "alb"), "ingresses") {
 		r.add("Ingress", name)
 	}
-	r.add("Service", StringAt(routing, "alb", "rootService"))
+	r.add("Service", tree.StringAt(routing, "alb", "rootService"))
 }
 
 // virtualService adds a reference that may point to another namespace, as "name.namespace"
@@ -107,31 +109,31 @@ func (r *referenceCollector) virtualService(name string) {
 }
 
 func (r *referenceCollector) templates(analysis map[string]any) {
-	for _, t := range MapsIn(analysis, "templates") {
+	for _, t := range tree.MapsAt(analysis, "templates") {
 		r.template(t)
 	}
 }
 
 func (r *referenceCollector) template(t map[string]any) {
 	if scope, _ := t["clusterScope"].(bool); scope {
-		r.put(Reference{Kind: "ClusterAnalysisTemplate", Name: StringAt(t, "templateName")})
+		r.put(Reference{Kind: "ClusterAnalysisTemplate", Name: tree.StringAt(t, "templateName")})
 		return
 	}
-	r.add("AnalysisTemplate", StringAt(t, "templateName"))
+	r.add("AnalysisTemplate", tree.StringAt(t, "templateName"))
 }
 
 func (r *referenceCollector) pod(spec map[string]any) {
-	if name := StringAt(spec, "serviceAccountName"); name != "default" {
+	if name := tree.StringAt(spec, "serviceAccountName"); name != "default" {
 		r.put(Reference{Kind: "ServiceAccount", Namespace: r.namespace, Name: name, CanBeStubbed: true})
 	}
-	r.put(Reference{Kind: "PriorityClass", Name: StringAt(spec, "priorityClassName"), CanBeStubbed: true})
-	r.put(Reference{Kind: "RuntimeClass", Name: StringAt(spec, "runtimeClassName"), CanBeStubbed: true})
+	r.put(Reference{Kind: "PriorityClass", Name: tree.StringAt(spec, "priorityClassName"), CanBeStubbed: true})
+	r.put(Reference{Kind: "RuntimeClass", Name: tree.StringAt(spec, "runtimeClassName"), CanBeStubbed: true})
 }
 
 // TrafficRouters returns the traffic routers that a Rollout configures, such as "istio" or "nginx".
 func TrafficRouters(ro Object) []string {
 	var out []string
-	for router := range MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting") {
+	for router := range tree.MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting") {
 		if router != "managedRoutes" && router != "maxTrafficWeight" {
 			out = append(out, router)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A Rivalry is a set of autoscalers that have the same target. The HorizontalPodAutoscaler controller
@@ -61,7 +62,7 @@ func activeAutoscalers(all []Autoscaler) (out []Autoscaler) {
 
 // isPaused reports whether s is a paused ScaledObject, whose HorizontalPodAutoscaler KEDA deletes.
 func (s Autoscaler) isPaused() bool {
-	annotations := MapAt(s.Object.Object, "metadata", "annotations")
+	annotations := tree.MapAt(s.Object.Object, "metadata", "annotations")
 	return s.IsScaledObject() && (annotations[pausedReplicas] != nil || annotations["autoscaling.keda.sh/paused"] == "true")
 }
 
@@ -71,7 +72,7 @@ func (s Autoscaler) isManagedBy(owner Autoscaler) bool {
 	if s.IsScaledObject() || !owner.IsScaledObject() {
 		return false
 	}
-	configured := StringAt(owner.Object.Object, "spec", "advanced", "horizontalPodAutoscalerConfig", "name")
+	configured := tree.StringAt(owner.Object.Object, "spec", "advanced", "horizontalPodAutoscalerConfig", "name")
 	return s.GetName() == cmp.Or(configured, "keda-hpa-"+owner.GetName())
 }
 

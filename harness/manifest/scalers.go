@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Autoscaler is a HorizontalPodAutoscaler or a KEDA ScaledObject.
@@ -30,7 +32,7 @@ func (s Autoscaler) Names(o Object) bool {
 
 // TargetAPIVersion returns the apiVersion of scaleTargetRef, which may be empty.
 func (s Autoscaler) TargetAPIVersion() string {
-	return StringAt(s.Object.Object, "spec", "scaleTargetRef", "apiVersion")
+	return tree.StringAt(s.Object.Object, "spec", "scaleTargetRef", "apiVersion")
 }
 
 // HasWrongGroup reports whether the autoscaler looks for a Rollout in another API group, so that it scales nothing.
@@ -67,10 +69,10 @@ func AsAutoscaler(o Object) (Autoscaler, bool) {
 	default:
 		return Autoscaler{}, false
 	}
-	spec := MapAt(o.Object, "spec")
+	spec := tree.MapAt(o.Object, "spec")
 	from.MinField, from.MaxField = "spec."+least, "spec."+most
 	from.Target = Reference{Kind: cmp.Or(targetKind(o), "Deployment"), Namespace: o.GetNamespace(),
-		Name: StringAt(spec, "scaleTargetRef", "name")}
+		Name: tree.StringAt(spec, "scaleTargetRef", "name")}
 	if n, ok := spec[least].(int64); ok {
 		from.MinReplicas = int(n)
 	}
@@ -78,7 +80,7 @@ func AsAutoscaler(o Object) (Autoscaler, bool) {
 		from.MaxReplicas = int(n)
 	}
 	// A workload that is paused at zero has no pods to check, so the bounds after the pause count.
-	paused, err := strconv.Atoi(fmt.Sprint(MapAt(o.Object, "metadata", "annotations")[pausedReplicas]))
+	paused, err := strconv.Atoi(fmt.Sprint(tree.MapAt(o.Object, "metadata", "annotations")[pausedReplicas]))
 	if err == nil && paused > 0 && o.GetKind() == "ScaledObject" {
 		field := "metadata.annotations[" + pausedReplicas + "]"
 		from.MinReplicas, from.MaxReplicas, from.MinField, from.MaxField = paused, paused, field, field
@@ -127,8 +129,8 @@ func isPlainFor(o, w Object) bool {
 
 // destinationCluster returns the name or the address of an Application's cluster, or "" for Argo CD's own.
 func destinationCluster(app *Object) string {
-	destination := MapAt(app.Object, "spec", "destination")
-	cluster := StringAt(destination, "name") + StringAt(destination, "server")
+	destination := tree.MapAt(app.Object, "spec", "destination")
+	cluster := tree.StringAt(destination, "name") + tree.StringAt(destination, "server")
 	if cluster == "in-cluster" || cluster == "https://kubernetes.default.svc" {
 		return ""
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // RespectIgnoreDifferences makes Argo CD apply ignoreDifferences to syncs. Without it, they only affect the diff
@@ -41,19 +42,19 @@ func SyncPolicyOf(o Object) SyncPolicy {
 	} else if o.Flux == nil {
 		return SyncPolicy{}
 	}
-	spec := MapAt(o.Flux.Object, "spec")
+	spec := tree.MapAt(o.Flux.Object, "spec")
 	isActive := spec["suspend"] != true
 	if o.Flux.GetKind() == "HelmRelease" { // its ignore rules do not apply to upgrades
-		correctsDrift := StringAt(spec, "driftDetection", "mode") == "enabled"
+		correctsDrift := tree.StringAt(spec, "driftDetection", "mode") == "enabled"
 		return SyncPolicy{SelfHeals: isActive && correctsDrift, AppliesServerSide: correctsDrift}
 	}
 	return SyncPolicy{SelfHeals: isActive, KeepsIgnoredFields: true, AppliesServerSide: true}
 }
 
 func argoSyncPolicy(o Object) SyncPolicy {
-	automated := MapAt(o.Application.Object, "spec", "syncPolicy", "automated")
+	automated := tree.MapAt(o.Application.Object, "spec", "syncPolicy", "automated")
 	isAutomated := automated != nil && automated["enabled"] != false
-	options := StringsAt(o.Application.Object, "spec", "syncPolicy", "syncOptions")
+	options := tree.StringsAt(o.Application.Object, "spec", "syncPolicy", "syncOptions")
 	own := lists.Map(strings.Split(o.GetAnnotations()["argocd.argoproj.io/sync-options"], ","), strings.TrimSpace)
 	isOn := func(option string) bool {
 		return slices.Contains(own, option+"=true") || slices.Contains(options, option+"=true") && !slices.Contains(own, option+"=false")

@@ -1,6 +1,10 @@
 package manifest
 
-import "slices"
+import (
+	"slices"
+
+	"reckon.dev/reckon/harness/util/tree"
+)
 
 // Traefik's kinds of route.
 const (
@@ -19,7 +23,7 @@ func IsTraefikGroup(group string) bool { return group == TraefikGroup || group =
 
 // TraefikServiceName returns the name of the TraefikService in which a Rollout's weights are set, or "".
 func TraefikServiceName(ro Object) string {
-	return StringAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "traefik", "weightedTraefikServiceName")
+	return tree.StringAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "traefik", "weightedTraefikServiceName")
 }
 
 // TraefikServiceOf returns the TraefikService in which a Rollout's weights are set, or nil.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // referableKinds are the kinds that a Rollout or an autoscaler can refer to.
@@ -83,8 +84,8 @@ func newReferableIndex(all []Object) referableIndex {
 
 func (index referableIndex) addCanary(o Object) {
 	whole, _ := o.Whole() // a Canary that cannot be read has no target
-	ref := MapAt(whole.Object, "spec", "targetRef")
-	target := kindAndName{cmp.Or(StringAt(ref, "kind"), "Deployment"), StringAt(ref, "name")}
+	ref := tree.MapAt(whole.Object, "spec", "targetRef")
+	target := kindAndName{cmp.Or(tree.StringAt(ref, "kind"), "Deployment"), tree.StringAt(ref, "name")}
 	index.canaries[target] = append(index.canaries[target], o)
 }
 

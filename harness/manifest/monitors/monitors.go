@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/scrape"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // operatorInterval is the default of a Prometheus object's scrapeInterval.
@@ -55,7 +56,7 @@ type endpoint struct {
 func Read(f *manifest.Set, w manifest.Object) scrape.Config {
 	r := reader{workload: readWorkload(f, w)}
 	for _, o := range f.MonitoringObjects(w, "Prometheus") {
-		written := manifest.MapAt(o.Object, "spec")["scrapeInterval"]
+		written := tree.MapAt(o.Object, "spec")["scrapeInterval"]
 		if written == nil || isUnset(fmt.Sprint(written)) {
 			continue
 		}
@@ -89,7 +90,7 @@ func (r *reader) report(o manifest.Object, outcome string, err error) {
 }
 
 func (r *reader) read(o manifest.Object) error {
-	m, spec := monitor{object: o}, manifest.MapAt(o.Object, "spec")
+	m, spec := monitor{object: o}, tree.MapAt(o.Object, "spec")
 	// The fields are converted as far as possible, so an error matters only if the monitor is the workload's.
 	invalid := manifest.ConvertUnstructured(spec, &m.monitorSpec)
 	if !m.watches(r.workload.namespace) {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // The fields that Reckon reads. The Operator has many more, so another name is reported only if it is
@@ -25,10 +25,10 @@ const maxTypos = 2
 // firstMisspelledField returns an error for a typo anywhere in a monitor's spec. list is the field
 // that holds its endpoints.
 func firstMisspelledField(spec map[string]any, list string) error {
-	err := cmp.Or(misspelledField(spec, specFields), misspelledField(manifest.MapAt(spec, "selector"), selectorFields))
-	for _, e := range manifest.MapsIn(spec, list) {
+	err := cmp.Or(misspelledField(spec, specFields), misspelledField(tree.MapAt(spec, "selector"), selectorFields))
+	for _, e := range tree.MapsAt(spec, list) {
 		err = cmp.Or(err, misspelledField(e, endpointFields))
-		for _, r := range slices.Concat(manifest.MapsIn(e, "relabelings"), manifest.MapsIn(e, "metricRelabelings")) {
+		for _, r := range slices.Concat(tree.MapsAt(e, "relabelings"), tree.MapsAt(e, "metricRelabelings")) {
 			err = cmp.Or(err, misspelledField(r, relabelingFields))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/scrape"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // workload is what service discovery sees of a workload.
@@ -29,9 +30,9 @@ func readWorkload(f *manifest.Set, w manifest.Object) *workload {
 	for _, role := range [][2]string{{"canary", "stable"}, {"canary", "canary"}, {"blueGreen", "active"}, {"blueGreen", "preview"}} {
 		pod := labels.Set{v1alpha1.DefaultRolloutUniqueLabelKey: "hash"}
 		maps.Copy(pod, out.template.Labels)
-		added := manifest.MapAt(w.Object, "spec", "strategy", role[0], role[1]+"Metadata", "labels")
+		added := tree.MapAt(w.Object, "spec", "strategy", role[0], role[1]+"Metadata", "labels")
 		for name := range added {
-			pod[name] = manifest.StringAt(added, name)
+			pod[name] = tree.StringAt(added, name)
 		}
 		out.pods = append(out.pods, pod)
 	}

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -225,7 +226,7 @@ func (p *planner) planApplication(app *application) {
 // reportMissingSource reports an Application that does not say what it deploys. It is only a note if
 // the object may be incomplete on purpose: a patch, or the output of guessed values.
 func (p *planner) reportMissingSource(app *application, detail string, field ...string) {
-	spec, why := manifest.MapAt(app.Object.Object, "spec"), causeNoSource
+	spec, why := tree.MapAt(app.Object.Object, "spec"), causeNoSource
 	if spec["project"] != nil && spec["destination"] != nil && !app.assumesCluster && !p.argo.withDefaults[app.RenderingID] {
 		why = causeInvalidSource
 	}

@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/appset"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 var (
@@ -77,7 +78,7 @@ func (p *planner) expandSet(set manifest.Object) {
 
 // generateApplications expands an ApplicationSet. The Applications' fields are located in its template.
 func (p *planner) generateApplications(set manifest.Object, in appset.Inputs) ([]*application, []appset.Failure, error) {
-	result, err := p.argo.expander.Expand(manifest.MapAt(set.Object, "spec"), in)
+	result, err := p.argo.expander.Expand(tree.MapAt(set.Object, "spec"), in)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -133,7 +134,7 @@ func (p *planner) checkout(set manifest.Object, address string) *appset.Reposito
 // could not be expanded deploys it with other values. A chart with values files of its own stays,
 // because those files are probably what is deployed.
 func (p *planner) claimTemplateCharts(set manifest.Object) {
-	template := set.GeneratedFrom(&unstructured.Unstructured{Object: maps.Clone(manifest.MapAt(set.Object, "spec", "template"))})
+	template := set.GeneratedFrom(&unstructured.Unstructured{Object: maps.Clone(tree.MapAt(set.Object, "spec", "template"))})
 	sources, _ := decodeSources(nil, template) // a malformed template claims nothing
 	for _, d := range sources {
 		setsValues := len(d.Helm.ValueFiles)+len(d.Helm.Parameters)+len(d.Helm.Values)+len(d.Helm.ValuesObject) > 0

@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/mergepatch"
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -98,20 +99,20 @@ type sourceLayer struct {
 
 // decodeSources returns the sources of o, which is a version of the Application app.
 func decodeSources(app *application, o manifest.Object) ([]*appSource, error) {
-	spec := manifest.MapAt(o.Object, "spec")
+	spec := tree.MapAt(o.Object, "spec")
 	var out []*appSource
 	find := lazyFinder(o.FieldPositionFunc)
 	add := func(content any, at ...string) {
 		fields, _ := content.(map[string]any) // decode rejects other types
 		out = append(out, &appSource{Object: o, app: app, index: len(out), at: at,
-			destinationNamespace: manifest.StringAt(spec, "destination", "namespace"),
+			destinationNamespace: tree.StringAt(spec, "destination", "namespace"),
 			layers:               []sourceLayer{{o.File, fields, find.below(at...)}}})
 	}
 	several, _ := spec["sources"].([]any)
 	for i, content := range several {
 		add(content, "spec", "sources", fmt.Sprint(i))
 	}
-	if dry := manifest.MapAt(spec, "sourceHydrator", "drySource"); dry != nil {
+	if dry := tree.MapAt(spec, "sourceHydrator", "drySource"); dry != nil {
 		add(dry, "spec", "sourceHydrator", "drySource")
 	} else if len(out) == 0 && spec["source"] != nil {
 		add(spec["source"], "spec", "source")
@@ -189,7 +190,7 @@ func (d *appSource) applyOverrides(repo *repofs.FS, replaced replacedFiles) erro
 // respellForceString corrects the key that Argo CD Image Updater writes to override files. Argo CD
 // ignores the case of keys in them.
 func respellForceString(override map[string]any) {
-	for _, parameter := range manifest.MapsIn(manifest.MapAt(override, "helm"), "parameters") {
+	for _, parameter := range tree.MapsAt(override, "helm", "parameters") {
 		if value, ok := parameter["forcestring"]; ok {
 			parameter["forceString"] = value
 			delete(parameter, "forcestring")
@@ -218,7 +219,7 @@ func (d *appSource) withFiles(repo *repofs.FS, files replacedFiles) (*appSource,
 func (d *appSource) layerOf(field ...string) sourceLayer {
 	field = field[:min(len(field), 2)] // as deep as the lists, which a layer replaces as a whole
 	for _, layer := range slices.Backward(d.layers[1:]) {
-		if n := len(field) - 1; n >= 0 && manifest.MapAt(layer.content, field[:n]...)[field[n]] != nil {
+		if n := len(field) - 1; n >= 0 && tree.MapAt(layer.content, field[:n]...)[field[n]] != nil {
 			return layer
 		}
 	}
@@ -255,7 +256,7 @@ func (d *appSource) env(text string) string {
 		case "NAMESPACE":
 			return d.destinationNamespace
 		case "PROJECT_NAME":
-			return manifest.StringAt(d.Object.Object, "spec", "project")
+			return tree.StringAt(d.Object.Object, "spec", "project")
 		case "SOURCE_PATH":
 			return d.Path
 		case "SOURCE_REPO_URL":

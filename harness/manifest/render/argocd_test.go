@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // sizedChart is a chart in web/ whose Rollout has the replica count that a template gives.
@@ -62,7 +63,7 @@ func readClone(t *testing.T, files map[string]string, o Options, paths ...string
 // deployedSizes describes each Rollout as "namespace replicas label".
 func deployedSizes(s *Result) (out []string) {
 	for _, ro := range slices.Concat(s.Objects.Rollouts, s.Objects.DuplicateRollouts) {
-		out = append(out, strings.TrimSpace(fmt.Sprint(ro.GetNamespace(), " ", manifest.MapAt(ro.Object, "spec")["replicas"], " ", ro.DeployedAs)))
+		out = append(out, strings.TrimSpace(fmt.Sprint(ro.GetNamespace(), " ", tree.MapAt(ro.Object, "spec")["replicas"], " ", ro.DeployedAs)))
 	}
 	slices.Sort(out)
 	return out
@@ -193,7 +194,7 @@ func TestInlineValuesAreReadAgain(t *testing.T) {
 	set := applicationSet("list: {elements: [name: dev]}", "path: web\n        helm: {valuesObject: {size: 4}}")
 	s := readClone(t, mergeFiles(sizedChart("{{ .Values.size }}"), map[string]string{"set.yaml": set}), Options{}, ".")
 	again, err := s.renderAgain(s.Objects.Rollouts[0], replacedFiles{"set.yaml": []byte(strings.Replace(set, "size: 4", "size: 6", 1))})
-	if err != nil || len(again) != 1 || manifest.MapAt(again[0].Object, "spec")["replicas"] != int64(6) {
+	if err != nil || len(again) != 1 || tree.MapAt(again[0].Object, "spec")["replicas"] != int64(6) {
 		t.Errorf("got %v, %v", again, err)
 	}
 }

@@ -69,7 +69,7 @@ func (p *planner) pinRelease(tag, location string) bool {
 // The values may select another image.
 func (p *planner) pinChart(version string, values map[string]any, location string) {
 	p.findTraefikGroup(values["controller"])
-	if p.pinRelease(manifest.StringAt(values, "controller", "image", "tag"), location) {
+	if p.pinRelease(tree.StringAt(values, "controller", "image", "tag"), location) {
 		return
 	}
 	chart := lowerBound.FindString(version)
@@ -94,25 +94,25 @@ func (p *planner) pinChart(version string, values map[string]any, location strin
 func (p *planner) findPinInObject(o manifest.Object) {
 	switch o.GetKind() {
 	case "Deployment":
-		containers, _ := manifest.MapAt(o.Object, "spec", "template", "spec")["containers"].([]any)
+		containers, _ := tree.MapAt(o.Object, "spec", "template", "spec")["containers"].([]any)
 		for i, c := range containers {
 			fields, _ := c.(map[string]any)
 			if args := fields["args"]; args != nil {
 				p.findTraefikGroup(args)
 			}
-			if image := manifest.StringAt(fields, "image"); controllerImage.MatchString(image) {
+			if image := tree.StringAt(fields, "image"); controllerImage.MatchString(image) {
 				p.pinImage(o, image, []string{"spec", "template", "spec", "containers", fmt.Sprint(i), "image"})
 			}
 		}
 	case "HelmRelease":
-		if chart := manifest.MapAt(o.Object, "spec", "chart", "spec"); chart["chart"] == controllerName {
-			p.pinChart(manifest.StringAt(chart, "version"), manifest.MapAt(o.Object, "spec", "values"),
+		if chart := tree.MapAt(o.Object, "spec", "chart", "spec"); chart["chart"] == controllerName {
+			p.pinChart(tree.StringAt(chart, "version"), tree.MapAt(o.Object, "spec", "values"),
 				p.fieldLocation(o, "spec", "chart", "spec", "version"))
 		}
 	case "OCIRepository":
-		ref := manifest.MapAt(o.Object, "spec", "ref")
-		if strings.HasSuffix(manifest.StringAt(o.Object, "spec", "url"), "argo-helm/"+controllerName) {
-			p.pinChart(cmp.Or(manifest.StringAt(ref, "semver"), manifest.StringAt(ref, "tag")), nil, p.fieldLocation(o, "spec", "ref"))
+		ref := tree.MapAt(o.Object, "spec", "ref")
+		if strings.HasSuffix(tree.StringAt(o.Object, "spec", "url"), "argo-helm/"+controllerName) {
+			p.pinChart(cmp.Or(tree.StringAt(ref, "semver"), tree.StringAt(ref, "tag")), nil, p.fieldLocation(o, "spec", "ref"))
 		}
 	}
 }
@@ -188,7 +188,7 @@ func (p *planner) findPinInChart(l *loadedChart) {
 	for i, d := range l.chart.Metadata.Dependencies {
 		vendored := slices.ContainsFunc(l.chart.Dependencies(), func(sub *chart.Chart) bool { return sub.Name() == d.Name })
 		if d.Name == controllerName && !vendored { // a vendored chart renders the Deployment, if it is enabled
-			p.pinChart(d.Version, manifest.MapAt(l.chart.Values, cmp.Or(d.Alias, d.Name)),
+			p.pinChart(d.Version, tree.MapAt(l.chart.Values, cmp.Or(d.Alias, d.Name)),
 				fmt.Sprintf("%s:%d", path.Join(l.dir, chartFile), l.line("dependencies", fmt.Sprint(i), "version")))
 		}
 	}

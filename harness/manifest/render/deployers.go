@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // This file finds the settings that decide how Argo CD and Flux apply an object. The files do not tell
@@ -52,14 +53,14 @@ func (p *planner) findArgoCDInObject(o manifest.Object) {
 	switch {
 	case o.GetKind() == "ConfigMap" && o.GetName() == "argocd-cm":
 		if whole, err := o.Whole(); err == nil {
-			p.argoCDSettings().AddConfigMap(manifest.MapAt(whole.Object, "data"))
+			p.argoCDSettings().AddConfigMap(tree.MapAt(whole.Object, "data"))
 		}
 	case isArgo(o, "ArgoCD"):
 		if whole, err := o.Whole(); err == nil {
-			p.argoCDSettings().AddOperatorSpec(manifest.MapAt(whole.Object, "spec"))
+			p.argoCDSettings().AddOperatorSpec(tree.MapAt(whole.Object, "spec"))
 		}
-	case isFlux(o, "HelmRelease") && manifest.StringAt(o.Object, "spec", "chart", "spec", "chart") == argoCDChart:
-		p.argoCDSettings().AddChartValues(manifest.MapAt(o.Object, "spec", "values"))
+	case isFlux(o, "HelmRelease") && tree.StringAt(o.Object, "spec", "chart", "spec", "chart") == argoCDChart:
+		p.argoCDSettings().AddChartValues(tree.MapAt(o.Object, "spec", "values"))
 	}
 }
 
@@ -86,7 +87,7 @@ func (p *planner) findArgoCDInCharts() {
 		}
 		for _, d := range l.chart.Metadata.Dependencies {
 			if d != nil && d.Name == argoCDChart {
-				p.argoCDSettings().AddChartValues(manifest.MapAt(l.chart.Values, cmp.Or(d.Alias, d.Name)))
+				p.argoCDSettings().AddChartValues(tree.MapAt(l.chart.Values, cmp.Or(d.Alias, d.Name)))
 			}
 		}
 	}

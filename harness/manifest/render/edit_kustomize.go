@@ -28,8 +28,8 @@ func (s *Result) overlayPatch(edits []Edit) (fileChange, bool) {
 	text := s.editableText(built.root.file)
 	kustomization, ok := yamledit.ValueAt(text, math.MaxInt, nil).(map[string]any)
 	// Patches apply before the kustomization's own prefix and suffix.
-	target := strings.TrimPrefix(o.GetName(), manifest.StringAt(kustomization, "namePrefix"))
-	target = strings.TrimSuffix(target, manifest.StringAt(kustomization, "nameSuffix"))
+	target := strings.TrimPrefix(o.GetName(), tree.StringAt(kustomization, "namePrefix"))
+	target = strings.TrimSuffix(target, tree.StringAt(kustomization, "nameSuffix"))
 	patches, _ := kustomization["patches"].([]any)
 	_, _, line := yamledit.DocumentBounds(text, math.MaxInt)
 	return fileChange{file: built.root.file, shared: built.root.readers > 1, Change: yamledit.Change{

@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // This file decides in which order Flux objects are rendered. A Kustomization may patch other Flux
@@ -274,12 +275,12 @@ func (p *planner) reportFlux(o manifest.Object, failed *sourceError) {
 	}
 	label, _ := p.fluxLabel(o)
 	source := failed.at(p.fieldLocation(o, failed.field...), label, failed.detail, o.Object["spec"])
-	source.Namespace = manifest.StringAt(o.Object, "spec", "targetNamespace")
+	source.Namespace = tree.StringAt(o.Object, "spec", "targetNamespace")
 	if isFlux(o, "HelmRelease") {
 		source.Namespace = cmp.Or(source.Namespace, o.GetNamespace())
 	}
 	if failed.cause == causeRemoteChart || failed.cause == causeRemoteRepository {
-		source.Chart = cmp.Or(manifest.StringAt(o.Object, "spec", "chart", "spec", "chart"), manifest.StringAt(o.Object, "spec", "chartRef", "name"))
+		source.Chart = cmp.Or(tree.StringAt(o.Object, "spec", "chart", "spec", "chart"), tree.StringAt(o.Object, "spec", "chartRef", "name"))
 	}
 	p.report(source)
 }

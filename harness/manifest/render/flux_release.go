@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -165,7 +166,7 @@ func (p *planner) locateFluxChart(from manifest.Object, want fluxChart, field st
 	if source == nil {
 		return "", "", causeRemoteChart.errorAt(field, "chart %s is in %s", want.Chart, want.SourceRef)
 	}
-	address := manifest.StringAt(source.Object, "spec", "url")
+	address := tree.StringAt(source.Object, "spec", "url")
 	dir, ok := p.charts.mappedDir(address, want.Chart)
 	if !ok || !p.charts.isChart(dir) {
 		return "", "", causeRemoteChart.errorAt(field, "chart %s is in %s", want.Chart, withoutCredentials(address))
@@ -232,8 +233,8 @@ func rebuiltValues(build *overlay, release manifest.Object, files replacedFiles)
 
 // helmReleaseValues returns the spec.values of a HelmRelease.
 func helmReleaseValues(o manifest.Object) (*values, error) {
-	text, _ := json.Marshal(manifest.MapAt(o.Object, "spec")["values"]) // anything read from YAML can be marshalled
-	v, err := readValues(&file{name: o.File}, text, o.Line)             // gives numbers the type that Helm does
+	text, _ := json.Marshal(tree.MapAt(o.Object, "spec")["values"]) // anything read from YAML can be marshalled
+	v, err := readValues(&file{name: o.File}, text, o.Line)         // gives numbers the type that Helm does
 	if err != nil {
 		return nil, err
 	}

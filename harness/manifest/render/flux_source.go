@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 var (
@@ -43,13 +44,13 @@ func (p *planner) sourceRoot(from manifest.Object, ref fluxReference, field stri
 		}
 		return "", false, causeFluxUndefined.errorAt(field, "%s is not defined", ref)
 	}
-	address := cmp.Or(manifest.StringAt(source.Object, "spec", "url"), manifest.StringAt(source.Object, "spec", "endpoint"))
+	address := cmp.Or(tree.StringAt(source.Object, "spec", "url"), tree.StringAt(source.Object, "spec", "endpoint"))
 	found, ok := p.openRepository(from, address)
 	if !ok || !found.mapped && ref.Kind != "GitRepository" {
 		return "", false, causeRemoteRepository.errorAt(field, "%s is %s", ref, withoutCredentials(address))
 	}
 	revision := cmp.Or(lists.Map([]string{"commit", "name", "semver", "tag", "branch"}, func(key string) string {
-		return manifest.StringAt(source.Object, "spec", "ref", key)
+		return tree.StringAt(source.Object, "spec", "ref", key)
 	})...)
 	if !found.isAt(revision) {
 		p.addUnrendered(*source, causeFluxRevision, "the revision is "+revision, "spec", "ref")

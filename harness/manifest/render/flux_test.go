@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 func fluxObject(api, kind, name, spec string) string {
@@ -163,7 +164,7 @@ func TestHelmReleaseValuesAreTracedThroughPatches(t *testing.T) {
 	edited := []byte(fluxObject("helm", "HelmRelease", "web", "values:\n  replicas: 11"))
 	objects, err := s.renderAgain(s.Objects.Rollouts[0], replacedFiles{"live/size.yaml": edited})
 	if err != nil || !slices.ContainsFunc(objects, func(o manifest.Object) bool {
-		return manifest.MapAt(o.Object, "spec")["replicas"] == int64(11)
+		return tree.MapAt(o.Object, "spec")["replicas"] == int64(11)
 	}) {
 		t.Errorf("the edited patch has no effect: %v", err)
 	}
@@ -183,7 +184,7 @@ func TestPostRenderedReleaseWithAChangedTemplate(t *testing.T) {
 		"chart: {spec: {chart: ./web, "+fromGit+"}}\npostRenderers: [{kustomize: {images: [{name: a, newTag: b}]}}]")
 	s := readClone(t, mergeFiles(sizedChart("2"), map[string]string{"r.yaml": release}), Options{}, ".")
 	again, err := s.renderAgain(s.Objects.Rollouts[0], replacedFiles{"web/templates/rollout.yaml": []byte(sizedRollout("6"))})
-	if err != nil || len(again) != 1 || manifest.MapAt(again[0].Object, "spec")["replicas"] != int64(6) {
+	if err != nil || len(again) != 1 || tree.MapAt(again[0].Object, "spec")["replicas"] != int64(6) {
 		t.Errorf("got %v, %v", again, err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // strictness tells what the repository's Flux does with a variable that is not defined. Of several
@@ -31,16 +32,16 @@ var (
 // or an instance of the Flux Operator.
 func (f *fluxState) observeInstallation(o manifest.Object) {
 	var version []string
-	spec, firstStrict := manifest.MapAt(o.Object, "spec"), "v2.9"
+	spec, firstStrict := tree.MapAt(o.Object, "spec"), "v2.9"
 	switch kind := o.GetKind(); {
 	case kind == "Deployment" && strings.HasSuffix(o.GetName(), "kustomize-controller"):
 		version, firstStrict = kustomizeControllerImage.FindStringSubmatch(jsonText(spec)), "v1.9"
 	case kind == "FluxInstance":
 		whole, _ := o.Whole() // a malformed instance shows no version
-		spec = manifest.MapAt(whole.Object, "spec")
-		version = minorVersion.FindStringSubmatch(manifest.StringAt(spec, "distribution", "version"))
-	case kind == "HelmRelease" && manifest.MapAt(spec, "values", "instance", "distribution") != nil:
-		version = minorVersion.FindStringSubmatch(manifest.StringAt(spec, "values", "instance", "distribution", "version"))
+		spec = tree.MapAt(whole.Object, "spec")
+		version = minorVersion.FindStringSubmatch(tree.StringAt(spec, "distribution", "version"))
+	case kind == "HelmRelease" && tree.MapAt(spec, "values", "instance", "distribution") != nil:
+		version = minorVersion.FindStringSubmatch(tree.StringAt(spec, "values", "instance", "distribution", "version"))
 	default:
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // cloneCase is a clone with the chart of sizedChart, and what reading it must give.
@@ -32,7 +33,7 @@ func runCloneCases(t *testing.T, shared map[string]string, cases map[string]clon
 			s := readClone(t, mergeFiles(shared, c.files, map[string]string{"other/other.yaml": other}), Options{}, ".")
 			var got []string
 			for _, ro := range slices.Concat(s.Objects.Rollouts, s.Objects.DuplicateRollouts) {
-				text := strings.TrimSpace(fmt.Sprint(manifest.MapAt(ro.Object, "spec")["replicas"], " ", ro.DeployedAs))
+				text := strings.TrimSpace(fmt.Sprint(tree.MapAt(ro.Object, "spec")["replicas"], " ", ro.DeployedAs))
 				if ro.PartialReason != "" {
 					text += " partial"
 				}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -35,7 +36,7 @@ var (
 
 // maskEncrypted replaces encrypted texts with unsetMarker, and removes other encrypted values.
 func (v *values) maskEncrypted() {
-	if manifest.MapAt(v.content, "sops")["mac"] != nil {
+	if tree.MapAt(v.content, "sops")["mac"] != nil {
 		delete(v.content, "sops")
 	}
 	v.mask(v.content, nil)

@@ -24,6 +24,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/kustomize"
 	"reckon.dev/reckon/harness/util/sandbox"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Limits of Kustomize builds. docs/limits.md lists them.
@@ -342,7 +343,7 @@ func (b *buildResult) readMarks(marked []patchDocument) {
 		if object.Unstructured == nil {
 			continue
 		}
-		annotations := manifest.MapAt(object.Object, "metadata", "annotations")
+		annotations := tree.MapAt(object.Object, "metadata", "annotations")
 		for n, d := range marked {
 			if annotations[patchMark+strconv.Itoa(n)] != nil {
 				b.applied[i], used[n] = append(b.applied[i], d), true
@@ -350,7 +351,7 @@ func (b *buildResult) readMarks(marked []patchDocument) {
 		}
 		maps.DeleteFunc(annotations, func(name string, _ any) bool { return strings.HasPrefix(name, patchMark) })
 		if len(annotations) == 0 {
-			delete(manifest.MapAt(object.Object, "metadata"), "annotations")
+			delete(tree.MapAt(object.Object, "metadata"), "annotations")
 		}
 	}
 	for n, d := range marked {

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/kustomize/api/types"
 	"sigs.k8s.io/kustomize/kyaml/resid"
 
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -145,11 +145,11 @@ func (p *patch) addMarkedTo(spec *types.Kustomization, first int) {
 // selector selects the object that a strategic merge patch without a target names.
 func (d patchDocument) selector() *types.Selector {
 	fields, _ := d.content.(map[string]any)
-	group, version := resid.ParseGroupVersion(manifest.StringAt(fields, "apiVersion"))
+	group, version := resid.ParseGroupVersion(tree.StringAt(fields, "apiVersion"))
 	return &types.Selector{ResId: resid.ResId{
-		Gvk:       resid.Gvk{Group: regexp.QuoteMeta(group), Version: version, Kind: manifest.StringAt(fields, "kind")},
-		Name:      regexp.QuoteMeta(manifest.StringAt(fields, "metadata", "name")),
-		Namespace: regexp.QuoteMeta(manifest.StringAt(fields, "metadata", "namespace")),
+		Gvk:       resid.Gvk{Group: regexp.QuoteMeta(group), Version: version, Kind: tree.StringAt(fields, "kind")},
+		Name:      regexp.QuoteMeta(tree.StringAt(fields, "metadata", "name")),
+		Namespace: regexp.QuoteMeta(tree.StringAt(fields, "metadata", "namespace")),
 	}}
 }
 

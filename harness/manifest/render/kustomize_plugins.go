@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/kustomize/api/konfig"
 	"sigs.k8s.io/kustomize/api/types"
 
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // resolvePlugins resolves the generators or transformers of a kustomization. It keeps Kustomize's
@@ -53,7 +53,7 @@ func isInline(entry string) bool {
 func (l *kustomizeLoader) resolvePlugin(k *kustomization, config any, locate func(...string) sourcePosition) string {
 	fields, _ := config.(map[string]any)
 	text, _ := json.Marshal(config) // it was decoded from JSON
-	switch kind := manifest.StringAt(fields, "kind"); {
+	switch kind := tree.StringAt(fields, "kind"); {
 	case fields["apiVersion"] != konfig.BuiltinPluginApiVersion:
 		k.missing = append(k.missing, pluginPart(locate(), kind, text))
 	case kind == "HelmChartInflationGenerator":
@@ -92,7 +92,7 @@ func (l *kustomizeLoader) readPluginFiles(k *kustomization, config map[string]an
 		items, _ := config[list].([]any)
 		refs = slices.Concat(refs, items)
 	}
-	for _, replacement := range manifest.MapsIn(config, "replacements") {
+	for _, replacement := range tree.MapsAt(config, "replacements") {
 		refs = append(refs, replacement["path"])
 	}
 	for _, ref := range refs {

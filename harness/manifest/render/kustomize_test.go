@@ -110,7 +110,7 @@ func readOverlays(t *testing.T, files map[string]string, o Options, paths ...str
 func deployedRollouts(s *Result) (out []string) {
 	for _, ro := range slices.Concat(s.Objects.Rollouts, s.Objects.DuplicateRollouts) {
 		out = append(out, strings.TrimSpace(fmt.Sprintf("%s: %s/%s x%v %s", ro.DeployedAs, ro.GetNamespace(), ro.GetName(),
-			manifest.MapAt(ro.Object, "spec")["replicas"], ro.PartialReason)))
+			tree.MapAt(ro.Object, "spec")["replicas"], ro.PartialReason)))
 	}
 	slices.Sort(out)
 	return out
@@ -256,7 +256,7 @@ func TestKustomizeFollowsRenamedService(t *testing.T) {
 	s := readOverlays(t, mergeFiles(cartBase, map[string]string{
 		"live/kustomization.yaml": onCartBase + "namePrefix: a-\nconfigurations: [" + argoFiles + "rollout-transform.yaml]\n",
 	}), Options{})
-	if got := manifest.StringAt(s.Objects.Rollouts[0].Object, "spec", "strategy", "canary", "stableService"); got != "a-cart" {
+	if got := tree.StringAt(s.Objects.Rollouts[0].Object, "spec", "strategy", "canary", "stableService"); got != "a-cart" {
 		t.Errorf("stableService = %q, want a-cart", got)
 	}
 }
@@ -280,7 +280,7 @@ func TestKustomizeDroppedContainers(t *testing.T) {
 	got := map[string]string{}
 	for _, ro := range readOverlays(t, files, Options{}).Objects.Rollouts {
 		got[ro.DeployedAs] = fmt.Sprint(ro.DroppedByPatch)
-		containers := manifest.MapsIn(manifest.MapAt(ro.Object, "spec", "template", "spec"), "containers")
+		containers := tree.MapsAt(ro.Object, "spec", "template", "spec", "containers")
 		if merged := len(containers) == 2; merged != (ro.DroppedByPatch == nil && ro.DeployedAs != "removed") {
 			t.Errorf("%s has %d containers", ro.DeployedAs, len(containers))
 		}

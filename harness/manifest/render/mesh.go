@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Mesh holds everything that a repository deploys. Unlike a manifest.Set, it has objects of all kinds,
@@ -106,8 +107,8 @@ func (p *planner) addIstioRelease(o manifest.Object, spec helmRelease, r *render
 	if ref := spec.ChartRef; ref != nil {
 		chart = ref.Name
 		if source := p.fluxLookup(o, *ref); source != nil {
-			repository = manifest.StringAt(source.Object, "spec", "url")
-			chart = path.Base(cmp.Or(manifest.StringAt(source.Object, "spec", "chart"), repository))
+			repository = tree.StringAt(source.Object, "spec", "url")
+			chart = path.Base(cmp.Or(tree.StringAt(source.Object, "spec", "chart"), repository))
 		}
 	}
 	if p.mesh == nil || failure.risk != manifest.RiskExternal || !isIstioChart(chart, repository) {

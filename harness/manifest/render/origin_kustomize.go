@@ -187,7 +187,7 @@ func (b *builtObject) containerLoss(o manifest.Object) *manifest.ContainerLoss {
 	podSpec := []string{"spec", "template", "spec"}
 	for _, list := range []string{"containers", "initContainers"} {
 		containersOf := func(object map[string]any) []map[string]any {
-			return manifest.MapsIn(manifest.MapAt(object, podSpec...), list)
+			return tree.MapsAt(tree.MapAt(object, podSpec...), list)
 		}
 		before, after := containersOf(b.baseContent()), containersOf(o.Object)
 		if lostContainers(before, after, nil) == nil {
@@ -214,7 +214,7 @@ func (b *builtObject) containerLoss(o manifest.Object) *manifest.ContainerLoss {
 func lostContainers(before, after, patched []map[string]any) *manifest.ContainerLoss {
 	var loss manifest.ContainerLoss
 	for _, old := range before {
-		name := manifest.StringAt(old, "name")
+		name := tree.StringAt(old, "name")
 		named := func(list []map[string]any) map[string]any {
 			if i := slices.IndexFunc(list, func(c map[string]any) bool { return c["name"] == name }); i >= 0 {
 				return list[i]

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -124,8 +123,8 @@ func mergeDecides(patch any, field fieldPath, mergesLists bool) (path []string, 
 
 // operationDecides is decides for one operation of a JSON 6902 patch.
 func operationDecides(operation map[string]any, field fieldPath, partly bool) (path []string, ok bool) {
-	op := manifest.StringAt(operation, "op")
-	target := strings.Split(manifest.StringAt(operation, "path"), "/")[1:]
+	op := tree.StringAt(operation, "op")
+	target := strings.Split(tree.StringAt(operation, "path"), "/")[1:]
 	for i := range target {
 		target[i] = pointerUnescaper.Replace(target[i])
 	}

@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A LoadedWorkload is the workload that a WorkloadReference names.
@@ -146,7 +147,7 @@ func (r WorkloadReference) loadPlainBuiltIn(kind string) (*LoadedWorkload, error
 		return nil, err
 	}
 	return &LoadedWorkload{Object: o, Manifests: all.Set(), Notes: notes,
-		PodTemplate: manifest.MapAt(o.Object, "spec", "template"), Neighbors: slices.Concat(all.Objects, all.ScaledObjects)}, nil
+		PodTemplate: tree.MapAt(o.Object, "spec", "template"), Neighbors: slices.Concat(all.Objects, all.ScaledObjects)}, nil
 }
 
 // FullReferenceTo returns a reference that selects a workload of the result with everything that was read,

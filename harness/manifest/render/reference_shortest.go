@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // ReferenceTo returns a reference that selects a workload of the result again. It names the workload's own
@@ -32,15 +33,15 @@ func (s *Result) ReferenceTo(o manifest.Object) WorkloadReference {
 
 // isCompleteInFile reports whether a plain workload's file has all objects that affect a prediction.
 func (s *Result) isCompleteInFile(o manifest.Object) bool {
-	canary := manifest.MapAt(o.Object, "spec", "strategy", "canary")
+	canary := tree.MapAt(o.Object, "spec", "strategy", "canary")
 	dependsOnEntryPoint := canary["stableService"] != nil && canary["trafficRouting"] == nil
-	return o.File == manifest.StdinName || !dependsOnEntryPoint && manifest.MapAt(o.Object, "spec", "workloadRef") == nil &&
+	return o.File == manifest.StdinName || !dependsOnEntryPoint && tree.MapAt(o.Object, "spec", "workloadRef") == nil &&
 		!slices.ContainsFunc(s.Objects.AutoscalerAndPDBsOf(o), func(other manifest.Object) bool {
 			return other.File != o.File && (o.GetKind() != "Rollout" || other.GetKind() == "PodDisruptionBudget" || hasReplicas(o))
 		})
 }
 
-func hasReplicas(o manifest.Object) bool { return manifest.MapAt(o.Object, "spec")["replicas"] != nil }
+func hasReplicas(o manifest.Object) bool { return tree.MapAt(o.Object, "spec")["replicas"] != nil }
 
 // isOnlyOneInOverlay reports whether a workload comes from a Kustomize directory below which no other
 // workload has its name.

@@ -55,7 +55,7 @@ func (s *Result) Related(workload manifest.Object) []manifest.Object {
 	if beside := x.companions[key]; len(beside) <= maxCompanions {
 		out = slices.Clone(beside)
 	}
-	referred := manifest.StringAt(workload.Object, "spec", "workloadRef", "name")
+	referred := tree.StringAt(workload.Object, "spec", "workloadRef", "name")
 	names := namesIn(workload.Object["spec"], []string{workload.GetName()})
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {

@@ -25,7 +25,7 @@ func (c *chartCache) findRootsWithoutGit(paths []string, objects []manifest.Obje
 		}
 		for node := range tree.All(o.Object["spec"]) {
 			fields, _ := node.(map[string]any)
-			first, _, _ := strings.Cut(path.Clean(manifest.StringAt(fields, "path")), "/")
+			first, _, _ := strings.Cut(path.Clean(tree.StringAt(fields, "path")), "/")
 			if filepath.IsLocal(first) && !slices.Contains(unresolved, first) && !isDir(first) {
 				unresolved = append(unresolved, first)
 			}

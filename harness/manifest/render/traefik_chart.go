@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // traefikChart is the name of Traefik's Helm chart, which enables allowEmptyServices by default since
@@ -31,7 +32,7 @@ func (p *planner) noteTraefikChart(version string, values map[string]any, hasAll
 	arguments, _ := values["additionalArguments"].([]any)
 	allows, known := manifest.TraefikFlagValue(lists.Map(arguments, scalarText))
 	if !known {
-		allows, known = manifest.MapAt(values, "providers", "kubernetesCRD")["allowEmptyServices"].(bool)
+		allows, known = tree.MapAt(values, "providers", "kubernetesCRD")["allowEmptyServices"].(bool)
 	}
 	if found := fixedMajor.FindStringSubmatch(version); !known && hasAllValues && found != nil {
 		major, err := strconv.Atoi(found[1])
@@ -47,9 +48,9 @@ func (p *planner) findTraefikInObject(o manifest.Object) {
 	if o.GetKind() != "HelmRelease" {
 		return
 	}
-	spec := manifest.MapAt(o.Object, "spec")
-	if chart := manifest.MapAt(spec, "chart", "spec"); chart["chart"] == traefikChart || manifest.StringAt(spec, "chartRef", "name") == traefikChart {
-		p.noteTraefikChart(manifest.StringAt(chart, "version"), manifest.MapAt(spec, "values"), spec["valuesFrom"] == nil, o.Location())
+	spec := tree.MapAt(o.Object, "spec")
+	if chart := tree.MapAt(spec, "chart", "spec"); chart["chart"] == traefikChart || tree.StringAt(spec, "chartRef", "name") == traefikChart {
+		p.noteTraefikChart(tree.StringAt(chart, "version"), tree.MapAt(spec, "values"), spec["valuesFrom"] == nil, o.Location())
 	}
 }
 
@@ -72,7 +73,7 @@ func (p *planner) findTraefikInChart(l *loadedChart) {
 	}
 	for i, d := range l.chart.Metadata.Dependencies {
 		if d.Name == traefikChart {
-			p.noteTraefikChart(d.Version, manifest.MapAt(l.chart.Values, cmp.Or(d.Alias, d.Name)), true,
+			p.noteTraefikChart(d.Version, tree.MapAt(l.chart.Values, cmp.Or(d.Alias, d.Name)), true,
 				fmt.Sprintf("%s:%d", path.Join(l.dir, chartFile), l.line("dependencies", fmt.Sprint(i), "version")))
 		}
 	}

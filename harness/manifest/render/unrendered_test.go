@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // deployments describes the Rollouts of a result as "namespace/name replicas (label)".
 func deployments(s *Result) []string {
 	var out []string
 	for _, ro := range s.Objects.Rollouts {
-		out = append(out, fmt.Sprintf("%s/%s %v (%s)", ro.GetNamespace(), ro.GetName(), manifest.MapAt(ro.Object, "spec")["replicas"], ro.DeployedAs))
+		out = append(out, fmt.Sprintf("%s/%s %v (%s)", ro.GetNamespace(), ro.GetName(), tree.MapAt(ro.Object, "spec")["replicas"], ro.DeployedAs))
 	}
 	slices.Sort(out)
 	return out

@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // argumentProblems returns the arguments of an analysis that do not resolve.
@@ -42,7 +43,7 @@ func (r *rollout) argumentProblems(a analysis, objects []manifest.Object, templa
 		}
 	}
 	for _, o := range objects {
-		visitStrings(manifest.MapAt(o.Object, "spec")["metrics"], "spec.metrics", func(field, text string) {
+		visitStrings(tree.MapAt(o.Object, "spec")["metrics"], "spec.metrics", func(field, text string) {
 			tags, cause := unresolvedTags(field, text, declared)
 			cause.Object = o
 			for _, tag := range tags {

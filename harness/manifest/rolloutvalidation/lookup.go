@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // defaultNamespace is also the namespace of objects whose manifests specify none.
@@ -153,7 +154,7 @@ func (r *rollout) nearMiss(ref reference, siblings []manifest.Object) string {
 
 // isSelectedBy reports whether a Service may select the Rollout's pods.
 func (r *rollout) isSelectedBy(service manifest.Object) bool {
-	for key, value := range manifest.MapAt(service.Object, "spec", "selector") {
+	for key, value := range tree.MapAt(service.Object, "spec", "selector") {
 		if r.hasTemplate() && r.typed.Spec.Template.Labels[key] != value {
 			return false
 		}

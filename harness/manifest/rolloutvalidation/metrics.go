@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A Metric is a metric of an analysis template, as one analysis of a Rollout uses it.
@@ -128,8 +129,8 @@ func (r *rollout) metrics(a *v1alpha1.RolloutAnalysis) (out []Metric, isComplete
 
 func oversizedMetrics(templates []manifest.Object) (out []Metric) {
 	for _, o := range templates {
-		for i, m := range manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "metrics") {
-			out = append(out, Metric{Metric: v1alpha1.Metric{Name: manifest.StringAt(m, "name")}, Template: o, Field: metricField(i),
+		for i, m := range tree.MapsAt(o.Object, "spec", "metrics") {
+			out = append(out, Metric{Metric: v1alpha1.Metric{Name: tree.StringAt(m, "name")}, Template: o, Field: metricField(i),
 				Oversized: rolloutproblem.ErrOversized})
 		}
 	}

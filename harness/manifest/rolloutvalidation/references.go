@@ -195,7 +195,7 @@ func (r *rollout) virtualService(vs v1alpha1.IstioVirtualService, at string) ref
 		if r.routesHavePlaceholder(content["spec"], "name", "host", "subset", "weight", "number") {
 			return nil
 		}
-		location, routes := ref.field, manifest.MapsIn(manifest.MapAt(content, "spec"), "http")
+		location, routes := ref.field, tree.MapsAt(content, "spec", "http")
 		if len(vs.Routes) > 0 {
 			location = at + ".routes"
 		}
@@ -227,7 +227,7 @@ func (r *rollout) destinationRule(rule v1alpha1.IstioDestinationRule) reference 
 	const at = routingPath + ".istio.destinationRule."
 	ref := r.reference("DestinationRule", rule.Name, at+"name")
 	ref.validate = func(content map[string]any) (out []Problem) {
-		subsets := manifest.MapsIn(manifest.MapAt(content, "spec"), "subsets")
+		subsets := tree.MapsAt(content, "spec", "subsets")
 		for _, want := range [][2]string{{"stableSubsetName", rule.StableSubsetName}, {"canarySubsetName", rule.CanarySubsetName}} {
 			if !manifest.HasPlaceholder(want[1]) && !slices.ContainsFunc(subsets, func(s map[string]any) bool {
 				return s["name"] == want[1] || manifest.HasPlaceholder(s["name"])
@@ -243,10 +243,10 @@ func (r *rollout) destinationRule(rule v1alpha1.IstioDestinationRule) reference 
 // routesHavePlaceholder reports whether the Rollout's Services and routing, or the fields with the
 // given keys in a router's spec, have a placeholder.
 func (r *rollout) routesHavePlaceholder(spec any, keys ...string) bool {
-	canary := manifest.MapAt(r.object.Object, "spec", "strategy", "canary")
-	routing := manifest.MapAt(canary, "trafficRouting")
+	canary := tree.MapAt(r.object.Object, "spec", "strategy", "canary")
+	routing := tree.MapAt(canary, "trafficRouting")
 	return manifest.HasPlaceholder([]any{canary["stableService"], canary["canaryService"], canary["pingPong"],
-		routing["istio"], manifest.MapAt(routing, "alb")["rootService"]}) || hasPlaceholderAt(spec, keys)
+		routing["istio"], tree.MapAt(routing, "alb")["rootService"]}) || hasPlaceholderAt(spec, keys)
 }
 
 func hasPlaceholderAt(value any, keys []string) bool {

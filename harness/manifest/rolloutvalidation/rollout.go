@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -64,7 +65,7 @@ func resolve(f *manifest.Set, o manifest.Object) (*rollout, error) {
 	if r.workload == nil {
 		return r, nil
 	}
-	content := manifest.MapAt(r.workload.Object, "spec")
+	content := tree.MapAt(r.workload.Object, "spec")
 	if r.workload.GetKind() == "PodTemplate" {
 		content = r.workload.Object
 	}
@@ -114,7 +115,7 @@ func WorkloadTypeProblems(o manifest.Object) []Problem {
 // if the value may be a placeholder, or if the document may be a patch.
 func typeProblems(o manifest.Object, err error) []Problem {
 	wrong, ok := errors.AsType[*manifest.TypeError](err)
-	spec := manifest.MapAt(o.Object, "spec")
+	spec := tree.MapAt(o.Object, "spec")
 	if !ok || spec["selector"] == nil && spec["workloadRef"] == nil {
 		return nil
 	}

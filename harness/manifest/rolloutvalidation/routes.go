@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -41,25 +42,25 @@ func (r *rollout) weightedRoutes() (out []reference) {
 	if traefik := r.routing().Traefik; traefik != nil {
 		ref := r.reference(manifest.KindTraefikService, traefik.WeightedTraefikServiceName, traefikServicePath)
 		ref.validate = func(content map[string]any) []Problem {
-			return r.missingBackends(ref, "spec.weighted.services", manifest.MapsIn(manifest.MapAt(content, "spec", "weighted"), "services"),
-				manifest.MapAt(content, "spec", "weighted")["services"])
+			return r.missingBackends(ref, "spec.weighted.services", tree.MapsAt(content, "spec", "weighted", "services"),
+				tree.MapAt(content, "spec", "weighted")["services"])
 		}
 		out = append(out, ref)
 	}
 	path := append(yamlpos.SplitPath(routingPath), "plugins", manifest.GatewayAPIPlugin)
-	config, at := manifest.MapAt(r.object.Object, path...), yamlpos.JoinPath(path)
+	config, at := tree.MapAt(r.object.Object, path...), yamlpos.JoinPath(path)
 	for _, route := range manifest.PluginHTTPRoutes(r.object) {
 		ref := reference{Reference: route, field: at + ".httpRoute"}
 		isNamed := func(item map[string]any) bool { return item["name"] == route.Name }
-		if i := slices.IndexFunc(manifest.MapsIn(config, "httpRoutes"), isNamed); i >= 0 {
+		if i := slices.IndexFunc(tree.MapsAt(config, "httpRoutes"), isNamed); i >= 0 {
 			ref.field = fmt.Sprintf("%s.httpRoutes[%d].name", at, i)
 		}
 		ref.validate = func(content map[string]any) []Problem {
 			var backends []map[string]any
-			for _, rule := range manifest.MapsIn(manifest.MapAt(content, "spec"), "rules") {
-				backends = append(backends, manifest.MapsIn(rule, "backendRefs")...)
+			for _, rule := range tree.MapsAt(content, "spec", "rules") {
+				backends = append(backends, tree.MapsAt(rule, "backendRefs")...)
 			}
-			return r.missingBackends(ref, "its backendRefs", backends, manifest.MapAt(content, "spec")["rules"])
+			return r.missingBackends(ref, "its backendRefs", backends, tree.MapAt(content, "spec")["rules"])
 		}
 		out = append(out, ref)
 	}

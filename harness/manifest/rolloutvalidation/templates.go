@@ -60,8 +60,8 @@ func (r *rollout) malformedMetrics(a analysis, o manifest.Object) (out []Problem
 		cause.Object = o
 		out = append(out, r.causedBy(a, cause, "%s %s: %s %s", o.GetKind(), o.GetName(), cause.Field, message))
 	}
-	spec := manifest.MapAt(o.Object, "spec")
-	for i, arg := range manifest.MapsIn(spec, "args") {
+	spec := tree.MapAt(o.Object, "spec")
+	for i, arg := range tree.MapsAt(spec, "args") {
 		if cause, message := wrongType(arg, fmt.Sprintf("spec.args[%d]", i), new(v1alpha1.Argument)); message != "" {
 			add(cause, message)
 		}
@@ -79,9 +79,9 @@ func (r *rollout) malformedMetrics(a analysis, o manifest.Object) (out []Problem
 	if cause, message := wrongType(spec, "spec", new(templateLists)); message != "" {
 		add(cause, message)
 	}
-	for i, m := range manifest.MapsIn(spec, "metrics") {
+	for i, m := range tree.MapsAt(spec, "metrics") {
 		addTypos(m, metricField(i), metricKeys)
-		provider := manifest.MapAt(m, "provider")
+		provider := tree.MapAt(m, "provider")
 		addTypos(provider, metricField(i)+".provider", providerKeys)
 		if cause, message := wrongType(m, metricField(i), new(v1alpha1.Metric)); message != "" {
 			add(cause, message)

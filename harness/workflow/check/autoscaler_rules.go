@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 )
 
@@ -50,7 +51,7 @@ func (w *reportBuilder) autoscalerFindings(f *manifest.Set) (out []ruleFinding) 
 	}
 	for _, o := range f.AutoscalersAndPDBs {
 		s, is := manifest.AsAutoscaler(o)
-		if !is || s.Target.Name == "" || manifest.HasPlaceholder(manifest.MapAt(o.Object, "spec", "scaleTargetRef")) {
+		if !is || s.Target.Name == "" || manifest.HasPlaceholder(tree.MapAt(o.Object, "spec", "scaleTargetRef")) {
 			continue
 		}
 		if missed, ok := findMissedTarget(f, s); ok && open[missed.workload.Unstructured] {
@@ -112,7 +113,7 @@ func findMisdirection(
 			reason: fmt.Sprintf("looks for it in apiVersion %q", s.TargetAPIVersion())}, s.HasWrongGroup() && f.AutoscalerFor(target) == nil
 	}
 	for _, ro := range f.DeployedWith(s.Object, "Rollout") {
-		ref := manifest.MapAt(ro.Object, "spec", "workloadRef")
+		ref := tree.MapAt(ro.Object, "spec", "workloadRef")
 		if ref["name"] == target.GetName() && ref["kind"] == target.GetKind() && isUnscaled(ro) {
 			// This is deliberate while both run, during a migration.
 			return missedTarget{workload: ro, field: "kind", reason: "targets the Deployment of its workloadRef"}, true
@@ -145,7 +146,7 @@ func (w *reportBuilder) autoscalerFinding(s manifest.Autoscaler, missed missedTa
 
 // writtenReplicas returns spec.replicas, or its default.
 func writtenReplicas(o manifest.Object) int {
-	if n, isSet := manifest.MapAt(o.Object, "spec")["replicas"].(int64); isSet {
+	if n, isSet := tree.MapAt(o.Object, "spec")["replicas"].(int64); isSet {
 		return int(n)
 	}
 	return 1
@@ -157,12 +158,12 @@ func retargetFix(s manifest.Autoscaler, o manifest.Object, others ...manifest.Ob
 	fix := proposedFix{description: "point scaleTargetRef at " + kindAndName(o),
 		cost: fmt.Sprintf("it then runs %d to %d pods", s.MinReplicas, s.MaxReplicas)}
 	for _, want := range [][2]string{{"apiVersion", o.GetAPIVersion()}, {"kind", o.GetKind()}, {"name", o.GetName()}} {
-		if manifest.StringAt(s.Object.Object, "spec", "scaleTargetRef", want[0]) != want[1] {
+		if tree.StringAt(s.Object.Object, "spec", "scaleTargetRef", want[0]) != want[1] {
 			fix.edits = append(fix.edits, render.Edit{Object: s.Object, Field: targetField + "." + want[0], Value: want[1]})
 		}
 	}
 	fixed := lists.Filter(append(others, o), func(o manifest.Object) bool {
-		return manifest.MapAt(o.Object, "spec")["replicas"] != nil && !manifest.SyncKeepsReplicas(o)
+		return tree.MapAt(o.Object, "spec")["replicas"] != nil && !manifest.SyncKeepsReplicas(o)
 	})
 	for _, o := range fixed {
 		fix.edits = append(fix.edits, render.Edit{Object: o, Op: yamledit.Delete, Field: "spec.replicas"})

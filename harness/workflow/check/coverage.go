@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // coverageGaps records why workloads are checked only in part. It is safe for concurrent use.
@@ -66,7 +67,7 @@ func (g *coverageGaps) coverage(f *manifest.Set, found []ruleFinding) findings.C
 		for _, reason := range reasons {
 			out.Partial = append(out.Partial, findings.WorkloadNote{Workload: rolloutOf(o), Text: reason})
 		}
-		if manifest.MapAt(o.Object, "spec")["replicas"] == nil && f.AutoscalerFor(o) == nil {
+		if tree.MapAt(o.Object, "spec")["replicas"] == nil && f.AutoscalerFor(o) == nil {
 			out.Assumed = append(out.Assumed, findings.WorkloadNote{Workload: rolloutOf(o),
 				Text: "1 replica, because there is neither spec.replicas nor an autoscaler"})
 		}

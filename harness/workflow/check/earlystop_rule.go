@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
@@ -27,10 +28,10 @@ type scaleDown struct {
 func scaleDownsOf(ro manifest.Object) (out []scaleDown) {
 	const update, abort = "an update", "an abort"
 	strategy, abortShiftsTraffic := "canary", true
-	settings := manifest.MapAt(ro.Object, "spec", "strategy", strategy)
+	settings := tree.MapAt(ro.Object, "spec", "strategy", strategy)
 	if settings["trafficRouting"] == nil {
 		strategy = "blueGreen"
-		settings = manifest.MapAt(ro.Object, "spec", "strategy", strategy)
+		settings = tree.MapAt(ro.Object, "spec", "strategy", strategy)
 		abortShiftsTraffic = settings["postPromotionAnalysis"] != nil // before the promotion, the new pods have no traffic
 	}
 	at := "spec.strategy." + strategy + "."

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -96,7 +97,7 @@ func ignoreFix(fields []liveField, what, cost string) proposedFix {
 func prependItems(o manifest.Object, list string, items []any) []render.Edit {
 	path := yamlpos.SplitPath(list)
 	last := len(path) - 1
-	if existing, _ := manifest.MapAt(o.Object, path[:last]...)[path[last]].([]any); len(existing) == 0 {
+	if existing, _ := tree.MapAt(o.Object, path[:last]...)[path[last]].([]any); len(existing) == 0 {
 		return []render.Edit{{Object: o, Field: list, Value: items}}
 	}
 	return lists.Map(items, func(item any) render.Edit {

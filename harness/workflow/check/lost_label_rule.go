@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -19,7 +20,7 @@ const lostLabelRuleID = "lost-label"
 // It is a warning if another Service still leads to the pods.
 func (w *reportBuilder) checkLostLabel(f *manifest.Set, ro manifest.Object) []ruleFinding {
 	labels := manifest.PodLabelsOf(ro.Object, f.PodTemplate(ro))
-	if len(labels.Promoted) == len(labels.First) || manifest.MapAt(ro.Object, "spec")["replicas"] == int64(0) {
+	if len(labels.Promoted) == len(labels.First) || tree.MapAt(ro.Object, "spec")["replicas"] == int64(0) {
 		return nil
 	}
 	services := f.ProductionServices(ro, labels)

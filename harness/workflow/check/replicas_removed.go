@@ -6,6 +6,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const replicasRemovedRuleID = "replicas-removed"
@@ -53,8 +54,8 @@ func removedReplicasFinding(c workloadChange) (out ruleFinding, violated bool) {
 // podsBeforeRemoval returns the most pods that a workload may have when its spec.replicas is removed. It
 // returns 0 if the field is not removed, or if every apply already scaled the workload to one pod.
 func (c workloadChange) podsBeforeRemoval() int {
-	replicas, _ := manifest.MapAt(c.was.Object, "spec")["replicas"].(int64)
-	isRemoved := replicas > 0 && manifest.MapAt(c.now.Object, "spec")["replicas"] == nil && c.now.InvalidReason == ""
+	replicas, _ := tree.MapAt(c.was.Object, "spec")["replicas"].(int64)
+	isRemoved := replicas > 0 && tree.MapAt(c.now.Object, "spec")["replicas"] == nil && c.now.InvalidReason == ""
 	// An export has spec.replicas even if no manifest set it.
 	if !isRemoved || c.was.ExportedFromCluster || replicas == 1 && !manifest.SyncKeepsReplicas(c.was) {
 		return 0

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -59,7 +60,7 @@ func (w *reportBuilder) buildReport(f *manifest.Set, found []ruleFinding) *findi
 }
 
 func hasBlueGreenStrategy(ro manifest.Object) bool {
-	return manifest.MapAt(ro.Object, "spec", "strategy")["blueGreen"] != nil
+	return tree.MapAt(ro.Object, "spec", "strategy")["blueGreen"] != nil
 }
 
 // addFinding adds a finding to a report. An error in a workload that nothing deploys becomes a

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // This file finds the fields that Argo Rollouts writes in the user's Services and routes. The source is
@@ -80,9 +81,9 @@ var ownBackendNames = namesAt("destinationRule.canarySubsetName", "destinationRu
 	"virtualNodeGroup.*.name", "canarySubsetName", "stableSubsetName")
 
 func istioRouteNames(settings map[string]any, object string) []string {
-	for _, vs := range append(manifest.MapsIn(settings, "virtualServices"), manifest.MapAt(settings, "virtualService")) {
-		if manifest.ServiceNameOfHost(manifest.StringAt(vs, "name")) == object {
-			return manifest.StringsAt(vs, "routes")
+	for _, vs := range append(tree.MapsAt(settings, "virtualServices"), tree.MapAt(settings, "virtualService")) {
+		if manifest.ServiceNameOfHost(tree.StringAt(vs, "name")) == object {
+			return tree.StringsAt(vs, "routes")
 		}
 	}
 	return nil
@@ -96,22 +97,22 @@ type routedRollout struct {
 }
 
 func newRoutedRollout(f *manifest.Set, ro manifest.Object) routedRollout {
-	return routedRollout{ro, f, manifest.MapAt(ro.Object, "spec", "strategy", "canary")}
+	return routedRollout{ro, f, tree.MapAt(ro.Object, "spec", "strategy", "canary")}
 }
 
 // settingsOf returns the settings of a router or plugin, or nil.
 func (r routedRollout) settingsOf(router string) map[string]any {
 	if isPlugin(router) {
-		return manifest.MapAt(r.canary, "trafficRouting", "plugins", router)
+		return tree.MapAt(r.canary, "trafficRouting", "plugins", router)
 	}
-	return manifest.MapAt(r.canary, "trafficRouting", router)
+	return tree.MapAt(r.canary, "trafficRouting", router)
 }
 
 func isPlugin(router string) bool { return strings.Contains(router, "/") }
 
 // unknownPlugins returns the Rollout's router plugins that weightedRouters does not have.
 func (r routedRollout) unknownPlugins() []string {
-	return lists.Filter(slices.Sorted(maps.Keys(manifest.MapAt(r.canary, "trafficRouting", "plugins"))), func(name string) bool {
+	return lists.Filter(slices.Sorted(maps.Keys(tree.MapAt(r.canary, "trafficRouting", "plugins"))), func(name string) bool {
 		return !slices.ContainsFunc(weightedRouters, func(known weightedRouter) bool { return known.name == name })
 	})
 }
@@ -123,7 +124,7 @@ func (r routedRollout) hasStep(path string) bool {
 
 func (r routedRollout) services() []string {
 	return namesAt("canary.stableService", "canary.canaryService", "canary.pingPong.pingService", "canary.pingPong.pongService",
-		"blueGreen.activeService", "blueGreen.previewService")(manifest.MapAt(r.Object.Object, "spec", "strategy"))
+		"blueGreen.activeService", "blueGreen.previewService")(tree.MapAt(r.Object.Object, "spec", "strategy"))
 }
 
 // fields returns the routed fields of all objects that a GitOps tool deploys. The controller creates the
@@ -163,13 +164,13 @@ func (r routedRollout) routerObjects(router weightedRouter) []manifest.Object {
 		names = router.objects(settings)
 	}
 	// The Gateway API plugin can also select routes by label, as with httpRouteSelector.
-	selector := manifest.MapAt(settings, strings.ToLower(strings.TrimSuffix(router.kind, "Route"))+"RouteSelector")
+	selector := tree.MapAt(settings, strings.ToLower(strings.TrimSuffix(router.kind, "Route"))+"RouteSelector")
 	for _, o := range r.set.DeployedWith(r.Object, router.kind) {
 		if router.objects == nil || selector != nil && selectorMatches(selector, o.GetLabels()) {
 			names = append(names, o.GetName())
 		}
 	}
-	return r.find(router.kind, manifest.StringAt(settings, "namespace"), names)
+	return r.find(router.kind, tree.StringAt(settings, "namespace"), names)
 }
 
 // routeFields returns the weights of a route object, and what other steps add to it.
@@ -194,7 +195,7 @@ func (r routedRollout) routeFields(router weightedRouter, o manifest.Object) (ou
 	if router.name == manifest.GatewayAPIPlugin && o.GetKind() == "HTTPRoute" && r.hasStep("setHeaderRoute.match") {
 		add(routesRole, []string{"spec", "rules"}, true)
 	}
-	if spec := manifest.MapAt(content, "spec"); router.name == "istio" && spec != nil {
+	if spec := tree.MapAt(content, "spec"); router.name == "istio" && spec != nil {
 		for _, name := range r.addedRoutes() {
 			routes, _ := spec["http"].([]any)
 			spec["http"] = append(routes, map[string]any{"name": name})
@@ -210,7 +211,7 @@ func (r routedRollout) routeFields(router weightedRouter, o manifest.Object) (ou
 func (r routedRollout) addedRoutes() (names []string) {
 	for _, step := range slices.Concat(valuesAt(r.canary, "steps.*.setHeaderRoute"), valuesAt(r.canary, "steps.*.setMirrorRoute")) {
 		if step.fields()["match"] != nil {
-			names = append(names, manifest.StringAt(step.fields(), "name"))
+			names = append(names, tree.StringAt(step.fields(), "name"))
 		}
 	}
 	return lists.Unique(names)
@@ -260,8 +261,8 @@ func isNamedRoute(content map[string]any, path, names []string) bool {
 // albFields returns the action annotation of each Ingress, and the rules to which header routes are added.
 func (r routedRollout) albFields() (out []routedField) {
 	settings := r.settingsOf("alb")
-	key := cmp.Or(manifest.StringAt(settings, "annotationPrefix"), "alb.ingress.kubernetes.io") + "/actions." +
-		cmp.Or(manifest.StringAt(settings, "rootService"), manifest.StringAt(r.canary, "stableService"))
+	key := cmp.Or(tree.StringAt(settings, "annotationPrefix"), "alb.ingress.kubernetes.io") + "/actions." +
+		cmp.Or(tree.StringAt(settings, "rootService"), tree.StringAt(r.canary, "stableService"))
 	for _, o := range r.find("Ingress", "", namesAt("ingress", "ingresses.*")(settings)) {
 		if r.hasStep("setWeight") {
 			out = append(out, routedField{liveField: controllerField(o, "metadata", "annotations", key), role: weightsRole,
@@ -278,7 +279,7 @@ func (r routedRollout) albFields() (out []routedField) {
 func (r routedRollout) selectorFields() []routedField {
 	return lists.Map(r.find("Service", "", r.services()), func(o manifest.Object) routedField {
 		return routedField{liveField: controllerField(o, "spec", "selector", podTemplateHashLabel), role: selectorRole,
-			differs: manifest.MapAt(o.Object, "spec", "selector")[podTemplateHashLabel] != nil, isAtomic: true}
+			differs: tree.MapAt(o.Object, "spec", "selector")[podTemplateHashLabel] != nil, isAtomic: true}
 	})
 }
 
@@ -287,9 +288,9 @@ func (r routedRollout) subsetFields() (out []routedField) {
 	settings := r.settingsOf("istio")
 	for _, o := range r.find("DestinationRule", "", namesAt("destinationRule.name")(settings)) {
 		for _, subset := range valuesAt(o.Object, "spec.subsets.*") {
-			if slices.Contains(ownBackendNames(settings), manifest.StringAt(subset.fields(), "name")) {
+			if slices.Contains(ownBackendNames(settings), tree.StringAt(subset.fields(), "name")) {
 				out = append(out, routedField{liveField: controllerField(o, append(subset.path, "labels", podTemplateHashLabel)...),
-					role: subsetsRole, differs: manifest.MapAt(subset.fields(), "labels")[podTemplateHashLabel] != nil, isAtomic: true})
+					role: subsetsRole, differs: tree.MapAt(subset.fields(), "labels")[podTemplateHashLabel] != nil, isAtomic: true})
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const selectorRuleID = "selector-changed"
@@ -51,7 +52,7 @@ func selectorOutcome(o manifest.Object, version string) (findings.Severity, stri
 
 // selectorOf returns a workload's selector as text, or "" if it has none or an invalid one.
 func selectorOf(o manifest.Object) string {
-	parsed, err := parseSelector(manifest.MapAt(o.Object, "spec", "selector"))
+	parsed, err := parseSelector(tree.MapAt(o.Object, "spec", "selector"))
 	if err != nil {
 		return ""
 	}
@@ -69,7 +70,7 @@ func parseSelector(written map[string]any) (labels.Selector, error) {
 // changedSelectorField returns the path of the first selector field that was added or edited.
 func changedSelectorField(was, now manifest.Object) string {
 	path := []string{"spec", "selector"}
-	for _, change := range diffValues("spec.selector", manifest.MapAt(was.Object, path...), manifest.MapAt(now.Object, path...)) {
+	for _, change := range diffValues("spec.selector", tree.MapAt(was.Object, path...), tree.MapAt(now.Object, path...)) {
 		if change.New != "" {
 			return change.Path
 		}

@@ -18,6 +18,7 @@ import (
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/util/text"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 )
 
@@ -169,7 +170,7 @@ var routerOnlySteps = []string{"setCanaryScale", "setHeaderRoute", "setMirrorRou
 // rejectionFixes proposes a fix if the intended spec is evident for every problem.
 func rejectionFixes(ro manifest.Object, problems []rolloutvalidation.Problem) []proposedFix {
 	const at = "spec.strategy.canary."
-	canary := manifest.MapAt(ro.Object, "spec", "strategy", "canary")
+	canary := tree.MapAt(ro.Object, "spec", "strategy", "canary")
 	var descriptions, costs []string
 	var edits []render.Edit
 	add := func(description, cost string, more ...render.Edit) {
@@ -198,7 +199,7 @@ func rejectionFixes(ro manifest.Object, problems []rolloutvalidation.Problem) []
 
 // deleteSteps returns the edits that remove one kind of step.
 func deleteSteps(ro manifest.Object, canary map[string]any, kind string) (edits []render.Edit) {
-	for i, step := range manifest.MapsIn(canary, "steps") {
+	for i, step := range tree.MapsAt(canary, "steps") {
 		if field := fmt.Sprintf("spec.strategy.canary.steps[%d]", i); step[kind] != nil {
 			if len(step) > 1 {
 				field += "." + kind
@@ -213,7 +214,7 @@ func (w *reportBuilder) panicFinding(ro manifest.Object, p rolloutvalidation.Pro
 	out, _ := w.problemFinding(controllerPanicRuleID, ro, []rolloutvalidation.Problem{p})
 	out.Summary = "The controller panics on every reconcile of this Rollout, so no pod is created or updated: " + p.Message + "."
 	field := "spec.strategy.canary.antiAffinity"
-	if manifest.MapAt(ro.Object, "spec", "strategy", "blueGreen") != nil {
+	if tree.MapAt(ro.Object, "spec", "strategy", "blueGreen") != nil {
 		field = "spec.strategy.blueGreen.antiAffinity"
 	}
 	out.proposed = []proposedFix{{

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -71,9 +72,9 @@ func (w *reportBuilder) checkSpread(o podOwner) (out ruleFinding, violated bool)
 // including those that a taint makes unschedulable.
 func (o podOwner) countsCordonedNodes(c corev1.TopologySpreadConstraint) bool {
 	selector, err := metav1.LabelSelectorAsSelector(c.LabelSelector)
-	podLabels, own := manifest.MapAt(o.templateSource.Object, "spec", "template", "metadata", "labels"), labels.Set{}
+	podLabels, own := tree.MapAt(o.templateSource.Object, "spec", "template", "metadata", "labels"), labels.Set{}
 	for name := range podLabels {
-		own[name] = manifest.StringAt(podLabels, name)
+		own[name] = tree.StringAt(podLabels, name)
 	}
 	// The scheduler counts no pods for an empty selector.
 	return err == nil && !selector.Empty() && selector.Matches(own) && c.MaxSkew > 0 &&
@@ -84,7 +85,7 @@ func (o podOwner) countsCordonedNodes(c corev1.TopologySpreadConstraint) bool {
 // allowedDisruptions returns how many of its pods a PodDisruptionBudget lets be unavailable, or 0 if it
 // is not valid. The disruption controller rounds percentages up.
 func allowedDisruptions(pdb manifest.Object, pods int) int {
-	spec := manifest.MapAt(pdb.Object, "spec")
+	spec := tree.MapAt(pdb.Object, "spec")
 	scaled := func(field string) (int, bool) {
 		n, err := intstr.GetScaledValueFromIntOrPercent(new(intstr.Parse(fmt.Sprint(spec[field]))), pods, true)
 		return n, err == nil

@@ -7,8 +7,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/k8sversion"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // statefulSetNotes returns notes on a StatefulSet whose updates behave differently from Kubernetes
@@ -22,13 +22,13 @@ func statefulSetNotes(o podOwner) []string {
 	maxUnavailable, _, _ := unstructured.NestedString(content, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable")
 	partitioned := o.intParam("partition") > 0
 	var changes []string
-	if manifest.StringAt(content, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
+	if tree.StringAt(content, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
 		changes = append(changes, "its Recreate strategy is enabled by default and stops all pods on every update, which is not checked")
 	}
 	if partitioned && strings.HasSuffix(maxUnavailable, "%") {
 		changes = append(changes, "maxUnavailable is a percentage of replicas minus partition")
 	}
-	if partitioned && manifest.StringAt(content, "spec", "podManagementPolicy") == string(appsv1.ParallelPodManagement) {
+	if partitioned && tree.StringAt(content, "spec", "podManagementPolicy") == string(appsv1.ParallelPodManagement) {
 		changes = append(changes, "unavailable pods below the partition no longer delay an update")
 	}
 	if len(changes) == 0 {

@@ -11,9 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"reckon.dev/reckon/harness/judge/findings"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const stopEvent = "a pod is stopped"
@@ -87,7 +87,7 @@ func checkSidecars(o podOwner) (out []ruleFinding) {
 			app, sleep = i, seconds
 		}
 	}
-	metadata := manifest.MapAt(o.templateSource.Object, "spec", "template", "metadata")
+	metadata := tree.MapAt(o.templateSource.Object, "spec", "template", "metadata")
 	if sleep == 0 {
 		return nil
 	}
@@ -115,7 +115,7 @@ func checkSidecars(o podOwner) (out []ruleFinding) {
 		return []ruleFinding{f}
 	}
 	const inject = "sidecar.istio.io/inject"
-	if cmp.Or(manifest.StringAt(metadata, "labels", inject), manifest.StringAt(metadata, "annotations", inject)) != "true" ||
+	if cmp.Or(tree.StringAt(metadata, "labels", inject), tree.StringAt(metadata, "annotations", inject)) != "true" ||
 		slices.ContainsFunc(slices.Concat(containers, o.PodSpec.InitContainers), func(c corev1.Container) bool { return c.Name == istioProxy }) {
 		return nil
 	}
@@ -142,14 +142,14 @@ func proxyLifetime(c corev1.Container, podMetadata map[string]any) (seconds int6
 	switch {
 	case c.Name == istioProxy:
 		// The default is 5 s (https://istio.io/latest/docs/reference/config/istio.mesh.v1alpha1/#ProxyConfig).
-		settings += manifest.StringAt(podMetadata, "annotations", "proxy.istio.io/config")
+		settings += tree.StringAt(podMetadata, "annotations", "proxy.istio.io/config")
 		drain, err := 5*time.Second, error(nil)
 		if m := drainDuration.FindStringSubmatch(settings); m != nil {
 			drain, err = time.ParseDuration(m[1])
 		}
 		return sleepOf(c) + int64(drain.Seconds()), err == nil && !strings.Contains(settings, "EXIT_ON_ZERO_ACTIVE_CONNECTIONS") &&
 			!strings.Contains(settings, "TERMINATION_DRAIN_DURATION") &&
-			manifest.StringAt(podMetadata, "annotations", "sidecar.istio.io/nativeSidecar") != "true"
+			tree.StringAt(podMetadata, "annotations", "sidecar.istio.io/nativeSidecar") != "true"
 	case strings.Contains(c.Image, "cloud-sql-proxy") || strings.Contains(c.Image, "gce-proxy"):
 		// It exits on SIGTERM, unless a flag, a variable, a file or a shell wrapper delays that.
 		return sleepOf(c), !sqlProxyDelay.MatchString(settings) && len(c.EnvFrom) == 0

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // setWrittenNames sets WrittenAs in the findings whose workload is a plain manifest that an overlay
@@ -65,12 +66,12 @@ func (p plainFiles) destinationOf(app *manifest.Object, file string) string {
 	if _, generated := p.objectAt(findings.Location{File: app.File, Line: app.Line}, "ApplicationSet"); generated {
 		return ""
 	}
-	spec := manifest.MapAt(app.Object, "spec")
+	spec := tree.MapAt(app.Object, "spec")
 	sources, _ := spec["sources"].([]any)
 	for _, source := range append(slices.Clip(sources), spec["source"]) {
 		fields, _ := source.(map[string]any)
 		if dir, ok := fields["path"].(string); ok && (path.Clean(dir) == "." || strings.Contains("/"+file, path.Join("/", dir)+"/")) {
-			namespace, _ := manifest.MapAt(spec, "destination")["namespace"].(string)
+			namespace, _ := tree.MapAt(spec, "destination")["namespace"].(string)
 			return namespace
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // fingerprint is equal for workloads whose runs would be the same apart from names. It covers the workload,
@@ -54,9 +55,9 @@ func relevantContent(o manifest.Object) map[string]any {
 	if o.GetKind() == "Secret" || o.GetKind() == "ConfigMap" {
 		delete(out, "data")
 	}
-	pod := manifest.MapAt(out, "spec", "template", "spec")
+	pod := tree.MapAt(out, "spec", "template", "spec")
 	maps.DeleteFunc(pod, func(field string, _ any) bool { return slices.Contains(ignoredPodFields, field) })
-	for _, container := range slices.Concat(manifest.MapsIn(pod, "containers"), manifest.MapsIn(pod, "initContainers")) {
+	for _, container := range slices.Concat(tree.MapsAt(pod, "containers"), tree.MapsAt(pod, "initContainers")) {
 		maps.DeleteFunc(container, func(field string, _ any) bool { return slices.Contains(ignoredContainerFields, field) })
 	}
 	return out

@@ -9,9 +9,9 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/scorecard"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/outcome"
@@ -73,8 +73,8 @@ func (s *subject) whyNotApplicable(question scorecard.Question) string {
 func (s *subject) hasAnalysis() bool {
 	canary, blueGreen := s.spec("strategy", "canary"), s.spec("strategy", "blueGreen")
 	return canary["analysis"] != nil || blueGreen["prePromotionAnalysis"] != nil || blueGreen["postPromotionAnalysis"] != nil ||
-		slices.ContainsFunc(manifest.MapsIn(canary, "steps"), func(step map[string]any) bool {
-			return step["analysis"] != nil || len(manifest.MapsIn(manifest.MapAt(step, "experiment"), "analyses")) > 0
+		slices.ContainsFunc(tree.MapsAt(canary, "steps"), func(step map[string]any) bool {
+			return step["analysis"] != nil || len(tree.MapsAt(step, "experiment", "analyses")) > 0
 		})
 }
 
@@ -158,8 +158,8 @@ func (s *subject) rollback() trial {
 func (s *subject) shortcutWeight() int64 {
 	const minPauses = 3
 	canary := s.spec("strategy", "canary")
-	steps := manifest.MapsIn(canary, "steps")
-	isTimedPause := func(step map[string]any) bool { return manifest.MapAt(step, "pause")["duration"] != nil }
+	steps := tree.MapsAt(canary, "steps")
+	isTimedPause := func(step map[string]any) bool { return tree.MapAt(step, "pause")["duration"] != nil }
 	if canary["dynamicStableScale"] == true || lists.Count(steps, isTimedPause) < minPauses || !isTimedPause(steps[1]) {
 		return 0
 	}

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const preStopParam, rateParam = "preStop", "rate"
@@ -40,7 +41,7 @@ func (s *subject) addRequests(r *run) {
 	}
 	r.params[scenario.RequestsParam], r.params[rateParam] = "true", requestsPerSecond
 	var pod corev1.PodSpec
-	_ = manifest.ConvertUnstructured(manifest.MapAt(s.manifests.PodTemplate(s.Object), "spec"), &pod) // planning reports an invalid one
+	_ = manifest.ConvertUnstructured(tree.MapAt(s.manifests.PodTemplate(s.Object), "spec"), &pod) // planning reports an invalid one
 	switch delay, isKnown := prestop.Delay(&pod); {
 	case !isKnown && delay < safePreStop:
 		r.params[preStopParam] = safePreStop.String()
@@ -75,7 +76,7 @@ func lossAssumption(when string) string {
 // Service themselves.
 func (s *subject) receivesRequests() bool {
 	return len(manifest.TrafficRouters(s.Object)) > 0 || s.spec("strategy", "blueGreen") != nil ||
-		slices.ContainsFunc(s.services(), func(o manifest.Object) bool { return manifest.StringAt(o.Object, "spec", "clusterIP") != "None" })
+		slices.ContainsFunc(s.services(), func(o manifest.Object) bool { return tree.StringAt(o.Object, "spec", "clusterIP") != "None" })
 }
 
 // whyNoRequests explains a workload without a Service. One with its name may be meant for it, as when a
@@ -83,7 +84,7 @@ func (s *subject) receivesRequests() bool {
 func (s *subject) whyNoRequests() string {
 	service := s.manifests.Find(s.Object, manifest.Reference{Kind: "Service", Namespace: s.GetNamespace(), Name: s.GetName()})
 	if service != nil {
-		missing := manifest.UnmatchedLabels(service.Object, manifest.MapAt(s.manifests.PodTemplate(s.Object), "metadata", "labels"))
+		missing := manifest.UnmatchedLabels(service.Object, tree.MapAt(s.manifests.PodTemplate(s.Object), "metadata", "labels"))
 		if len(missing) > 0 {
 			return fmt.Sprintf("the Service at %s selects none of its pods: they do not match %s", service.Location(), strings.Join(missing, ", "))
 		}

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/wildcard"
 	"reckon.dev/reckon/harness/workflow/check"
 )
@@ -91,7 +92,7 @@ func (s *subject) isRollout() bool { return s.GetKind() == "Rollout" }
 
 // spec returns a map in the workload's spec, or nil.
 func (s *subject) spec(path ...string) map[string]any {
-	return manifest.MapAt(s.Object.Object, append([]string{"spec"}, path...)...)
+	return tree.MapAt(s.Object.Object, append([]string{"spec"}, path...)...)
 }
 
 // findingsOf returns the findings of the given rules.

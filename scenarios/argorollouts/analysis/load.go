@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis/inference"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -130,7 +131,7 @@ func (p *Params) argValue(o *unstructured.Unstructured, arg string) (value strin
 	case field == "metadata.namespace":
 		return p.metricsNamespace(), true
 	case key != nil:
-		value, _ = manifest.MapAt(ro.Object, "metadata", key[1])[key[2]].(string)
+		value, _ = tree.MapAt(ro.Object, "metadata", key[1])[key[2]].(string)
 		return value, true
 	case field != "":
 		found := userobjects.Get(ro, field)

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // assumedRuleInterval is the Prometheus Operator's default evaluationInterval.
@@ -98,8 +99,8 @@ func (p *Params) rejectInvalidRules(in planInput) {
 
 // checkRecordingRule returns an error if a PrometheusRule is meant to record a series, but cannot.
 func checkRecordingRule(o manifest.Object, record string) error {
-	isNamed := slices.ContainsFunc(manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "groups"), func(group map[string]any) bool {
-		return slices.ContainsFunc(manifest.MapsIn(group, "rules"), func(rule map[string]any) bool { return rule["record"] == record })
+	isNamed := slices.ContainsFunc(tree.MapsAt(o.Object, "spec", "groups"), func(group map[string]any) bool {
+		return slices.ContainsFunc(tree.MapsAt(group, "rules"), func(rule map[string]any) bool { return rule["record"] == record })
 	})
 	if !isNamed {
 		return nil

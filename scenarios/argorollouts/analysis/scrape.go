@@ -12,13 +12,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/monitors"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/harness/util/scrape"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/timescale"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -164,7 +164,7 @@ func (p *Params) podLabelNote(q plannedQuery) string {
 	names := []string{recording.RolloutHashLabel}
 	for _, path := range []string{"selector.matchLabels", "template.metadata.labels", "strategy.canary.canaryMetadata.labels",
 		"strategy.canary.stableMetadata.labels", "strategy.blueGreen.previewMetadata.labels", "strategy.blueGreen.activeMetadata.labels"} {
-		names = slices.AppendSeq(names, maps.Keys(manifest.MapAt(ro, strings.Split("spec."+path, ".")...)))
+		names = slices.AppendSeq(names, maps.Keys(tree.MapAt(ro, strings.Split("spec."+path, ".")...)))
 	}
 	names = lists.Map(names, scrape.LabelName)
 	var assumed []string
@@ -207,9 +207,9 @@ func (p *Params) hostNote(q plannedQuery) string {
 		return ""
 	}
 	for _, o := range p.UserObjects().OfKind("Ingress") {
-		rules := manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "rules")
+		rules := tree.MapsAt(o.Object, "spec", "rules")
 		if len(rules) == 0 || slices.ContainsFunc(rules, func(rule map[string]any) bool {
-			return !requestmetrics.IsFixedHost(manifest.StringAt(rule, "host"))
+			return !requestmetrics.IsFixedHost(tree.StringAt(rule, "host"))
 		}) {
 			return fmt.Sprintf("does not see the requests to Ingress %s that match no fixed host; ingress-nginx counts them only with "+
 				"--metrics-per-undefined-host or --metrics-per-host=false (set countsUndefinedHosts)", o.GetName())

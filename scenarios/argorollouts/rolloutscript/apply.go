@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/e2e-framework/klient/decoder"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/manifests"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -100,7 +100,7 @@ func (c *Simulation) patch(move ScriptMove) {
 	}
 	edit := c.currentEdit()
 	c.editFields(&edit, fields{"spec": move.Patch["spec"]}, before)
-	if manifest.MapAt(move.Patch, "spec", "template") != nil {
+	if tree.MapAt(move.Patch, "spec", "template") != nil {
 		c.endPredictionIf(c.templateEdited, "the model does not track the pod template through several edits")
 		c.templateEdited = true
 		if moves.ChangesTemplate(before.Object, moves.Patched(before.Object, move.Patch)) {
@@ -123,8 +123,8 @@ func (c *Simulation) applyManifest(move ScriptMove) {
 	}
 	edit := specEdit{spec: *c.manifestSpec, steps: c.initialSteps}
 	c.editFields(&edit, moves.Changes(initial.Workload().Object, next.Workload().Object), initial.Workload())
-	declared := manifest.MapAt(next.Workload().Object, "spec")
-	previous := manifest.MapAt(initial.Workload().Object, "spec")
+	declared := tree.MapAt(next.Workload().Object, "spec")
+	previous := tree.MapAt(initial.Workload().Object, "spec")
 	if c.applied != nil {
 		previous = c.applied.declaredSpec
 	}
@@ -222,7 +222,7 @@ func (c *Simulation) editFields(edit *specEdit, changes fields, rollout *unstruc
 			walk(path+"."+key, inner[key])
 		}
 	}
-	if spec := manifest.MapAt(changes, "spec"); spec != nil {
+	if spec := tree.MapAt(changes, "spec"); spec != nil {
 		walk("spec", spec)
 	}
 }
@@ -297,8 +297,8 @@ func isContainer(value any) bool {
 // keepsSelectedLabels reports whether changes to the pod template leave the labels of the selector alone.
 func keepsSelectedLabels(changes any, rollout *unstructured.Unstructured) bool {
 	template, ok := changes.(fields)
-	for label := range manifest.MapAt(template, "metadata", "labels") {
-		selector := fmt.Sprint(manifest.MapAt(rollout.Object, "spec", "selector"))
+	for label := range tree.MapAt(template, "metadata", "labels") {
+		selector := fmt.Sprint(tree.MapAt(rollout.Object, "spec", "selector"))
 		ok = ok && !strings.Contains(selector, label)
 	}
 	return ok

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -48,7 +49,7 @@ func GenerateMissingObjects(s *userobjects.Set) {
 // PodSelector returns labels that select all pods of the Rollout in s.
 func PodSelector(s *userobjects.Set) map[string]any {
 	for _, o := range []*unstructured.Unstructured{s.Workload(), s.TemplateSource()} {
-		if labels := manifest.MapAt(o.Object, "spec", "selector", "matchLabels"); len(labels) > 0 {
+		if labels := tree.MapAt(o.Object, "spec", "selector", "matchLabels"); len(labels) > 0 {
 			return labels
 		}
 	}

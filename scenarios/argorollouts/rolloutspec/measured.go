@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -40,8 +41,8 @@ const ScriptedJobLabel = "reckon.dev/scripted-job"
 func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object, plugins ...Plugin) *userobjects.Set {
 	var used []string
 	for _, o := range f.ObjectsDeployedWith(ro) {
-		for _, metric := range manifest.MapsIn(manifest.MapAt(o.Object, "spec"), "metrics") {
-			p := manifest.MapAt(metric, "provider", "prometheus")
+		for _, metric := range tree.MapsAt(o.Object, "spec", "metrics") {
+			p := tree.MapAt(metric, "provider", "prometheus")
 			text := fmt.Sprint(metric["successCondition"], metric["failureCondition"], p["query"], p["rangeQuery"])
 			for _, match := range ArgReference.FindAllStringSubmatch(text, -1) {
 				used = append(used, match[1])
@@ -110,7 +111,7 @@ func scriptedJob(provider fields, headers any) fields {
 		container["args"] = []string{fmt.Sprint(headers)}
 	}
 	pod := fields{"schedulerName": "reckon-script", "containers": []fields{container}}
-	if policy := manifest.MapAt(provider, "job", "spec", "template", "spec")["restartPolicy"]; policy != nil {
+	if policy := tree.MapAt(provider, "job", "spec", "template", "spec")["restartPolicy"]; policy != nil {
 		pod["restartPolicy"] = policy
 	}
 	return fields{"job": fields{"spec": fields{"backoffLimit": 0,

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // AllowEmptyServicesParam is the name of the parameter that states Traefik's option.
@@ -56,7 +57,7 @@ func readRouter(f *manifest.Set, ro manifest.Object) (field string, setup Router
 			return nil
 		})
 		// ingress-nginx ignores a default backend without endpoints, so the stable Service cannot be its own.
-		stable := manifest.StringAt(ro.Object, "spec", "strategy", "canary", "stableService")
+		stable := tree.StringAt(ro.Object, "spec", "strategy", "canary", "stableService")
 		setup.IgnoresDefaultBackend = slices.ContainsFunc(backends, func(name string) bool {
 			return name == stable || f.ResolveReference(ro, "Service", name) == nil
 		})
@@ -64,7 +65,7 @@ func readRouter(f *manifest.Set, ro manifest.Object) (field string, setup Router
 	case "traefik":
 		setup.Traefik = f.TraefikSettingFor(ro)
 	case "plugins":
-		_, setup.IsGatewayAPI = manifest.MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "plugins")[manifest.GatewayAPIPlugin]
+		_, setup.IsGatewayAPI = tree.MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "plugins")[manifest.GatewayAPIPlugin]
 	}
 	return field, setup
 }

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/routing"
 	"reckon.dev/reckon/scenarios/shared/timescale"
 )
@@ -39,7 +40,7 @@ func (p *RolloutPlan) podTemplate() map[string]any {
 	if p.paramSource == nil || p.paramSource.Objects == nil {
 		return nil
 	}
-	return manifest.MapAt(p.paramSource.Objects.TemplateSource().Object, "spec", "template")
+	return tree.MapAt(p.paramSource.Objects.TemplateSource().Object, "spec", "template")
 }
 
 // addEarlyStop adds the warning about the worst early stop in the trace, if there is one. If the preStop
@@ -49,7 +50,7 @@ func (p *RolloutPlan) addEarlyStop(out *judge.Prediction, forRun bool) {
 		return
 	}
 	annotations := map[string]string{
-		podstop.PreStopAnnotation: manifest.StringAt(p.podTemplate(), "metadata", "annotations", podstop.PreStopAnnotation)}
+		podstop.PreStopAnnotation: tree.StringAt(p.podTemplate(), "metadata", "annotations", podstop.PreStopAnnotation)}
 	serving, known := podstop.ServingTime(annotations, p.Requests.StopSettings())
 	gap, found := p.shortestScaleDownGap()
 	stop := routing.EarlyStop{Router: routing.SlowerRouter(p.Router(), p.Requests), Gap: gap, Serving: serving}

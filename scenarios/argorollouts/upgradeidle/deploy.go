@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
@@ -42,8 +42,8 @@ func (s *upgradeScript) update(ctx context.Context) error {
 			continue
 		}
 		version, kind, name := ro.GetAPIVersion(), "Rollout", m.Name
-		if ref := manifest.MapAt(ro.Object, "spec", "workloadRef"); ref != nil {
-			version, kind, name = manifest.StringAt(ref, "apiVersion"), manifest.StringAt(ref, "kind"), manifest.StringAt(ref, "name")
+		if ref := tree.MapAt(ro.Object, "spec", "workloadRef"); ref != nil {
+			version, kind, name = tree.StringAt(ref, "apiVersion"), tree.StringAt(ref, "kind"), tree.StringAt(ref, "name")
 		}
 		if err := s.patch(ctx, version, kind, m.Namespace, name, types.MergePatchType, change); err != nil {
 			return err
@@ -106,8 +106,8 @@ func (s *upgradeScript) atIndefinitePause(m InventoryEntry, v *series.ObjectView
 		return m.Strategy == "blueGreen"
 	}
 	ro := s.manifests.Rollouts[slices.IndexFunc(s.members, func(e InventoryEntry) bool { return e.Key() == m.Key() })]
-	steps := manifest.MapsIn(manifest.MapAt(ro.Object, "spec", "strategy", "canary"), "steps")
-	return *i < len(steps) && steps[*i]["pause"] != nil && manifest.MapAt(steps[*i], "pause")["duration"] == nil
+	steps := tree.MapsAt(ro.Object, "spec", "strategy", "canary", "steps")
+	return *i < len(steps) && steps[*i]["pause"] != nil && tree.MapAt(steps[*i], "pause")["duration"] == nil
 }
 
 func (s *upgradeScript) filterMembers(choose func(InventoryEntry) bool) []InventoryEntry {

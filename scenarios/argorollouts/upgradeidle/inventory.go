@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Inventory holds the properties of the manifests that the prediction depends on.
@@ -93,7 +94,7 @@ func (p *Params) rejectionReason(f *manifest.Set, ro manifest.Object) string {
 // isSpecPaused reports whether spec.paused is set, which stops the controller from updating the
 // Rollout.
 func isSpecPaused(ro manifest.Object) bool {
-	paused, _ := manifest.MapAt(ro.Object, "spec")["paused"].(bool)
+	paused, _ := tree.MapAt(ro.Object, "spec")["paused"].(bool)
 	return paused
 }
 
@@ -113,18 +114,18 @@ func untestableReason(ro manifest.Object) string {
 // newInventoryEntry builds an entry from a Rollout's manifest.
 func newInventoryEntry(ro manifest.Object) InventoryEntry {
 	m := InventoryEntry{Namespace: ro.GetNamespace(), Name: ro.GetName(), Location: ro.Location(), Strategy: "canary"}
-	strategy := manifest.MapAt(ro.Object, "spec", "strategy", "canary")
-	if blue := manifest.MapAt(ro.Object, "spec", "strategy", "blueGreen"); blue != nil {
+	strategy := tree.MapAt(ro.Object, "spec", "strategy", "canary")
+	if blue := tree.MapAt(ro.Object, "spec", "strategy", "blueGreen"); blue != nil {
 		m.Strategy, strategy = "blueGreen", blue
 		auto, set := blue["autoPromotionEnabled"].(bool)
 		m.WaitsForManualPromotion = set && !auto && blue["prePromotionAnalysis"] == nil && blue["autoPromotionSeconds"] == nil
 	} else {
 		m.WaitsForManualPromotion = reachesIndefinitePause(strategy)
 		m.AnalysisStepOmitsDefaults, m.UsesVirtualServiceFQDN = hasBareAnalysis(strategy),
-			usesFullDNSName(manifest.MapAt(strategy, "trafficRouting", "istio"))
+			usesFullDNSName(tree.MapAt(strategy, "trafficRouting", "istio"))
 	}
 	m.AntiAffinity = antiAffinity(strategy)
-	m.TemplateHasPodAntiAffinity = manifest.MapAt(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
+	m.TemplateHasPodAntiAffinity = tree.MapAt(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
 	for _, ref := range manifest.RolloutReferences(ro) {
 		if resource, ok := routingSeries[ref.Kind]; ok {
 			m.RoutingObjects = append(m.RoutingObjects, resource+"/"+ref.Namespace+"/"+ref.Name)
@@ -138,15 +139,15 @@ func newInventoryEntry(ro manifest.Object) InventoryEntry {
 var routingSeries = map[string]string{"Service": seriesSelector, "VirtualService": seriesRoutes, "DestinationRule": seriesSubsets}
 
 func usesFullDNSName(istio map[string]any) bool {
-	return slices.ContainsFunc(append(manifest.MapsIn(istio, "virtualServices"), manifest.MapAt(istio, "virtualService")),
+	return slices.ContainsFunc(append(tree.MapsAt(istio, "virtualServices"), tree.MapAt(istio, "virtualService")),
 		func(vs map[string]any) bool {
-			parts := strings.Split(manifest.StringAt(vs, "name"), ".")
+			parts := strings.Split(tree.StringAt(vs, "name"), ".")
 			return len(parts) > 2 && parts[2] == "svc"
 		})
 }
 
 func antiAffinity(strategy map[string]any) rollouts.AntiAffinity {
-	switch rule := manifest.MapAt(strategy, "antiAffinity"); {
+	switch rule := tree.MapAt(strategy, "antiAffinity"); {
 	case rule["preferredDuringSchedulingIgnoredDuringExecution"] != nil:
 		return rollouts.AntiAffinityPreferred
 	case rule["requiredDuringSchedulingIgnoredDuringExecution"] != nil:
@@ -164,14 +165,14 @@ func reachesIndefinitePause(canary map[string]any) bool {
 	if canary["analysis"] != nil {
 		return false
 	}
-	for _, step := range manifest.MapsIn(canary, "steps") {
+	for _, step := range tree.MapsAt(canary, "steps") {
 		switch _, paused := step["pause"]; {
 		case step["analysis"] != nil || step["experiment"] != nil || step["plugin"] != nil:
 			return false
 		case !paused:
-		case manifest.MapAt(step, "pause")["duration"] == nil:
+		case tree.MapAt(step, "pause")["duration"] == nil:
 			return true
-		case !isShortPause(manifest.MapAt(step, "pause")["duration"]):
+		case !isShortPause(tree.MapAt(step, "pause")["duration"]):
 			return false
 		}
 	}
@@ -197,15 +198,15 @@ func isShortPause(duration any) bool {
 // hasBareAnalysis reports whether an analysis step differs from the form in which v1.8 writes it
 // back.
 func hasBareAnalysis(canary map[string]any) bool {
-	for _, step := range manifest.MapsIn(canary, "steps") {
-		analysis := manifest.MapAt(step, "analysis")
+	for _, step := range tree.MapsAt(canary, "steps") {
+		analysis := tree.MapAt(step, "analysis")
 		if analysis == nil {
 			continue
 		}
 		if _, there := analysis["analysisRunMetadata"]; !there {
 			return true
 		}
-		for _, template := range manifest.MapsIn(analysis, "templates") {
+		for _, template := range tree.MapsAt(analysis, "templates") {
 			if scope, set := template["clusterScope"].(bool); set && !scope {
 				return true
 			}
@@ -225,15 +226,15 @@ func features(ro manifest.Object, m InventoryEntry, strategy map[string]any) []s
 	add(m.AntiAffinity != "", string(m.AntiAffinity)+" anti-affinity")
 	add(m.TemplateHasPodAntiAffinity, "own podAntiAffinity")
 	out = append(out, manifest.TrafficRouters(ro)...)
-	add(manifest.MapAt(strategy, "trafficRouting")["managedRoutes"] != nil, "managed routes")
+	add(tree.MapAt(strategy, "trafficRouting")["managedRoutes"] != nil, "managed routes")
 	add(strategy["canaryMetadata"] != nil || strategy["previewMetadata"] != nil, "metadata")
 	add(strategy["analysis"] != nil || strategy["prePromotionAnalysis"] != nil || strategy["postPromotionAnalysis"] != nil, "analysis")
 	hasStep := func(kind string) bool {
-		return slices.ContainsFunc(manifest.MapsIn(strategy, "steps"), func(step map[string]any) bool { return step[kind] != nil })
+		return slices.ContainsFunc(tree.MapsAt(strategy, "steps"), func(step map[string]any) bool { return step[kind] != nil })
 	}
 	add(hasStep("analysis"), "inline analysis")
 	add(hasStep("experiment"), "experiment")
-	add(manifest.MapAt(ro.Object, "spec", "workloadRef") != nil, "workloadRef")
+	add(tree.MapAt(ro.Object, "spec", "workloadRef") != nil, "workloadRef")
 	add(strategy["dynamicStableScale"] == true, "dynamicStableScale")
 	add(isSpecPaused(ro), "spec.paused")
 	return out

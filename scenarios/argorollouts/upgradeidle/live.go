@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -21,7 +22,7 @@ func ParamsForLiveRollouts(all []*unstructured.Unstructured, from, to string) (*
 	p.FromVersion, p.ToVersion, p.OnLiveCluster = from, to, true
 	updated, paused := map[string]bool{}, map[string]bool{}
 	for _, o := range all { // read the status first, because manifest.NewSet drops it
-		key, status := o.GetNamespace()+"/"+o.GetName(), manifest.MapAt(o.Object, "status")
+		key, status := o.GetNamespace()+"/"+o.GetName(), tree.MapAt(o.Object, "status")
 		revision, _ := strconv.Atoi(o.GetAnnotations()[runner.RevisionAnnotation]) // 0 means never deployed
 		updated[key], paused[key] = revision > 1, status["currentPodHash"] != status["stableRS"]
 	}

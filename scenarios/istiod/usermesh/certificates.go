@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // addCertificates adds an empty Secret or ConfigMap for each certificate that a Gateway API resource
@@ -21,11 +21,11 @@ func (l *loader) addCertificates(o *unstructured.Unstructured) {
 		return
 	}
 	walk(specOf(o), func(m fields) {
-		for _, ref := range append(manifest.MapsIn(m, "certificateRefs"), manifest.MapsIn(m, "caCertificateRefs")...) {
-			name := cmp.Or(manifest.StringAt(ref, "kind"), "Secret")
-			if manifest.StringAt(ref, "name") != "" && (name == "Secret" || name == "ConfigMap") {
-				namespace := cmp.Or(manifest.StringAt(ref, "namespace"), o.GetNamespace())
-				l.add(newObject("v1", name, namespace, manifest.StringAt(ref, "name"), nil), "")
+		for _, ref := range append(tree.MapsAt(m, "certificateRefs"), tree.MapsAt(m, "caCertificateRefs")...) {
+			name := cmp.Or(tree.StringAt(ref, "kind"), "Secret")
+			if tree.StringAt(ref, "name") != "" && (name == "Secret" || name == "ConfigMap") {
+				namespace := cmp.Or(tree.StringAt(ref, "namespace"), o.GetNamespace())
+				l.add(newObject("v1", name, namespace, tree.StringAt(ref, "name"), nil), "")
 			}
 		}
 	})

@@ -8,7 +8,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -35,21 +35,21 @@ func redact(content fields) (found bool) {
 		}
 	}
 	walk(content, func(m fields) {
-		name := cmp.Or(manifest.StringAt(m, "name"), manifest.StringAt(m, "key"))
-		for _, holder := range []fields{m, manifest.MapAt(m, "string_match")} {
+		name := cmp.Or(tree.StringAt(m, "name"), tree.StringAt(m, "key"))
+		for _, holder := range []fields{m, tree.MapAt(m, "string_match")} {
 			for _, field := range valueFields {
 				if sensitiveName.MatchString(name) {
 					replace(holder, field)
 				}
 			}
 		}
-		for _, variable := range manifest.MapsIn(manifest.MapAt(m, "vmConfig"), "env") {
+		for _, variable := range tree.MapsAt(m, "vmConfig", "env") {
 			replace(variable, "value")
 		}
 		for key, value := range m {
 			if sensitiveName.MatchString(key) {
 				for _, field := range valueFields {
-					replace(manifest.MapAt(m, key), field)
+					replace(tree.MapAt(m, key), field)
 				}
 				if !referenceName.MatchString(key) {
 					replace(m, key)
@@ -96,11 +96,11 @@ func redactYAML(text string) string {
 // replaceKeySets gives each JWT rule an inline key set, because istiod would download it from the
 // issuer. The key's id is the address, so that a changed address is still a change.
 func replaceKeySets(spec fields) (found bool) {
-	for _, rule := range manifest.MapsIn(spec, "jwtRules") {
+	for _, rule := range tree.MapsAt(spec, "jwtRules") {
 		if rule["jwks"] != nil {
 			continue
 		}
-		address := cmp.Or(manifest.StringAt(rule, "jwksUri"), manifest.StringAt(rule, "jwks_uri"), manifest.StringAt(rule, "issuer"))
+		address := cmp.Or(tree.StringAt(rule, "jwksUri"), tree.StringAt(rule, "jwks_uri"), tree.StringAt(rule, "issuer"))
 		address, _, _ = strings.Cut(address, "?")
 		delete(rule, "jwksUri")
 		delete(rule, "jwks_uri")

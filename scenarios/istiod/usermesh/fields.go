@@ -8,19 +8,19 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // labelsAt returns the map of strings at a path.
 func labelsAt(m fields, path ...string) map[string]string {
 	out := map[string]string{}
-	for key, value := range manifest.MapAt(m, path...) {
+	for key, value := range tree.MapAt(m, path...) {
 		out[key] = fmt.Sprint(value)
 	}
 	return out
 }
 
-func specOf(o *unstructured.Unstructured) fields { return manifest.MapAt(o.Object, "spec") }
+func specOf(o *unstructured.Unstructured) fields { return tree.MapAt(o.Object, "spec") }
 
 // walk calls visit for each map in a value, outer ones first.
 func walk(value any, visit func(fields)) {

@@ -14,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const (
@@ -28,9 +29,9 @@ var builtinClasses = map[string]string{"istio": gatewayController, "istio-remote
 
 // controllerOf returns the controller of a Gateway API Gateway, or "" if its class is unknown.
 func (l *loader) controllerOf(gateway manifest.Object) string {
-	name := manifest.StringAt(gateway.Object, "spec", "gatewayClassName")
+	name := tree.StringAt(gateway.Object, "spec", "gatewayClassName")
 	if class, ok := l.byID[objectID{kindGatewayClass, "", name}]; ok {
-		return manifest.StringAt(class.Object, "spec", "controllerName")
+		return tree.StringAt(class.Object, "spec", "controllerName")
 	}
 	return builtinClasses[name]
 }
@@ -137,8 +138,8 @@ func (l *loader) gatewayNamespace(w *workload) string {
 
 // patchesGateways reports whether an EnvoyFilter has a patch that is only for gateways.
 func patchesGateways(o Object) bool {
-	return slices.ContainsFunc(manifest.MapsIn(specOf(o.Content), "configPatches"), func(patch fields) bool {
-		return manifest.StringAt(patch, "match", "context") == "GATEWAY"
+	return slices.ContainsFunc(tree.MapsAt(specOf(o.Content), "configPatches"), func(patch fields) bool {
+		return tree.StringAt(patch, "match", "context") == "GATEWAY"
 	})
 }
 
@@ -158,12 +159,12 @@ func managedGateway(o manifest.Object) *workload {
 	selector := map[string]string{gatewayNameLabel: o.GetName()}
 	w := &workload{namespace: o.GetNamespace(), location: o.Location(),
 		name: cmp.Or(o.GetAnnotations()["gateway.istio.io/name-override"],
-			o.GetName()+"-"+manifest.StringAt(spec, "gatewayClassName")),
+			o.GetName()+"-"+tree.StringAt(spec, "gatewayClassName")),
 		variants:    []map[string]string{mergeLabels(o.GetLabels(), labelsAt(spec, "infrastructure", "labels"), selector)},
 		annotations: istioAnnotations(mergeLabels(o.GetAnnotations(), labelsAt(spec, "infrastructure", "annotations"))),
 		service:     &corev1.Service{Spec: corev1.ServiceSpec{Selector: selector}}}
-	for _, address := range manifest.MapsIn(spec, "addresses") {
-		if parts := strings.Split(manifest.StringAt(address, "value"), "."); address["type"] == "Hostname" {
+	for _, address := range tree.MapsAt(spec, "addresses") {
+		if parts := strings.Split(tree.StringAt(address, "value"), "."); address["type"] == "Hostname" {
 			w.name = parts[0]
 			if len(parts) > 1 {
 				w.namespace = parts[1]
@@ -171,11 +172,11 @@ func managedGateway(o manifest.Object) *workload {
 		}
 	}
 	w.spec.ServiceAccountName = w.name
-	for _, listener := range manifest.MapsIn(spec, "listeners") {
+	for _, listener := range tree.MapsAt(spec, "listeners") {
 		port, _ := listener["port"].(int64)
 		ports := &w.service.Spec.Ports
 		if !slices.ContainsFunc(*ports, func(p corev1.ServicePort) bool { return int64(p.Port) == port }) {
-			protocol := strings.ToLower(manifest.StringAt(listener, "protocol"))
+			protocol := strings.ToLower(tree.StringAt(listener, "protocol"))
 			*ports = append(*ports, corev1.ServicePort{Name: fmt.Sprint("port-", port), Port: int32(port), AppProtocol: &protocol})
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // app returns a Deployment and its Service.
@@ -224,7 +225,7 @@ func TestExport(t *testing.T) {
 	if older.Wave != 0 || newer.Wave != 1 || older.Location == newer.Location {
 		t.Errorf("the older rule is in wave %d at %s, the newer in wave %d at %s", older.Wave, older.Location, newer.Wave, newer.Location)
 	}
-	if got := manifest.MapsIn(find(t, inv, "EndpointSlice shop/cart.0-0").Content.Object, "endpoints"); len(got) != 3 {
+	if got := tree.MapsAt(find(t, inv, "EndpointSlice shop/cart.0-0").Content.Object, "endpoints"); len(got) != 3 {
 		t.Errorf("want a ready endpoint for each revision and one unready, got %v", got)
 	}
 	find(t, inv, "EndpointSlice shop/database-1")
@@ -423,8 +424,8 @@ func TestApply(t *testing.T) {
 		if o.GetKind() != "Secret" {
 			return nil
 		}
-		certificate, _ := base64.StdEncoding.DecodeString(manifest.StringAt(o.Object, "data", "tls.crt"))
-		key, _ := base64.StdEncoding.DecodeString(manifest.StringAt(o.Object, "data", "tls.key"))
+		certificate, _ := base64.StdEncoding.DecodeString(tree.StringAt(o.Object, "data", "tls.crt"))
+		key, _ := base64.StdEncoding.DecodeString(tree.StringAt(o.Object, "data", "tls.key"))
 		_, err := tls.X509KeyPair(certificate, key)
 		return err
 	})

@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const (
@@ -134,13 +135,13 @@ func (l *loader) whyNotLoaded(o manifest.Object) string {
 	case k == kindGateway && l.isWaypoint(o):
 		return reasonAmbient
 	case k == kindGateway && l.controllerOf(o) == "":
-		return "the manifests do not define its GatewayClass " + manifest.StringAt(spec, "gatewayClassName")
+		return "the manifests do not define its GatewayClass " + tree.StringAt(spec, "gatewayClassName")
 	case isGatewayAPI(k.Group):
 		return l.whyCRDIsNeeded(o)
 	}
-	for _, target := range append(manifest.MapsIn(spec, "targetRefs"), manifest.MapAt(spec, "targetRef")) {
-		gateway, found := l.byID[objectID{kindGateway, o.GetNamespace(), manifest.StringAt(target, "name")}]
-		if name := manifest.StringAt(target, "kind"); name == "Service" || name == "ServiceEntry" ||
+	for _, target := range append(tree.MapsAt(spec, "targetRefs"), tree.MapAt(spec, "targetRef")) {
+		gateway, found := l.byID[objectID{kindGateway, o.GetNamespace(), tree.StringAt(target, "name")}]
+		if name := tree.StringAt(target, "kind"); name == "Service" || name == "ServiceEntry" ||
 			name == "Gateway" && found && l.isWaypoint(gateway) {
 			return "it applies to a waypoint, and " + reasonAmbient
 		}
@@ -152,13 +153,13 @@ func (l *loader) whyNotLoaded(o manifest.Object) string {
 func (l *loader) addIngresses() {
 	classes := []string{cmp.Or(l.Settings.meshString("ingressClass"), "istio")}
 	for _, o := range l.byKind[kindIngressClass] {
-		if manifest.StringAt(o.Object, "spec", "controller") == "istio.io/ingress-controller" {
+		if tree.StringAt(o.Object, "spec", "controller") == "istio.io/ingress-controller" {
 			classes = append(classes, o.GetName())
 			l.add(cleanCopy(o), o.Location())
 		}
 	}
 	for _, o := range l.byKind[kindIngress] {
-		if slices.Contains(classes, cmp.Or(o.GetAnnotations()[ingressClass], manifest.StringAt(o.Object, "spec", "ingressClassName"))) {
+		if slices.Contains(classes, cmp.Or(o.GetAnnotations()[ingressClass], tree.StringAt(o.Object, "spec", "ingressClassName"))) {
 			l.add(cleanCopy(o), o.Location())
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Istio orders objects by creation time, then by name, then by namespace (configCompareByCreationTime in
@@ -56,28 +57,28 @@ func conflictKeys(o *unstructured.Unstructured) []string {
 	case k == kindService:
 		return prefixed("host ", []string{o.GetName()})
 	case k == kindServiceEntry:
-		keys := prefixed("host ", slices.Concat(manifest.StringsAt(spec, "hosts"), manifest.StringsAt(spec, "addresses")))
-		for _, port := range manifest.MapsIn(spec, "ports") {
+		keys := prefixed("host ", slices.Concat(tree.StringsAt(spec, "hosts"), tree.StringsAt(spec, "addresses")))
+		for _, port := range tree.MapsAt(spec, "ports") {
 			if spec["addresses"] == nil && !slices.Contains([]any{"HTTP", "HTTP2", "GRPC", "HTTPS", "TLS"}, port["protocol"]) {
 				keys = append(keys, fmt.Sprint("port ", port["number"]))
 			}
 		}
 		return keys
 	case k == kindVirtualService:
-		return prefixed("route ", manifest.StringsAt(spec, "hosts"))
+		return prefixed("route ", tree.StringsAt(spec, "hosts"))
 	case k == kindDestinationRule:
-		return prefixed("rule ", []string{manifest.StringAt(spec, "host")})
+		return prefixed("rule ", []string{tree.StringAt(spec, "host")})
 	case k == kindIstioGateway:
 		var keys []string
-		for _, server := range manifest.MapsIn(spec, "servers") {
-			port := manifest.MapAt(server, "port")
-			keys = append(keys, prefixed(fmt.Sprint("server ", port["number"]), manifest.StringsAt(server, "hosts"))...)
+		for _, server := range tree.MapsAt(spec, "servers") {
+			port := tree.MapAt(server, "port")
+			keys = append(keys, prefixed(fmt.Sprint("server ", port["number"]), tree.StringsAt(server, "hosts"))...)
 		}
 		return keys
 	case spec["parentRefs"] != nil:
 		var keys []string
-		for _, parent := range manifest.MapsIn(spec, "parentRefs") {
-			hosts := manifest.StringsAt(spec, "hostnames")
+		for _, parent := range tree.MapsAt(spec, "parentRefs") {
+			hosts := tree.StringsAt(spec, "hostnames")
 			if len(hosts) == 0 {
 				hosts = []string{"*.*"}
 			}

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // scopes finds the resources that give a sidecar other outbound configuration than its peers. It errs
@@ -30,7 +31,7 @@ func (l *loader) newScopes(meshed []*workload) *scopes {
 	s := &scopes{root: l.Settings.RootNamespace, pods: newPodIndex(meshed), services: map[string]int{}, isSpecial: map[string]bool{},
 		selectedBy: map[*workload][]string{}, ownSidecar: map[*workload]*Object{}, defaultSidecar: map[string]*Object{}}
 	for _, field := range []string{"defaultServiceExportTo", "defaultVirtualServiceExportTo", "defaultDestinationRuleExportTo"} {
-		s.addExports("", manifest.StringsAt(fields{field: l.Settings.mesh(field)}, field))
+		s.addExports("", tree.StringsAt(fields{field: l.Settings.mesh(field)}, field))
 	}
 	for _, o := range l.byKind[kindService] {
 		s.countService(o.GetNamespace())
@@ -46,7 +47,7 @@ func (l *loader) newScopes(meshed []*workload) *scopes {
 			continue
 		}
 		namespace := o.Content.GetNamespace()
-		for _, host := range manifest.StringsAt(o.Content.Object, "spec", "hosts") {
+		for _, host := range tree.StringsAt(o.Content.Object, "spec", "hosts") {
 			s.countService(namespace)
 			// A proxy prefers the definition in its own namespace.
 			if other, ok := definedIn[host]; ok && other != namespace || strings.Contains(host, ".svc.") {
@@ -80,7 +81,7 @@ func (s *scopes) addExports(namespace string, exportTo []string) {
 func (s *scopes) addResource(o Object) {
 	k, namespace, spec := kindOf(o.Content), o.Content.GetNamespace(), specOf(o.Content)
 	selector := selectorOf(o)
-	s.addExports(namespace, manifest.StringsAt(spec, "exportTo"))
+	s.addExports(namespace, tree.StringsAt(spec, "exportTo"))
 	isForeign := func(host string) bool { // the client's namespace has precedence for such a host
 		return strings.Contains(host, ".") && !strings.Contains(host, "."+namespace+".svc.") || host == "*"
 	}
@@ -90,15 +91,15 @@ func (s *scopes) addResource(o Object) {
 	case "DestinationRule":
 		if len(selector) > 0 {
 			s.addSelector(namespace, selector)
-		} else if isForeign(manifest.StringAt(spec, "host")) {
+		} else if isForeign(tree.StringAt(spec, "host")) {
 			s.isSpecial[namespace] = true
 		}
 	case "VirtualService":
-		if gateways := manifest.StringsAt(spec, "gateways"); len(gateways) == 0 || slices.Contains(gateways, "mesh") {
-			s.isSpecial[namespace] = s.isSpecial[namespace] || slices.ContainsFunc(manifest.StringsAt(spec, "hosts"), isForeign)
+		if gateways := tree.StringsAt(spec, "gateways"); len(gateways) == 0 || slices.Contains(gateways, "mesh") {
+			s.isSpecial[namespace] = s.isSpecial[namespace] || slices.ContainsFunc(tree.StringsAt(spec, "hosts"), isForeign)
 		}
 		walk(spec, func(match fields) {
-			if source := manifest.StringAt(match, "sourceNamespace"); source != "" {
+			if source := tree.StringAt(match, "sourceNamespace"); source != "" {
 				s.isSpecial[source] = true
 			}
 			if labels := labelsAt(match, "sourceLabels"); len(labels) > 0 {
@@ -107,7 +108,7 @@ func (s *scopes) addResource(o Object) {
 		})
 	case "EnvoyFilter", "Telemetry", "WasmPlugin", "TrafficExtension", "ProxyConfig":
 		switch {
-		case k.Kind == "EnvoyFilter" && !slices.ContainsFunc(manifest.MapsIn(spec, "configPatches"), mayPatchOutbound):
+		case k.Kind == "EnvoyFilter" && !slices.ContainsFunc(tree.MapsAt(spec, "configPatches"), mayPatchOutbound):
 		case len(selector) == 0:
 			s.isSpecial[namespace] = true
 		case namespace == s.root:
@@ -116,9 +117,9 @@ func (s *scopes) addResource(o Object) {
 			s.addSelector(namespace, selector)
 		}
 	default:
-		for _, parent := range manifest.MapsIn(spec, "parentRefs") { // a consumer route
+		for _, parent := range tree.MapsAt(spec, "parentRefs") { // a consumer route
 			if parent["kind"] == "ServiceEntry" ||
-				parent["kind"] == "Service" && cmp.Or(manifest.StringAt(parent, "namespace"), namespace) != namespace {
+				parent["kind"] == "Service" && cmp.Or(tree.StringAt(parent, "namespace"), namespace) != namespace {
 				s.isSpecial[namespace] = true
 			}
 		}
@@ -126,7 +127,7 @@ func (s *scopes) addResource(o Object) {
 }
 
 func mayPatchOutbound(patch fields) bool {
-	context := manifest.StringAt(patch, "match", "context")
+	context := tree.StringAt(patch, "match", "context")
 	return context != "SIDECAR_INBOUND" && context != "GATEWAY"
 }
 
@@ -161,8 +162,8 @@ func (s *scopes) sidecarOf(w *workload) *Object {
 func (s *scopes) imports(w *workload) []string {
 	var hosts []string
 	if sidecar := s.sidecarOf(w); sidecar != nil {
-		for _, listener := range manifest.MapsIn(specOf(sidecar.Content), "egress") {
-			hosts = append(hosts, manifest.StringsAt(listener, "hosts")...)
+		for _, listener := range tree.MapsAt(specOf(sidecar.Content), "egress") {
+			hosts = append(hosts, tree.StringsAt(listener, "hosts")...)
 		}
 	}
 	if len(hosts) == 0 {

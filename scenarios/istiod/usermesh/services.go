@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const (
@@ -74,7 +75,7 @@ func adaptService(spec fields, address string) {
 		"allocateLoadBalancerNodePorts", "loadBalancerClass", "loadBalancerIP", "loadBalancerSourceRanges"} {
 		delete(spec, field)
 	}
-	for _, port := range manifest.MapsIn(spec, "ports") {
+	for _, port := range tree.MapsAt(spec, "ports") {
 		delete(port, "nodePort")
 	}
 	if spec["clusterIP"] != "None" {
@@ -144,7 +145,7 @@ func (l *loader) addManualEndpoints(services map[objectID]bool) {
 		if id := (objectID{kindService, o.GetNamespace(), o.GetLabels()[serviceNameLabel]}); services[id] {
 			content := cleanCopy(o)
 			content.SetLabels(map[string]string{serviceNameLabel: id.name, managedByLabel: "reckon.dev"})
-			for _, endpoint := range manifest.MapsIn(content.Object, "endpoints") {
+			for _, endpoint := range tree.MapsAt(content.Object, "endpoints") {
 				delete(endpoint, "targetRef") // istiod would wait for that Pod
 			}
 			hasSlice[id] = true
@@ -153,8 +154,8 @@ func (l *loader) addManualEndpoints(services map[objectID]bool) {
 	}
 	for _, o := range l.byKind[kindEndpoints] {
 		if id := (objectID{kindService, o.GetNamespace(), o.GetName()}); services[id] && !hasSlice[id] {
-			for i, subset := range manifest.MapsIn(o.Object, "subsets") {
-				endpoints := lists.Map(manifest.MapsIn(subset, "addresses"),
+			for i, subset := range tree.MapsAt(o.Object, "subsets") {
+				endpoints := lists.Map(tree.MapsAt(subset, "addresses"),
 					func(a fields) any { return fields{"addresses": []any{a["ip"]}} })
 				l.add(newEndpointSlice(id.namespace, id.name, fmt.Sprint(i), subset["ports"], endpoints), o.Location())
 			}

@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // valueKeys are the values of the istiod chart that can change what istiod sends. Those in pilotKeys
@@ -61,8 +62,8 @@ func (l *loader) loadSettings(ctx context.Context, releases []render.IstioReleas
 	if len(s.Sources) == 0 {
 		l.Notes = append(l.Notes, "The manifests hold no settings for istiod, so Istio's defaults apply")
 	}
-	s.RootNamespace = cmp.Or(s.meshString("rootNamespace"), manifest.StringAt(s.Values, "global", "istioNamespace"), "istio-system")
-	for _, config := range []fields{s.MeshConfig, manifest.MapAt(s.Values, "meshConfig")} {
+	s.RootNamespace = cmp.Or(s.meshString("rootNamespace"), tree.StringAt(s.Values, "global", "istioNamespace"), "istio-system")
+	for _, config := range []fields{s.MeshConfig, tree.MapAt(s.Values, "meshConfig")} {
 		if config["configSources"] != nil {
 			delete(config, "configSources")
 			l.NotLoaded = append(l.NotLoaded, Omission{Object: "configSources of the mesh config", Location: s.Sources[0],
@@ -80,7 +81,7 @@ func (s Settings) mesh(field string) any {
 	if value := s.MeshConfig[field]; value != nil {
 		return value
 	}
-	return manifest.MapAt(s.Values, "meshConfig")[field]
+	return tree.MapAt(s.Values, "meshConfig")[field]
 }
 
 func (s Settings) meshString(field string) string {
@@ -126,8 +127,8 @@ func (l *loader) findSettings(releases []render.IstioRelease) (Settings, error) 
 // fromValues keeps the Helm values that can change what istiod sends.
 func (l *loader) fromValues(values fields, location string) Settings {
 	values = runtime.DeepCopyJSON(values)
-	pilot := manifest.MapAt(values, "pilot")
-	if manifest.MapAt(values, "sidecarInjectorWebhook")["enableNamespacesByDefault"] == true {
+	pilot := tree.MapAt(values, "pilot")
+	if tree.MapAt(values, "sidecarInjectorWebhook")["enableNamespacesByDefault"] == true {
 		l.injectsByDefault = true
 	}
 	maps.DeleteFunc(values, func(key string, _ any) bool { return !slices.Contains(valueKeys, key) })
@@ -135,7 +136,7 @@ func (l *loader) fromValues(values fields, location string) Settings {
 	if len(pilot) > 0 {
 		values["pilot"] = pilot
 	}
-	for _, env := range []fields{manifest.MapAt(values, "env"), manifest.MapAt(pilot, "env")} {
+	for _, env := range []fields{tree.MapAt(values, "env"), tree.MapAt(pilot, "env")} {
 		for _, name := range slices.Sorted(maps.Keys(env)) {
 			if !l.keepsVariable(name, fmt.Sprint(env[name]), location) {
 				delete(env, name)
@@ -169,23 +170,23 @@ func (l *loader) keepsVariable(name, value, location string) bool {
 // fromOperator converts an IstioOperator to Helm values, as istioctl does.
 func (l *loader) fromOperator(o manifest.Object) (s Settings, installsIstiod bool) {
 	spec := runtime.DeepCopyJSON(specOf(o.Unstructured))
-	pilot, profile := manifest.MapAt(spec, "components", "pilot"), manifest.StringAt(spec, "profile")
+	pilot, profile := tree.MapAt(spec, "components", "pilot"), tree.StringAt(spec, "profile")
 	if pilot["enabled"] == false || pilot["enabled"] == nil && (profile == "empty" || profile == "remote") {
 		return s, false
 	}
-	values := helm.MergeMaps(manifest.MapAt(spec, "values"), nil)
+	values := helm.MergeMaps(tree.MapAt(spec, "values"), nil)
 	if slices.Contains([]string{"demo", "preview", "ambient", "stable"}, profile) { // the others only select components
 		values["profile"] = profile
 	}
 	if version := spec["compatibilityVersion"]; version != nil {
 		values["compatibilityVersion"] = fmt.Sprint(version)
 	}
-	if config := manifest.MapAt(spec, "meshConfig"); config != nil {
+	if config := tree.MapAt(spec, "meshConfig"); config != nil {
 		values = helm.MergeMaps(values, fields{"meshConfig": config})
 	}
-	for _, variable := range manifest.MapsIn(manifest.MapAt(pilot, "k8s"), "env") {
+	for _, variable := range tree.MapsAt(pilot, "k8s", "env") {
 		if value := variable["value"]; value != nil {
-			values = helm.MergeMaps(values, fields{"pilot": fields{"env": fields{manifest.StringAt(variable, "name"): value}}})
+			values = helm.MergeMaps(values, fields{"pilot": fields{"env": fields{tree.StringAt(variable, "name"): value}}})
 		}
 	}
 	return l.fromValues(values, o.Location()), true
@@ -204,7 +205,7 @@ func (l *loader) fromConfigMap(o manifest.Object) (s Settings, err error) {
 	}
 	if s.MeshNetworks, err = parseMapping([]byte(data["meshNetworks"])); err != nil {
 		return s, fmt.Errorf("data.meshNetworks: %w", err)
-	} else if len(manifest.MapAt(s.MeshNetworks, "networks")) == 0 {
+	} else if len(tree.MapAt(s.MeshNetworks, "networks")) == 0 {
 		s.MeshNetworks = nil
 	}
 	istiod, ok := l.byID[objectID{kindDeployment, o.GetNamespace(), "istiod" + strings.TrimPrefix(o.GetName(), "istio")}]
@@ -212,7 +213,7 @@ func (l *loader) fromConfigMap(o manifest.Object) (s Settings, err error) {
 		return s, nil
 	}
 	var pod corev1.PodSpec
-	if err := manifest.ConvertUnstructured(manifest.MapAt(istiod.Object, "spec", "template", "spec"), &pod); err != nil {
+	if err := manifest.ConvertUnstructured(tree.MapAt(istiod.Object, "spec", "template", "spec"), &pod); err != nil {
 		return s, fmt.Errorf("%s: %w", istiod, err)
 	}
 	s.Sources, s.Env = append(s.Sources, istiod.Location()), map[string]string{}

@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A resource that reaches no proxy cannot show a difference. That is expected of an unused resource, but
@@ -22,7 +23,7 @@ func selectorOf(o Object) map[string]string {
 // appliesToSidecars reports whether an Istio resource may configure the sidecars of its namespace.
 func appliesToSidecars(o Object) bool {
 	k, spec := kindOf(o.Content), specOf(o.Content)
-	gateways := manifest.StringsAt(spec, "gateways")
+	gateways := tree.StringsAt(spec, "gateways")
 	return strings.HasSuffix(k.Group, ".istio.io") && k != kindIstioGateway && spec["targetRefs"] == nil && spec["targetRef"] == nil &&
 		(len(gateways) == 0 || slices.Contains(gateways, "mesh"))
 }
@@ -72,13 +73,13 @@ func (l *loader) checkHosts() {
 		known[qualifyHost(o.Content.GetName(), o.Content.GetNamespace())], namespaces[o.Content.GetNamespace()] = true, true
 	}
 	for _, o := range l.objectsOf(kindServiceEntry) {
-		for _, host := range manifest.StringsAt(specOf(o.Content), "hosts") {
+		for _, host := range tree.StringsAt(specOf(o.Content), "hosts") {
 			known[qualifyHost(host, o.Content.GetNamespace())] = true
 		}
 	}
 	var unused []string
 	for _, o := range slices.Concat(l.objectsOf(kindDestinationRule), l.objectsOf(kindVirtualService)) {
-		hosts := append(manifest.StringsAt(specOf(o.Content), "hosts"), manifest.StringAt(specOf(o.Content), "host"))
+		hosts := append(tree.StringsAt(specOf(o.Content), "hosts"), tree.StringAt(specOf(o.Content), "host"))
 		for _, host := range lists.Filter(hosts, func(host string) bool { return host != "" && appliesToSidecars(o) }) {
 			host = qualifyHost(host, o.Content.GetNamespace())
 			switch parts := strings.Split(host, "."); {

@@ -8,8 +8,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // SettingsError is an error in Options.SettingsFile.
@@ -63,7 +63,7 @@ func (s Settings) Validate() error {
 		return fmt.Errorf("meshConfig is %v; expected %s", value, mappingType.expected)
 	}
 	for _, field := range meshFieldTypes {
-		for _, config := range []fields{s.MeshConfig, manifest.MapAt(s.Values, "meshConfig")} {
+		for _, config := range []fields{s.MeshConfig, tree.MapAt(s.Values, "meshConfig")} {
 			value, _, _ := unstructured.NestedFieldNoCopy(config, strings.Split(field.path, ".")...)
 			if value == nil {
 				continue

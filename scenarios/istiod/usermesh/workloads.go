@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const (
@@ -60,8 +61,8 @@ func (l *loader) findWorkloads() {
 	for _, k := range workloadKinds {
 		for _, o := range l.byKind[k] {
 			template, path := o, []string{"spec", "template"}
-			if ref := manifest.MapAt(o.Object, "spec", "workloadRef"); ref != nil {
-				id := objectID{kind{Group: "apps", Kind: manifest.StringAt(ref, "kind")}, o.GetNamespace(), manifest.StringAt(ref, "name")}
+			if ref := tree.MapAt(o.Object, "spec", "workloadRef"); ref != nil {
+				id := objectID{kind{Group: "apps", Kind: tree.StringAt(ref, "kind")}, o.GetNamespace(), tree.StringAt(ref, "name")}
 				template, referenced[id] = l.byID[id], true
 				if template.Unstructured == nil && pods[idOf(o)] == nil {
 					l.omit(o, "its workloadRef %s %s is not in the manifests", id.Kind, id.name)
@@ -73,7 +74,7 @@ func (l *loader) findWorkloads() {
 			if pods[idOf(o)] != nil || referenced[idOf(o)] || l.ownerOf(o) != idOf(o) {
 				continue
 			}
-			if w := l.addWorkload(o, o.GetName(), manifest.MapAt(template.Object, path...)); w != nil {
+			if w := l.addWorkload(o, o.GetName(), tree.MapAt(template.Object, path...)); w != nil {
 				w.variants = templateVariants(o, w.variants[0])
 			}
 		}
@@ -88,8 +89,8 @@ func (l *loader) findWorkloads() {
 func (l *loader) podsByOwner() (pods map[objectID][]manifest.Object, owners []objectID) {
 	pods = map[objectID][]manifest.Object{}
 	for _, o := range l.byKind[kindPod] {
-		phase := manifest.StringAt(o.Object, "status", "phase")
-		if phase == "Succeeded" || phase == "Failed" || manifest.StringAt(o.Object, "metadata", "annotations", "helm.sh/hook") != "" {
+		phase := tree.StringAt(o.Object, "status", "phase")
+		if phase == "Succeeded" || phase == "Failed" || tree.StringAt(o.Object, "metadata", "annotations", "helm.sh/hook") != "" {
 			continue
 		}
 		owner := l.ownerOf(o)
@@ -170,7 +171,7 @@ func templateVariants(o manifest.Object, labels map[string]string) []map[string]
 			{"canaryMetadata", "previewMetadata", "currentPodHash"}} {
 			variant := mergeLabels(labels, labelsAt(o.Object, "spec", "strategy", "canary", role[0], "labels"),
 				labelsAt(o.Object, "spec", "strategy", "blueGreen", role[1], "labels"))
-			if hash := manifest.StringAt(o.Object, "status", role[2]); hash != "" {
+			if hash := tree.StringAt(o.Object, "status", role[2]); hash != "" {
 				variant[rolloutHashLabel] = hash // exported Services and subsets select it
 			}
 			out = append(out, variant)
@@ -193,7 +194,7 @@ func (l *loader) addRunningWorkload(owner objectID, pods []manifest.Object) {
 	if source, ok := l.byID[owner]; ok {
 		w.source, w.location = source, source.Location()
 	}
-	w.isRunning, w.variants = pods[0].GetUID() != "" || manifest.StringAt(pods[0].Object, "status", "phase") != "", nil
+	w.isRunning, w.variants = pods[0].GetUID() != "" || tree.StringAt(pods[0].Object, "status", "phase") != "", nil
 	seen := map[string]bool{}
 	for _, pod := range pods {
 		shared := mergeLabels(pod.GetLabels())

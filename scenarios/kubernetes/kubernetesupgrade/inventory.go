@@ -5,6 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/k8supgrade"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Inventory lists the workloads in the user's manifests, with the fields that decide whether a
@@ -54,9 +55,9 @@ func inventory(f *manifest.Workloads) *Inventory {
 		m := InventoryObject{Namespace: o.GetNamespace(), Name: o.GetName(), Location: o.Location(),
 			Workload: k8supgrade.Workload{Kind: o.GetKind()}}
 		if m.Kind == "StatefulSet" {
-			spec := manifest.MapAt(o.Object, "spec")
-			strategy := manifest.MapAt(spec, "updateStrategy")
-			m.Replicas, m.Partition = number(spec["replicas"], 1), number(manifest.MapAt(strategy, "rollingUpdate")["partition"], 0)
+			spec := tree.MapAt(o.Object, "spec")
+			strategy := tree.MapAt(spec, "updateStrategy")
+			m.Replicas, m.Partition = number(spec["replicas"], 1), number(tree.MapAt(strategy, "rollingUpdate")["partition"], 0)
 			m.Replicas = clampToAutoscaler(o, m.Replicas, scalers)
 			m.OnDelete = strategy["type"] == "OnDelete"
 		}

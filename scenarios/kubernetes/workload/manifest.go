@@ -21,6 +21,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -124,7 +125,7 @@ func LoadManifestWith(loader *render.Loader, params any, given func(param string
 		return scenario.NewFieldError(param, "%v", err)
 	}
 	_, runsAny := params.(AnySpecRunner)
-	switch strategy := appsv1.StatefulSetUpdateStrategyType(manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type")); {
+	switch strategy := appsv1.StatefulSetUpdateStrategyType(tree.StringAt(r.object.Object, "spec", "updateStrategy", "type")); {
 	case kind != "StatefulSet": // the scenario simulates the workload with a Deployment
 	case runsAny:
 	case strategy == appsv1.OnDeleteStatefulSetStrategyType:
@@ -360,7 +361,7 @@ func (m *Manifest) readAutoscaler() error {
 		m.set("maxReplicas", s.MaxField+storedOf+by, s.MaxReplicas)
 		m.from["maxReplicas"] = o
 		switch {
-		case manifest.MapAt(m.object.Object, "spec")["replicas"] == nil || m.object.ExportedFromCluster:
+		case tree.MapAt(m.object.Object, "spec")["replicas"] == nil || m.object.ExportedFromCluster:
 			m.set("field", "spec.replicas", "absent")
 			m.assumeMinimum()
 		case manifest.SyncKeepsReplicas(m.object):

@@ -8,11 +8,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/outcome"
@@ -99,9 +99,9 @@ func (b guardBuilder) sizes() (out []int, changesStrategy bool) {
 		var spec map[string]any
 		kind, _ := m.PatchTarget()
 		if set := b.scriptParams().Manifests[m.Operand]; m.Keyword == moves.Apply && set != nil {
-			spec = manifest.MapAt(set.Workload().Object, "spec")
+			spec = tree.MapAt(set.Workload().Object, "spec")
 		} else if kind == "" || kind == string(b.Workload().Kind) {
-			spec = manifest.MapAt(m.Patch, "spec")
+			spec = tree.MapAt(m.Patch, "spec")
 		}
 		switch replicas := spec["replicas"].(type) {
 		case int64:

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -50,7 +51,7 @@ func FindHPA(set *userobjects.Set, w recording.Workload) *HPA {
 		return SampleHPA(w)
 	}
 	out := SelectHPA(set.OfKind(KindHPA), set, w)
-	err := manifest.ConvertUnstructured(manifest.MapAt(set.TemplateSource().Object, "spec", "template", "spec"), &out.podSpec)
+	err := manifest.ConvertUnstructured(tree.MapAt(set.TemplateSource().Object, "spec", "template", "spec"), &out.podSpec)
 	if !out.IsSample && (err != nil || out.podSpec.Resources != nil) {
 		out.notModeled = errors.New("the model does not cover the resource requests of this pod template")
 	}

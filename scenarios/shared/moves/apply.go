@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	"k8s.io/client-go/kubernetes/scheme"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/mergepatch"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const mergePatch = types.MergePatchType
@@ -87,7 +87,7 @@ func (t *Target) keepRunChanges(ctx context.Context, objects []*object) (out []*
 	return out, nil
 }
 
-func declaresReplicas(o *object) bool { return manifest.MapAt(o.Object, "spec")["replicas"] != nil }
+func declaresReplicas(o *object) bool { return tree.MapAt(o.Object, "spec")["replicas"] != nil }
 
 // applyAgain applies the workload's manifest again, and with workloadRef first the Deployment's.
 func (t *Target) applyAgain(ctx context.Context, _ Move) error {

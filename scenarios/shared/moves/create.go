@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -73,7 +73,7 @@ func (t *Target) startPredecessor(ctx context.Context, w *object) error {
 		}
 		return t.Driver.Client.Patch(ctx, d, client.RawPatch(mergePatch, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicasOf(w))))
 	}
-	spec := manifest.MapAt(w.DeepCopy().Object, "spec")
+	spec := tree.MapAt(w.DeepCopy().Object, "spec")
 	d.Object["spec"] = fields{"replicas": int64(replicasOf(w)), "selector": spec["selector"], "template": spec["template"]}
 	if err := unstructured.SetNestedField(d.Object, "v0", versionPath...); err != nil {
 		return err
@@ -117,7 +117,7 @@ func (c trackingClient) Create(ctx context.Context, o client.Object, options ...
 	return c.Client.Create(ctx, o, options...)
 }
 
-func isPaused(w *object) bool { return manifest.MapAt(w.Object, "spec")["paused"] == true }
+func isPaused(w *object) bool { return tree.MapAt(w.Object, "spec")["paused"] == true }
 
 // DeferredPause returns the substitution that describes PauseIfDeclared.
 func DeferredPause(w *unstructured.Unstructured) judge.Substitution {

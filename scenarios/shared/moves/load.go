@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
@@ -76,8 +76,8 @@ func canaryShareOf(w *object) (float64, bool) {
 	if weight, ok, _ := unstructured.NestedInt64(w.Object, "status", "canary", "weights", "canary", "weight"); ok {
 		return float64(weight) / 100, true
 	}
-	active := manifest.StringAt(w.Object, "status", "blueGreen", "activeSelector")
-	if active != "" && active != manifest.StringAt(w.Object, "status", "stableRS") {
+	active := tree.StringAt(w.Object, "status", "blueGreen", "activeSelector")
+	if active != "" && active != tree.StringAt(w.Object, "status", "stableRS") {
 		return 1, true
 	}
 	return 0, active != ""

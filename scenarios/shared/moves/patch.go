@@ -16,10 +16,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/mergepatch"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -33,7 +33,7 @@ func splitPatch(patch fields) (target objectKey, changes fields) {
 	if metadata, ok := changes["metadata"].(fields); ok && len(metadata) == 0 {
 		delete(changes, "metadata")
 	}
-	return objectKey{manifest.StringAt(patch, "kind"), manifest.StringAt(patch, "metadata", "name")}, changes
+	return objectKey{tree.StringAt(patch, "kind"), tree.StringAt(patch, "metadata", "name")}, changes
 }
 
 func checkPatch(patch fields) error {
@@ -63,7 +63,7 @@ var patchableKinds = []string{"Rollout", "Deployment", "StatefulSet", "ReplicaSe
 	"DestinationRule", "HTTPRoute", "GRPCRoute", "TrafficSplit", "TraefikService", "IngressRoute", "HorizontalPodAutoscaler", "PodDisruptionBudget"}
 
 func checkPatchedSpec(changes *object) error {
-	if spec, isSet := changes.Object["spec"]; isSet && manifest.MapAt(changes.Object, "spec") == nil {
+	if spec, isSet := changes.Object["spec"]; isSet && tree.MapAt(changes.Object, "spec") == nil {
 		return fmt.Errorf("patch: spec: expected a mapping such as {replicas: 3}, got %v", spec)
 	}
 	if value := userobjects.Get(changes, "spec.replicas"); value != nil {
@@ -125,7 +125,7 @@ func leafPaths(prefix string, o fields) (out []string) {
 // PatchTarget returns the kind and name of the object that a patch move changes. They are empty for
 // the workload.
 func (a Arguments) PatchTarget() (kind, name string) {
-	return manifest.StringAt(a.Patch, "kind"), manifest.StringAt(a.Patch, "metadata", "name")
+	return tree.StringAt(a.Patch, "kind"), tree.StringAt(a.Patch, "metadata", "name")
 }
 
 // patch changes one object as `kubectl patch` does. A changed pod template gets the next version.
@@ -136,7 +136,7 @@ func (t *Target) patch(ctx context.Context, m Move) error {
 	}
 	target, changes := splitPatch(m.Patch)
 	if target.kind != "" && target != keyOf(o) {
-		gvk := schema.FromAPIVersionAndKind(manifest.StringAt(m.Patch, "apiVersion"), target.kind)
+		gvk := schema.FromAPIVersionAndKind(tree.StringAt(m.Patch, "apiVersion"), target.kind)
 		if known := t.applied[target]; known != nil {
 			gvk = known.GroupVersionKind()
 		} else if gvk.Version == "" {

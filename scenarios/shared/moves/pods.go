@@ -12,10 +12,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const (
@@ -73,7 +73,7 @@ func (t *Target) breakPods(ctx context.Context, _ Move) error {
 	if err != nil {
 		return err
 	}
-	version := manifest.StringAt(holder.Object, versionPath...)
+	version := tree.StringAt(holder.Object, versionPath...)
 	t.Driver.Readiness.SetVersionUnready(version)
 	pods, err := t.livePods(ctx)
 	for _, pod := range pods {
@@ -108,8 +108,8 @@ func (t *Target) PodsInRole(ctx context.Context, role string) ([]corev1.Pod, err
 	}
 	pods, err := t.livePods(ctx)
 	if t.Workload.Kind == recording.KindRollout {
-		hash := manifest.StringAt(w.Object, "status", "stableRS")
-		if current := manifest.StringAt(w.Object, "status", "currentPodHash"); role == RoleCanary && current == hash {
+		hash := tree.StringAt(w.Object, "status", "stableRS")
+		if current := tree.StringAt(w.Object, "status", "currentPodHash"); role == RoleCanary && current == hash {
 			return nil, err
 		} else if role == RoleCanary {
 			hash = current
@@ -117,7 +117,7 @@ func (t *Target) PodsInRole(ctx context.Context, role string) ([]corev1.Pod, err
 		return lists.Filter(pods, func(p corev1.Pod) bool { return ownerName(p) == w.GetName()+"-"+hash }), err
 	}
 	pods = lists.Filter(pods, t.owns)
-	isOld := func(p corev1.Pod) bool { return versionOf(p) != manifest.StringAt(holder.Object, versionPath...) }
+	isOld := func(p corev1.Pod) bool { return versionOf(p) != tree.StringAt(holder.Object, versionPath...) }
 	updating := slices.ContainsFunc(pods, isOld)
 	return lists.Filter(pods, func(p corev1.Pod) bool { return (updating && !isOld(p)) == (role == RoleCanary) }), err
 }

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/model/podstop"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 var preStopPath = []string{"spec", "template", "metadata", "annotations", podstop.PreStopAnnotation}
@@ -17,10 +18,10 @@ var preStopPath = []string{"spec", "template", "metadata", "annotations", podsto
 // withoutPreStopTime returns a copy of a patch without the annotation that decoding added to it.
 func withoutPreStopTime(changes fields) fields {
 	out := runtime.DeepCopyJSON(changes)
-	if manifest.StringAt(out, preStopPath...) == "" {
+	if tree.StringAt(out, preStopPath...) == "" {
 		return out
 	}
-	for path := preStopPath; len(path) > 0 && len(manifest.MapAt(out, path...)) == 0; path = path[:len(path)-1] {
+	for path := preStopPath; len(path) > 0 && len(tree.MapAt(out, path...)) == 0; path = path[:len(path)-1] {
 		unstructured.RemoveNestedField(out, path...)
 	}
 	return out
@@ -34,7 +35,7 @@ func withPreStopTime(o, changes fields) fields {
 	if len(after.Containers) == 0 {
 		return out
 	}
-	current := manifest.StringAt(o, preStopPath...)
+	current := tree.StringAt(o, preStopPath...)
 	name, hook := servingHook(after)
 	patchedName, patchedHook := servingHook(podSpecOf(changes))
 	_, oldHook := servingHook(before)
@@ -48,7 +49,7 @@ func withPreStopTime(o, changes fields) fields {
 	case hook == nil || hook.Exec == nil:
 		value = podstop.FormatPreStop(prestop.Delay(after))
 	case patchedName == name && patchedHook != nil:
-		value = manifest.StringAt(changes, preStopPath...)
+		value = tree.StringAt(changes, preStopPath...)
 	case isSameHook:
 		value = current
 	}
@@ -67,7 +68,7 @@ func withPreStopTime(o, changes fields) fields {
 // podSpecOf returns the pod spec in an object's or a patch's template. It is empty if there is no valid one.
 func podSpecOf(o fields) *corev1.PodSpec {
 	var pod corev1.PodSpec
-	if spec := manifest.MapAt(o, "spec", "template", "spec"); spec == nil || manifest.ConvertUnstructured(spec, &pod) != nil {
+	if spec := tree.MapAt(o, "spec", "template", "spec"); spec == nil || manifest.ConvertUnstructured(spec, &pod) != nil {
 		return &corev1.PodSpec{}
 	}
 	return &pod

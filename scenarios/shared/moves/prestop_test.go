@@ -6,7 +6,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -36,7 +36,7 @@ func TestAPatchKeepsThePreStopTimeCorrect(t *testing.T) {
 		{rollout, "containers: [{name: app, image: b, " + sleep("10") + "}]", "10s"},
 	} {
 		o, patch := decode(c.kind, "containers: [{name: app, ports: [{containerPort: 80}], "+sleep("10")+"}, {name: logs}]"), decode("", c.patch)
-		if got := manifest.StringAt(Patched(o, patch), preStopPath...); got != c.want {
+		if got := tree.StringAt(Patched(o, patch), preStopPath...); got != c.want {
 			t.Errorf("%s %s: the preStop time is %q, want %q", c.kind, c.patch, got, c.want)
 		}
 		if text := describePatch(patch); strings.Contains(text, "metadata") {

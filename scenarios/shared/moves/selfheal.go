@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/steady"
 )
 
@@ -194,7 +194,7 @@ func (h *healer) revert(ctx context.Context, key objectKey) error {
 // one, because the patch may only have added fields.
 func (h *healer) drift(declared, live *object) map[string]any {
 	found := differences("", declared.Object, live.Object)
-	if slices.Contains(h.patchedVersions, manifest.StringAt(live.Object, versionPath...)) {
+	if slices.Contains(h.patchedVersions, tree.StringAt(live.Object, versionPath...)) {
 		delete(found, strings.Join(versionPath, "."))
 	}
 	return found
@@ -206,7 +206,7 @@ func (h *healer) committed(ctx context.Context, key objectKey) (*object, error) 
 	switch {
 	case key != h.workloadKey():
 	case h.committedReplicas != nil:
-		manifest.MapAt(o.Object, "spec")["replicas"] = int64(*h.committedReplicas)
+		tree.MapAt(o.Object, "spec")["replicas"] = int64(*h.committedReplicas)
 	case h.Initial.OmitsReplicas() && h.applied[key] == h.installed[key]:
 		unstructured.RemoveNestedField(o.Object, "spec", "replicas")
 	}

@@ -15,10 +15,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -151,7 +151,7 @@ func (t *Target) workloadAndTemplate(ctx context.Context) (w, holder *object, er
 }
 
 func templateHolder(w *object) objectKey {
-	if name := manifest.StringAt(w.Object, "spec", "workloadRef", "name"); name != "" {
+	if name := tree.StringAt(w.Object, "spec", "workloadRef", "name"); name != "" {
 		return objectKey{string(recording.KindDeployment), name}
 	}
 	return keyOf(w)

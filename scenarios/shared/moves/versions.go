@@ -9,8 +9,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 var versionPath = []string{"spec", "template", "metadata", "labels", recording.VersionLabel}
@@ -67,7 +67,7 @@ func (v *Versions) declare(key, version string) string {
 
 // templateKey returns a string that is equal for pod templates that differ only in the version label.
 func templateKey(holder fields) string {
-	template, _ := withoutEmpty(manifest.MapAt(holder, "spec", "template")).(fields)
+	template, _ := withoutEmpty(tree.MapAt(holder, "spec", "template")).(fields)
 	unstructured.RemoveNestedField(template, versionPath[2:]...)
 	text, _ := json.Marshal(withoutEmpty(template)) // the fields came from JSON
 	return string(text)
@@ -105,8 +105,8 @@ func (t *Target) observeVersions(ctx context.Context) (w, holder *object, err er
 		return nil, nil, err
 	}
 	history, err := t.revisions(ctx, w)
-	for _, r := range append(history, revision{template: manifest.MapAt(holder.Object, "spec", "template")}) {
-		n, _ := strconv.Atoi(strings.TrimPrefix(manifest.StringAt(r.template, versionPath[2:]...), "v"))
+	for _, r := range append(history, revision{template: tree.MapAt(holder.Object, "spec", "template")}) {
+		n, _ := strconv.Atoi(strings.TrimPrefix(tree.StringAt(r.template, versionPath[2:]...), "v"))
 		t.versions.CatchUp(n)
 	}
 	return w, holder, err

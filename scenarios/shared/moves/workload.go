@@ -16,8 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // update deploys the next version. With workloadRef, new replicas need a second write.
@@ -139,13 +139,13 @@ func (t *Target) revisions(ctx context.Context, w *object) (out []revision, err 
 // revisionOf reads a ReplicaSet or ControllerRevision, without what the controller added to the template.
 func revisionOf(o *object) revision {
 	if n, ok, _ := unstructured.NestedInt64(o.Object, "revision"); ok {
-		template := manifest.MapAt(o.Object, "data", "spec", "template")
+		template := tree.MapAt(o.Object, "data", "spec", "template")
 		delete(template, "$patch")
 		return revision{int(n), template}
 	}
-	notes, template := o.GetAnnotations(), manifest.MapAt(o.Object, "spec", "template")
+	notes, template := o.GetAnnotations(), tree.MapAt(o.Object, "spec", "template")
 	n, _ := strconv.Atoi(cmp.Or(notes["rollout.argoproj.io/revision"], notes["deployment.kubernetes.io/revision"]))
-	labels := manifest.MapAt(template, "metadata", "labels")
+	labels := tree.MapAt(template, "metadata", "labels")
 	delete(labels, recording.RolloutHashLabel)
 	delete(labels, appsv1.DefaultDeploymentUniqueLabelKey)
 	// Argo Rollouts lists the canary or stable metadata that it added in this annotation.
@@ -153,7 +153,7 @@ func revisionOf(o *object) revision {
 	if json.Unmarshal([]byte(notes["rollout.argoproj.io/ephemeral-metadata"]), &ephemeral) == nil {
 		for section, added := range ephemeral {
 			for key := range added {
-				delete(manifest.MapAt(template, "metadata", section), key)
+				delete(tree.MapAt(template, "metadata", section), key)
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 const hpaBehavior = "advanced.horizontalPodAutoscalerConfig.behavior."
@@ -29,7 +29,7 @@ func (f *finder) visitScaledObject(at Timer, spec map[string]any) {
 		f.addScaling(at, spec, t.path, t.byDefault)
 	}
 	for _, direction := range []string{"scaleDown", "scaleUp"} {
-		policies, _ := manifest.MapAt(spec, strings.Split(hpaBehavior+direction, ".")...)["policies"].([]any)
+		policies, _ := tree.MapAt(spec, strings.Split(hpaBehavior+direction, ".")...)["policies"].([]any)
 		for i, item := range policies {
 			if policy, ok := item.(map[string]any); ok {
 				f.addScaling(at.child(fmt.Sprintf(".%s%s.policies[%d]", hpaBehavior, direction, i)), policy, "periodSeconds", 0)
@@ -44,7 +44,7 @@ func (f *finder) addScaling(at Timer, fields map[string]any, path string, byDefa
 	write := func(value any) { _ = unstructured.SetNestedField(fields, value, keys...) } // KEDA rejects a parent that is no map
 	encode := func(d time.Duration) any { return int64(d / time.Second) }
 	at = at.child("." + path)
-	if n, isSet := manifest.MapAt(fields, keys[:len(keys)-1]...)[keys[len(keys)-1]].(json.Number); isSet {
+	if n, isSet := tree.MapAt(fields, keys[:len(keys)-1]...)[keys[len(keys)-1]].(json.Number); isSet {
 		f.add(at, Scaling, n.String(), n, write, encode)
 		return
 	}

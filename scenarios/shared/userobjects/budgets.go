@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/disruption"
 	"reckon.dev/reckon/harness/model/intorpercent"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // DisruptionBudgets returns the workload's PodDisruptionBudgets for the model of evictions. It returns an
@@ -27,7 +28,7 @@ func (s *Set) DisruptionBudgets() (out []disruption.Budget, err error) {
 			}
 		}
 		var spec policyv1.PodDisruptionBudgetSpec
-		if err := manifest.ConvertUnstructured(manifest.MapAt(o.Object, "spec"), &spec); err != nil {
+		if err := manifest.ConvertUnstructured(tree.MapAt(o.Object, "spec"), &spec); err != nil {
 			return nil, fmt.Errorf("%s: %w", Title(o), err)
 		}
 		minAvailable, minErr := parseLimit(spec.MinAvailable)

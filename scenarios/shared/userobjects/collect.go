@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -116,7 +117,7 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 func (s *Set) replaceUnrenderedLabels(o *unstructured.Unstructured) {
 	for _, at := range [][]string{{"metadata", "labels"}, {"spec", "template", "metadata", "labels"},
 		{"spec", "selector", "matchLabels"}, {"spec", "selector"}} {
-		labels := manifest.MapAt(o.Object, at...)
+		labels := tree.MapAt(o.Object, at...)
 		for _, key := range slices.Sorted(maps.Keys(labels)) {
 			if value, _ := labels[key].(string); manifest.HasPlaceholder(value) && len(validation.IsValidLabelValue(value)) > 0 {
 				s.Replace(o, yamlpos.JoinPath(append(at, key)), Placeholder(value), "the value is a placeholder, and not a valid label value")

@@ -8,11 +8,12 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // LabelsByStage returns the labels of the workload's pods before, during and after an update.
 func (s *Set) LabelsByStage() manifest.PodLabels {
-	return manifest.PodLabelsOf(s.Workload().Object, manifest.MapAt(s.TemplateSource().Object, "spec", "template"))
+	return manifest.PodLabelsOf(s.Workload().Object, tree.MapAt(s.TemplateSource().Object, "spec", "template"))
 }
 
 // ProductionServices returns the user's own Services that select the workload's pods, without its canary

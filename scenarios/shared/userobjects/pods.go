@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -33,7 +34,7 @@ func (s *Set) SetVersion(version string) {
 
 // PodLabels returns the labels that the pods of every version have.
 func (s *Set) PodLabels() map[string]any {
-	labels := maps.Clone(manifest.MapAt(s.TemplateSource().Object, "spec", "template", "metadata", "labels"))
+	labels := maps.Clone(tree.MapAt(s.TemplateSource().Object, "spec", "template", "metadata", "labels"))
 	delete(labels, recording.VersionLabel)
 	return labels
 }

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/model/podstop"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -54,7 +55,7 @@ var preStopPath = []string{"spec", "template", "metadata", "annotations", podsto
 // commands are about to be redacted. It returns "" if the template needs none or already has it.
 func preStopAnnotation(o map[string]any) string {
 	var pod corev1.PodSpec
-	spec := manifest.MapAt(o, "spec", "template", "spec")
+	spec := tree.MapAt(o, "spec", "template", "spec")
 	if spec == nil || valueAt(o, preStopPath) != nil || manifest.ConvertUnstructured(spec, &pod) != nil {
 		return "" // the API server reports an invalid pod spec
 	}

@@ -5,11 +5,13 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // entryService returns the Service that the clients of a workload without a router most likely use, or "".
 func entryService(workload *unstructured.Unstructured, objects []*unstructured.Unstructured) string {
-	canary := mapAt(workload.Object, "spec", "strategy", "canary")
+	canary := tree.MapAt(workload.Object, "spec", "strategy", "canary")
 	labels := podLabels(workload, objects)
 	var routed []string
 	for _, o := range objects {
@@ -17,10 +19,10 @@ func entryService(workload *unstructured.Unstructured, objects []*unstructured.U
 	}
 	// rank has one bit for each sign of an entry Service, the strongest first.
 	rank := func(service *unstructured.Unstructured) (bits int) {
-		isStable := service.GetName() == textAt(canary, "stableService") // the controller adds a hash to its selector
+		isStable := service.GetName() == tree.StringAt(canary, "stableService") // the controller adds a hash to its selector
 		for _, holds := range []bool{
 			isStable || selects(service, labels), slices.Contains(routed, service.GetName()), !isStable,
-			textAt(service.Object, "spec", "clusterIP") != "None",
+			tree.StringAt(service.Object, "spec", "clusterIP") != "None",
 		} {
 			bits <<= 1
 			if holds {
@@ -30,7 +32,7 @@ func entryService(workload *unstructured.Unstructured, objects []*unstructured.U
 		return bits
 	}
 	candidates := slices.DeleteFunc(slices.Clone(objects), func(o *unstructured.Unstructured) bool {
-		return !isPodService(o) || o.GetName() == textAt(canary, "canaryService")
+		return !isPodService(o) || o.GetName() == tree.StringAt(canary, "canaryService")
 	})
 	if len(candidates) == 0 {
 		return ""
@@ -41,20 +43,20 @@ func entryService(workload *unstructured.Unstructured, objects []*unstructured.U
 
 // isPodService reports whether o is a Service whose endpoints are pods.
 func isPodService(o *unstructured.Unstructured) bool {
-	return o.GetKind() == kindService && textAt(o.Object, "spec", "type") != "ExternalName" && len(mapAt(o.Object, "spec", "selector")) > 0
+	return o.GetKind() == kindService && tree.StringAt(o.Object, "spec", "type") != "ExternalName" && len(tree.MapAt(o.Object, "spec", "selector")) > 0
 }
 
 func podLabels(workload *unstructured.Unstructured, objects []*unstructured.Unstructured) fields {
-	if referenced := find(objects, "Deployment", textAt(workload.Object, "spec", "workloadRef", "name")); referenced != nil {
+	if referenced := find(objects, "Deployment", tree.StringAt(workload.Object, "spec", "workloadRef", "name")); referenced != nil {
 		workload = referenced
 	}
-	return mapAt(workload.Object, "spec", "template", "metadata", "labels")
+	return tree.MapAt(workload.Object, "spec", "template", "metadata", "labels")
 }
 
 func selects(service *unstructured.Unstructured, labels fields) bool {
-	selector := mapAt(service.Object, "spec", "selector")
+	selector := tree.MapAt(service.Object, "spec", "selector")
 	for key := range selector {
-		if textAt(labels, key) != textAt(selector, key) {
+		if tree.StringAt(labels, key) != tree.StringAt(selector, key) {
 			return false
 		}
 	}
@@ -66,17 +68,17 @@ func backendNames(o *unstructured.Unstructured) (out []string) {
 	var backends []fields
 	switch o.GetKind() {
 	case kindIngress:
-		for _, rule := range itemsAt(o.Object, "spec", "rules") {
-			for _, path := range itemsAt(rule, "http", "paths") {
-				backends = append(backends, mapAt(path, "backend", "service"))
+		for _, rule := range tree.MapsAt(o.Object, "spec", "rules") {
+			for _, path := range tree.MapsAt(rule, "http", "paths") {
+				backends = append(backends, tree.MapAt(path, "backend", "service"))
 			}
 		}
-		backends = append(backends, mapAt(o.Object, "spec", "defaultBackend", "service"))
+		backends = append(backends, tree.MapAt(o.Object, "spec", "defaultBackend", "service"))
 	case kindTraefikService:
-		backends = itemsAt(o.Object, "spec", "weighted", "services")
+		backends = tree.MapsAt(o.Object, "spec", "weighted", "services")
 	case kindHTTPRoute:
 		for _, rule := range ordinaryRules(o) {
-			backends = append(backends, itemsAt(rule, "backendRefs")...)
+			backends = append(backends, tree.MapsAt(rule, "backendRefs")...)
 		}
 	}
 	for _, backend := range backends {
@@ -89,17 +91,19 @@ func backendNames(o *unstructured.Unstructured) (out []string) {
 
 // serviceName returns the name of a backend, or "" if it is not a Service.
 func serviceName(backend fields) string {
-	if kind := textAt(backend, "kind"); kind != "" && kind != kindService || textAt(backend, "group") != "" {
+	if kind := tree.StringAt(backend, "kind"); kind != "" && kind != kindService || tree.StringAt(backend, "group") != "" {
 		return ""
 	}
-	return textAt(backend, "name")
+	return tree.StringAt(backend, "name")
 }
 
 // ordinaryRules returns the rules of an HTTPRoute that need no particular header or query parameter.
 func ordinaryRules(route *unstructured.Unstructured) []fields {
-	isOrdinary := func(match fields) bool { return len(itemsAt(match, "headers"))+len(itemsAt(match, "queryParams")) == 0 }
-	return slices.DeleteFunc(itemsAt(route.Object, "spec", "rules"), func(rule fields) bool {
-		matches := itemsAt(rule, "matches")
+	isOrdinary := func(match fields) bool {
+		return len(tree.MapsAt(match, "headers"))+len(tree.MapsAt(match, "queryParams")) == 0
+	}
+	return slices.DeleteFunc(tree.MapsAt(route.Object, "spec", "rules"), func(rule fields) bool {
+		matches := tree.MapsAt(rule, "matches")
 		return len(matches) > 0 && !slices.ContainsFunc(matches, isOrdinary)
 	})
 }

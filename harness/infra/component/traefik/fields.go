@@ -4,9 +4,11 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
-// fields is a part of an object. Routes have no schema on a test cluster, so the functions below treat a
+// fields is a part of an object. Routes have no schema on a test cluster, so package tree treats a
 // value of the wrong type as absent.
 type fields = map[string]any
 
@@ -19,36 +21,11 @@ const (
 	kindHTTPRoute      = "HTTPRoute"
 )
 
-func valueAt(parent fields, path ...string) any {
-	value, _, _ := unstructured.NestedFieldNoCopy(parent, path...)
-	return value
-}
-
-func mapAt(parent fields, path ...string) fields {
-	value, _ := valueAt(parent, path...).(fields)
-	return value
-}
-
-func textAt(parent fields, path ...string) string {
-	value, _ := valueAt(parent, path...).(string)
-	return value
-}
-
 func firstAt(parent fields, path ...string) any {
-	if list, _ := valueAt(parent, path...).([]any); len(list) > 0 {
+	if list := tree.ListAt(parent, path...); len(list) > 0 {
 		return list[0]
 	}
 	return nil
-}
-
-func itemsAt(parent fields, path ...string) (out []fields) {
-	list, _ := valueAt(parent, path...).([]any)
-	for _, item := range list {
-		if m, ok := item.(fields); ok {
-			out = append(out, m)
-		}
-	}
-	return out
 }
 
 // find returns the object with a kind and name, or nil.

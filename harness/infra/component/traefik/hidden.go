@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // GeneratedKind returns the kind of the object that Reckon puts in front of the route, or "".
@@ -26,13 +27,13 @@ func (r Route) HiddenSettings(o *unstructured.Unstructured, objects []*unstructu
 	out := r.hiddenAnnotations(o)
 	switch o.GetKind() {
 	case kindIngress:
-		out = append(out, keysExcept(mapAt(o.Object, "spec"), "ingressClassName", "rules")...)
+		out = append(out, keysExcept(tree.MapAt(o.Object, "spec"), "ingressClassName", "rules")...)
 	case kindTraefikService:
-		out = append(out, keysExcept(mapAt(o.Object, "spec"), "weighted")...)
-		out = append(out, keysExcept(mapAt(o.Object, "spec", "weighted"), "services")...)
+		out = append(out, keysExcept(tree.MapAt(o.Object, "spec"), "weighted")...)
+		out = append(out, keysExcept(tree.MapAt(o.Object, "spec", "weighted"), "services")...)
 	case kindIngressRoute:
-		out = append(out, keysExcept(mapAt(o.Object, "spec"), "entryPoints", "ingressClassName", "routes")...)
-		for _, route := range itemsAt(o.Object, "spec", "routes") {
+		out = append(out, keysExcept(tree.MapAt(o.Object, "spec"), "entryPoints", "ingressClassName", "routes")...)
+		for _, route := range tree.MapsAt(o.Object, "spec", "routes") {
 			out = append(out, keysExcept(route, "kind", "match", "priority", "services")...)
 		}
 	case kindHTTPRoute:
@@ -44,7 +45,7 @@ func (r Route) HiddenSettings(o *unstructured.Unstructured, objects []*unstructu
 		if r.carries(backend, objects) {
 			out = append(out, keysExcept(backend, "group", "kind", "name", "namespace", "port", "weight")...)
 		} else {
-			out = append(out, "backend "+textAt(backend, "name"))
+			out = append(out, "backend "+tree.StringAt(backend, "name"))
 		}
 	}
 	slices.Sort(out)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Route describes how requests reach a workload.
@@ -67,7 +68,7 @@ func FindRoute(workload *unstructured.Unstructured, objects []*unstructured.Unst
 // checkServiceTypes returns an error if one of the route's Services is an alias for a DNS name.
 func (r Route) checkServiceTypes(objects []*unstructured.Unstructured) error {
 	for _, name := range []string{r.Service, r.CanaryService} {
-		if o := find(objects, kindService, name); o != nil && textAt(o.Object, "spec", "type") == "ExternalName" {
+		if o := find(objects, kindService, name); o != nil && tree.StringAt(o.Object, "spec", "type") == "ExternalName" {
 			return fmt.Errorf("its Service %q has the type ExternalName, so it does not lead to the pods; use a Service that selects them", name)
 		}
 	}
@@ -100,11 +101,11 @@ const useAnotherRouter = "route a copy of the Rollout through NGINX, Traefik or 
 
 // declaredRoute returns as much of the route as the workload itself names.
 func declaredRoute(workload *unstructured.Unstructured) (Route, error) {
-	strategy := mapAt(workload.Object, "spec", "strategy")
-	routing := mapAt(strategy, "canary", "trafficRouting")
+	strategy := tree.MapAt(workload.Object, "spec", "strategy")
+	routing := tree.MapAt(strategy, "canary", "trafficRouting")
 	names := routerNames(routing)
 	if len(names) == 0 {
-		return Route{Kind: routers.None, Service: textAt(strategy, "blueGreen", "activeService")}, nil
+		return Route{Kind: routers.None, Service: tree.StringAt(strategy, "blueGreen", "activeService")}, nil
 	}
 	for _, name := range names {
 		if name != "nginx" && name != "traefik" && name != gatewayPlugin {
@@ -112,31 +113,31 @@ func declaredRoute(workload *unstructured.Unstructured) (Route, error) {
 				fmt.Sprintf("Traefik cannot read the routes of the traffic router %q; %s", name, useAnotherRouter)))
 		}
 	}
-	canary := mapAt(strategy, "canary")
+	canary := tree.MapAt(strategy, "canary")
 	route := Route{
-		Service:       cmp.Or(textAt(canary, "stableService"), textAt(canary, "pingPong", "pongService")),
-		CanaryService: cmp.Or(textAt(canary, "canaryService"), textAt(canary, "pingPong", "pingService")),
+		Service:       cmp.Or(tree.StringAt(canary, "stableService"), tree.StringAt(canary, "pingPong", "pongService")),
+		CanaryService: cmp.Or(tree.StringAt(canary, "canaryService"), tree.StringAt(canary, "pingPong", "pingService")),
 	}
 	switch {
 	case slices.Contains(names, "nginx"):
-		nginx := mapAt(routing, "nginx")
+		nginx := tree.MapAt(routing, "nginx")
 		first, _ := firstAt(nginx, "stableIngresses").(string)
-		route.Kind, route.Object = routers.NGINX, cmp.Or(textAt(nginx, "stableIngress"), first)
+		route.Kind, route.Object = routers.NGINX, cmp.Or(tree.StringAt(nginx, "stableIngress"), first)
 		route.canaryIngress = canaryIngressName(workload.GetName(), route.Object)
-		route.annotationPrefix = cmp.Or(textAt(nginx, "annotationPrefix"), nginxPrefix)
+		route.annotationPrefix = cmp.Or(tree.StringAt(nginx, "annotationPrefix"), nginxPrefix)
 	case slices.Contains(names, "traefik"):
-		route.Kind, route.Object = routers.Traefik, textAt(routing, "traefik", "weightedTraefikServiceName")
+		route.Kind, route.Object = routers.Traefik, tree.StringAt(routing, "traefik", "weightedTraefikServiceName")
 	default:
-		plugin := mapAt(routing, "plugins", gatewayPlugin)
+		plugin := tree.MapAt(routing, "plugins", gatewayPlugin)
 		first, _ := firstAt(plugin, "httpRoutes").(fields)
-		route.Kind, route.Object = routers.GatewayAPI, cmp.Or(textAt(plugin, "httpRoute"), textAt(first, "name"))
+		route.Kind, route.Object = routers.GatewayAPI, cmp.Or(tree.StringAt(plugin, "httpRoute"), tree.StringAt(first, "name"))
 	}
 	return route, nil
 }
 
 // routerNames returns the sorted names of the built-in routers and the plugins in trafficRouting.
 func routerNames(routing fields) []string {
-	names := slices.Concat(slices.Sorted(maps.Keys(routing)), slices.Sorted(maps.Keys(mapAt(routing, "plugins"))))
+	names := slices.Concat(slices.Sorted(maps.Keys(routing)), slices.Sorted(maps.Keys(tree.MapAt(routing, "plugins"))))
 	return slices.DeleteFunc(names, func(name string) bool {
 		return name == "plugins" || name == "managedRoutes" || name == "maxTrafficWeight"
 	})

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // GeneratedName is the name of the objects that complete a route, such as the Gateway of an HTTPRoute.
@@ -81,15 +82,15 @@ func (v vetter) object(apiVersion, kind, name string, spec fields) fields {
 // may exist on the user's network.
 func (v vetter) endpointSlice(o *unstructured.Unstructured) fields {
 	var endpoints []fields
-	for _, endpoint := range itemsAt(o.Object, "endpoints") {
-		pod := mapAt(endpoint, "targetRef")
-		if textAt(pod, "kind") != "Pod" {
+	for _, endpoint := range tree.MapsAt(o.Object, "endpoints") {
+		pod := tree.MapAt(endpoint, "targetRef")
+		if tree.StringAt(pod, "kind") != "Pod" {
 			continue
 		}
-		address := v.addressOf(textAt(pod, "name"), types.UID(textAt(pod, "uid")))
+		address := v.addressOf(tree.StringAt(pod, "name"), types.UID(tree.StringAt(pod, "uid")))
 		conditions := fields{}
 		for _, name := range []string{"ready", "serving", "terminating"} {
-			if value, ok := valueAt(endpoint, "conditions", name).(bool); ok {
+			if value, ok := tree.Field(endpoint, "conditions", name).(bool); ok {
 				conditions[name] = value
 			}
 		}
@@ -108,7 +109,7 @@ func (v vetter) ingress(name, service string, annotations fields) fields {
 	backend := fields{"service": fields{"name": service, "port": fields{"number": portNumber}}}
 	out := v.object("networking.k8s.io/v1", kindIngress, name,
 		fields{"rules": []fields{{"http": fields{"paths": []fields{{"path": "/", "pathType": "Prefix", "backend": backend}}}}}})
-	mapAt(out, "metadata")["annotations"] = annotations
+	tree.MapAt(out, "metadata")["annotations"] = annotations
 	return out
 }
 
@@ -136,7 +137,7 @@ func (v vetter) traefikService(o *unstructured.Unstructured) []fields {
 
 func (v vetter) httpRoute(o *unstructured.Unstructured) []fields {
 	class := v.object(gatewayAPIVersion, "GatewayClass", GeneratedName, fields{"controllerName": "traefik.io/gateway-controller"})
-	delete(mapAt(class, "metadata"), "namespace")
+	delete(tree.MapAt(class, "metadata"), "namespace")
 	listener := fields{"name": portName, "port": v.entryPort, "protocol": "HTTP"}
 	// Traefik relies on the defaults that the real CRDs would fill in.
 	parent := fields{"group": "gateway.networking.k8s.io", "kind": "Gateway", "name": GeneratedName}
@@ -158,7 +159,7 @@ func (v vetter) weighted(backends []fields) (out []fields) {
 		if !v.route.carries(backend, v.cluster) {
 			continue
 		}
-		weight, isSet := valueAt(backend, "weight").(int64)
+		weight, isSet := tree.Field(backend, "weight").(int64)
 		if !isSet {
 			weight = 1
 		}
@@ -172,13 +173,13 @@ func (v vetter) weighted(backends []fields) (out []fields) {
 func (r Route) backendsIn(o *unstructured.Unstructured) []fields {
 	for _, service := range []string{r.Service, r.CanaryService} {
 		for _, rule := range ordinaryRules(o) {
-			backends := itemsAt(rule, "backendRefs")
+			backends := tree.MapsAt(rule, "backendRefs")
 			if slices.ContainsFunc(backends, func(b fields) bool { return serviceName(b) == service }) {
 				return backends
 			}
 		}
 	}
-	return itemsAt(o.Object, "spec", "weighted", "services")
+	return tree.MapsAt(o.Object, "spec", "weighted", "services")
 }
 
 // carries reports whether a backend gets requests. The Services of other workloads are not on the test

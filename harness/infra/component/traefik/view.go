@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // view serves the part of the Kubernetes API that Traefik's providers use: lists, watches and status
@@ -48,7 +50,7 @@ func (v *view) replace(objects []fields) {
 	defer v.mu.Unlock()
 	gone := maps.Clone(v.entries)
 	for _, o := range objects {
-		key := viewKey{resourceOf(textAt(o, "kind")), textAt(o, "metadata", "name")}
+		key := viewKey{resourceOf(tree.StringAt(o, "kind")), tree.StringAt(o, "metadata", "name")}
 		delete(gone, key)
 		if old := v.entries[key]; old.isDeleted || !reflect.DeepEqual(old.object, o) {
 			v.store(key, viewEntry{object: o, status: old.status})
@@ -93,7 +95,7 @@ func (v *view) since(resource string, version int) (out []viewEntry, current int
 }
 
 func (e viewEntry) served() fields {
-	out, metadata := maps.Clone(e.object), maps.Clone(mapAt(e.object, "metadata"))
+	out, metadata := maps.Clone(e.object), maps.Clone(tree.MapAt(e.object, "metadata"))
 	metadata["resourceVersion"] = strconv.Itoa(e.version)
 	out["metadata"] = metadata
 	if e.status != nil {

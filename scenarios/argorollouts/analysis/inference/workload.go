@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/scrape"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Stand-ins for the pod template hashes, which are known only in a run. They are as long as real ones.
@@ -79,7 +80,7 @@ func ReadWorkload(f *manifest.Set, ro manifest.Object, namespace string, config 
 	named := func(fields ...string) (out []string) {
 		for _, strategy := range []string{"canary", "blueGreen"} {
 			out = append(out, lists.Map(fields, func(field string) string {
-				return manifest.StringAt(ro.Object, "spec", "strategy", strategy, field)
+				return tree.StringAt(ro.Object, "spec", "strategy", strategy, field)
 			})...)
 		}
 		return lists.Filter(out, func(name string) bool { return name != "" })
@@ -93,15 +94,15 @@ func ReadWorkload(f *manifest.Set, ro manifest.Object, namespace string, config 
 	}
 	addPod(LatestHash, "", podLabels.Canary, forStable)
 	addPod(StableHash, "", podLabels.First, forNew)
-	for _, step := range manifest.MapsIn(manifest.MapAt(ro.Object, "spec", "strategy", "canary"), "steps") {
-		for _, t := range manifest.MapsIn(manifest.MapAt(step, "experiment"), "templates") {
+	for _, step := range tree.MapsAt(ro.Object, "spec", "strategy", "canary", "steps") {
+		for _, t := range tree.MapsAt(step, "experiment", "templates") {
 			hash, of := LatestHash, map[string]any{}
 			if t["specRef"] == "stable" {
 				hash = StableHash
 			}
-			maps.Copy(of, manifest.MapAt(template, "metadata", "labels"))
-			maps.Copy(of, manifest.MapAt(t, "metadata", "labels"))
-			addPod(hash, "-"+manifest.StringAt(t, "name"), of, slices.Concat(forNew, forStable))
+			maps.Copy(of, tree.MapAt(template, "metadata", "labels"))
+			maps.Copy(of, tree.MapAt(t, "metadata", "labels"))
+			addPod(hash, "-"+tree.StringAt(t, "name"), of, slices.Concat(forNew, forStable))
 		}
 	}
 	w.readServices(f.ObjectsDeployedWith(ro), slices.Concat(forNew, forStable))
@@ -111,10 +112,10 @@ func ReadWorkload(f *manifest.Set, ro manifest.Object, namespace string, config 
 		}
 	}
 	w.readContainers(template)
-	w.isAnnotated = manifest.StringAt(template, "metadata", "annotations", "prometheus.io/scrape") == "true"
+	w.isAnnotated = tree.StringAt(template, "metadata", "annotations", "prometheus.io/scrape") == "true"
 	for _, o := range slices.Concat(f.MonitoringObjects(ro, "ServiceMonitor"), f.MonitoringObjects(ro, "PodMonitor")) {
-		spec := manifest.MapAt(o.Object, "spec")
-		for _, endpoint := range slices.Concat(manifest.MapsIn(spec, "endpoints"), manifest.MapsIn(spec, "podMetricsEndpoints")) {
+		spec := tree.MapAt(o.Object, "spec")
+		for _, endpoint := range slices.Concat(tree.MapsAt(spec, "endpoints"), tree.MapsAt(spec, "podMetricsEndpoints")) {
 			w.honorsLabels = w.honorsLabels || endpoint["honorLabels"] == true
 		}
 	}
@@ -132,8 +133,8 @@ func (w *Workload) readServices(objects []manifest.Object, managed []string) {
 	}
 	for _, o := range objects {
 		if o.GetKind() == "Service" {
-			selectors[o.GetName()] = stringMap(manifest.MapAt(o.Object, "spec", "selector"))
-			isAnnotated[o.GetName()] = manifest.StringAt(o.Object, "metadata", "annotations", "prometheus.io/scrape") == "true"
+			selectors[o.GetName()] = stringMap(tree.MapAt(o.Object, "spec", "selector"))
+			isAnnotated[o.GetName()] = tree.StringAt(o.Object, "metadata", "annotations", "prometheus.io/scrape") == "true"
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(selectors)) {
@@ -152,17 +153,17 @@ func (w *Workload) readServices(objects []manifest.Object, managed []string) {
 var nameVariable = regexp.MustCompile(`(?i)(app|application|service)_?name$`)
 
 func (w *Workload) readContainers(template map[string]any) {
-	for _, c := range manifest.MapsIn(manifest.MapAt(template, "spec"), "containers") {
-		image, tag, _ := strings.Cut(path.Base(manifest.StringAt(c, "image")), ":")
-		w.names, w.versions = append(w.names, manifest.StringAt(c, "name"), image), append(w.versions, tag)
-		for _, env := range manifest.MapsIn(c, "env") {
-			value := manifest.StringAt(env, "value")
-			if nameVariable.MatchString(manifest.StringAt(env, "name")) {
+	for _, c := range tree.MapsAt(template, "spec", "containers") {
+		image, tag, _ := strings.Cut(path.Base(tree.StringAt(c, "image")), ":")
+		w.names, w.versions = append(w.names, tree.StringAt(c, "name"), image), append(w.versions, tag)
+		for _, env := range tree.MapsAt(c, "env") {
+			value := tree.StringAt(env, "value")
+			if nameVariable.MatchString(tree.StringAt(env, "name")) {
 				w.names = append(w.names, value)
-			} else if versionLabel.MatchString(manifest.StringAt(env, "name")) {
+			} else if versionLabel.MatchString(tree.StringAt(env, "name")) {
 				w.versions = append(w.versions, value)
 			}
-			w.knowsHash = w.knowsHash || strings.Contains(manifest.StringAt(env, "valueFrom", "fieldRef", "fieldPath"), hashLabel)
+			w.knowsHash = w.knowsHash || strings.Contains(tree.StringAt(env, "valueFrom", "fieldRef", "fieldPath"), hashLabel)
 		}
 	}
 }
