@@ -33,8 +33,7 @@ func WriteChaosText(w io.Writer, s chaos.Sweep, o TextOptions) error {
 		t.matrix(v)
 	}
 	if v.Cluster.Provider != "" {
-		t.print("\n")
-		t.paragraph(indent, v.Fidelity)
+		t.separateParagraph(indent, v.Fidelity)
 	}
 	return t.err
 }
@@ -52,8 +51,7 @@ func printSome[T any](t *textWriter, items []T, limit int, prefix, noun string, 
 
 func (t *textWriter) cause(c causeView) {
 	const deeper = indent + indent
-	t.print("\n")
-	t.paragraph(indent+"Cause: ", c.Title)
+	t.separateParagraph(indent+"Cause: ", c.Title)
 	printSome(t, c.Others, 2, deeper, "difference", func(text string) { t.paragraph(deeper+"Also: ", text) })
 	for _, text := range c.Details {
 		t.paragraph(deeper, text)
@@ -89,36 +87,29 @@ func (t *textWriter) matrix(v sweepView) {
 
 // WriteChaosMarkdown writes a sweep's result as Markdown.
 func WriteChaosMarkdown(w io.Writer, s chaos.Sweep) error {
-	v, b := newSweepView(s), &strings.Builder{}
-	fmt.Fprintf(b, "# %s: %s\n\n%s\n", v.Lead.Label, md(v.Lead.Sentence), md(strings.Join(v.Lead.Details, " ")))
+	v, m := newSweepView(s), &markdownWriter{}
+	m.block("# %s: %s\n\n%s", v.Lead.Label, md(v.Lead.Sentence), md(strings.Join(v.Lead.Details, " ")))
 	for i, c := range v.Causes {
-		fmt.Fprintf(b, "\n## Cause %d: %s\n\n", i+1, md(c.Title))
+		m.block("## Cause %d: %s", i+1, md(c.Title))
 		if len(c.Others) > 0 {
 			c.Details = append(c.Details, "Also: "+strings.Join(c.Others, "; ")+".")
 		}
 		if c.DrillFile != "" {
 			c.Details = append(c.Details, "Drill: "+c.DrillFile)
 		}
-		fmt.Fprintf(b, "%s\n\n", md(strings.Join(c.Details, " ")))
-		for _, failed := range c.Cases {
-			fmt.Fprintf(b, "- %s\n", md(failed.Title))
-		}
+		m.list(md(strings.Join(c.Details, " ")), lists.Map(c.Cases, func(c caseView) string { return md(c.Title) })...)
 	}
-	if len(v.Doubts) > 0 {
-		b.WriteString("\n## Cases without a reliable result\n\n")
-	}
-	for _, c := range v.Doubts {
-		fmt.Fprintf(b, "- **%s**: %s: %s\n", c.Text, md(c.Title), md(c.Detail))
-	}
+	m.optionalList("## Cases without a reliable result", lists.Map(v.Doubts, func(c caseView) string {
+		return fmt.Sprintf("**%s**: %s: %s", c.Text, md(c.Title), md(c.Detail))
+	}))
 	if len(v.Times.Rows) > 0 {
-		fmt.Fprintf(b, "\n## %s\n\n", v.Times.Title)
-		markdownTable(b, v.Times)
+		m.block("## %s", v.Times.Title)
+		m.table(v.Times)
 	}
-	fmt.Fprintf(b, "\n## Faults by write\n\n%s\n\n", matrixLegend)
-	markdownTable(b, v.matrix(v.Faults, func(c caseView) string { return c.Text }))
-	fmt.Fprintf(b, "\n%s\n", md(v.Fidelity))
-	_, err := io.WriteString(w, b.String())
-	return err
+	m.block("## Faults by write\n\n%s", matrixLegend)
+	m.table(v.matrix(v.Faults, func(c caseView) string { return c.Text }))
+	m.paragraph(v.Fidelity)
+	return m.writeTo(w)
 }
 
 // WriteChaosJSON writes a sweep as JSON, with its overall result, its coverage, and the outcome that
@@ -136,8 +127,8 @@ func WriteChaosJSON(w io.Writer, s chaos.Sweep) error {
 // code is 0: unconfirmed and inconclusive cases are then skipped, and are errors otherwise. The same holds
 // for a further test case that gives the coverage of an incomplete sweep. reason explains the exit code.
 func WriteChaosJUnit(w io.Writer, s chaos.Sweep, exit CommandExit, reason string) error {
-	v, passes := newSweepView(s), exit.Code == 0
-	suite := junitSuite{Name: "chaos/" + Sanitize(s.Workload), Time: seconds(s.WallSeconds), Properties: []junitProperty{
+	v, passes := newSweepView(s), exit.Code == ExitPass
+	suite := junitSuite{Name: "chaos/" + Sanitize(s.Workload), seconds: s.WallSeconds, Properties: []junitProperty{
 		{"result", string(s.Status())}, {"seed", fmt.Sprint(s.Seed)}, {"cases not run", fmt.Sprint(s.Counts[chaos.NotRun])}, {"fidelity", v.Fidelity}}}
 	for _, c := range s.Components {
 		suite.Properties = append(suite.Properties, junitProperty{"version " + c.Name, c.Version})
@@ -170,8 +161,7 @@ func WriteChaosJUnit(w io.Writer, s chaos.Sweep, exit CommandExit, reason string
 	case !passes && suite.Failures+suite.Errors == 0:
 		suite.addCase(junitCase{Name: "sweep", Class: suite.Name, Error: &junitMessage{Message: reason, Type: "inconclusive"}})
 	}
-	all := junitSuites{Name: "reckon", Tests: suite.Tests, Failures: suite.Failures, Errors: suite.Errors, Suites: []junitSuite{suite}}
-	return all.write(w)
+	return writeJUnit(w, "reckon", suite)
 }
 
 // WriteChaosHTML writes a sweep's page, which works offline and links to the reports of its runs.

@@ -83,7 +83,7 @@ func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) 
 	p.ending = p.block(func(t *textWriter) {
 		defer t.widenForLogs()()
 		scope := v.scope() + "."
-		if v.NothingChecked() && exitCode != 0 { // a change that removes the last workload passes
+		if v.NothingChecked() && exitCode != ExitPass { // a change that removes the last workload passes
 			scope = nothingCheckedText
 		}
 		t.print("%s %s\n", Sanitize(scope), Sanitize(CommandExit{Code: exitCode}.Line(v.totals()))) // one line, for tail and grep
@@ -303,10 +303,8 @@ func WriteRules(w io.Writer, rules []findings.Rule, o TextOptions) error {
 			t.print("\n")
 		}
 		t.paragraph(r.ID+": ", r.Title)
-		t.print("\n")
-		t.paragraph(indent, r.Explanation)
-		t.print("\n")
-		t.paragraph(indent, "How to fix it: "+r.Remedy)
+		t.separateParagraph(indent, r.Explanation)
+		t.separateParagraph(indent, "How to fix it: "+r.Remedy)
 	}
 	return t.err
 }

@@ -27,7 +27,7 @@ func WriteCheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
 // because CI systems treat skipped tests as passed. Warnings go to the case's output.
 func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 	v := newCheckView(r)
-	suite := junitSuite{Name: "reckon check", Time: seconds(0),
+	suite := junitSuite{Name: "reckon check",
 		Properties: []junitProperty{{"version argo-rollouts", r.ArgoRolloutsVersion}, {"summary", xmlLines(v.summary())}}}
 	for _, remark := range v.remarks(false) {
 		suite.Properties = append(suite.Properties, junitProperty{"note", xmlLines(remark.plainText())})
@@ -55,8 +55,7 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 		suite.addCase(junitCase{Name: "coverage", Class: "reckon check",
 			Error: &junitMessage{Message: nothingCheckedText, Type: findings.RuleIDUnchecked}})
 	}
-	return junitSuites{Name: "reckon check", Tests: suite.Tests, Failures: suite.Failures, Errors: suite.Errors,
-		Suites: []junitSuite{suite}}.write(w)
+	return writeJUnit(w, suite.Name, suite)
 }
 
 func byWorkload(problems []findings.Problem) map[findings.WorkloadRef][]findings.Problem {

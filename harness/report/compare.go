@@ -30,16 +30,16 @@ func WriteComparisonText(w io.Writer, c compare.Comparison, exitCode int, o Text
 
 func (t *textWriter) printLead(l lead) {
 	defer t.widenForLogs()()
-	t.hanging(t.colored(string(l.Tone), l.Label)+columnGap, len(l.Label+columnGap), l.Sentence)
+	t.labeled(string(l.Tone), l.Label, l.Sentence)
 	for _, detail := range l.Details {
 		t.paragraph(indent, detail)
 	}
 }
 
-func markdownLead(b *strings.Builder, l lead) {
-	fmt.Fprintf(b, "# %s: %s\n", l.Label, md(l.Sentence))
+func (m *markdownWriter) lead(l lead) {
+	m.block("# %s: %s", l.Label, md(l.Sentence))
 	for _, detail := range l.Details {
-		fmt.Fprintf(b, "\n%s\n", md(detail))
+		m.paragraph(detail)
 	}
 }
 
@@ -150,13 +150,11 @@ func (t *textWriter) compared(f comparisonFormatter, cell compare.CellPair, head
 		unconfirmed = cell.UnconfirmedDifferences
 	}
 	if len(unconfirmed) > 0 {
-		t.print("\n")
-		t.paragraph(indent, f.unconfirmedTitle()+":")
+		t.separateParagraph(indent, f.unconfirmedTitle()+":")
 		t.rows(f.differenceTable(unconfirmed, t.o.Verbose))
 	}
 	if len(cell.Variations) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(unconfirmed) > 0) {
-		t.print("\n")
-		t.paragraph(indent, "Varies between repeated runs: "+strings.Join(f.variations(cell), "; "))
+		t.separateParagraph(indent, "Varies between repeated runs: "+strings.Join(f.variations(cell), "; "))
 	}
 }
 
@@ -180,7 +178,7 @@ func (t *textWriter) printUnpaired(c compare.Comparison) {
 		for _, n := range side.cells {
 			label := "ONLY IN " + side.name
 			t.print("\n")
-			t.hanging(t.colored(label, label)+columnGap, len(label+columnGap), describeUnpaired(n))
+			t.labeled(label, label, describeUnpaired(n))
 		}
 	}
 }
@@ -346,50 +344,38 @@ func WriteComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error 
 
 // WriteComparisonMarkdown writes a comparison as Markdown for a pull request.
 func WriteComparisonMarkdown(w io.Writer, c compare.Comparison, exitCode int) error {
-	var b strings.Builder
+	var m markdownWriter
 	lead := comparisonLead(c, exitCode)
-	markdownLead(&b, lead)
+	m.lead(lead)
 	for _, cell := range lists.Filter(c.Cells, isNoteworthy) {
-		markdownCompared(&b, formatterFor(c), cell, cellWord(cell))
+		m.compared(formatterFor(c), cell, cellWord(cell))
 	}
 	for _, side := range unpairedSides(c) {
-		if len(side.cells) > 0 {
-			fmt.Fprintf(&b, "\n## Only in %s\n\n", side.name)
-			for _, n := range side.cells {
-				fmt.Fprintf(&b, "- %s\n", md(describeUnpaired(n)))
-			}
-		}
+		m.optionalList("## Only in "+side.name, lists.Map(lists.Map(side.cells, describeUnpaired), md))
 	}
-	fmt.Fprintf(&b, "\n%s\n", md(lead.ExitLine))
-	_, err := io.WriteString(w, b.String())
-	return err
+	m.paragraph(lead.ExitLine)
+	return m.writeTo(w)
 }
 
-func markdownCompared(b *strings.Builder, f comparisonFormatter, cell compare.CellPair, heading string) {
-	if m := meshViewOf(cell); m != nil {
+func (m *markdownWriter) compared(f comparisonFormatter, cell compare.CellPair, heading string) {
+	if mesh := meshViewOf(cell); mesh != nil {
 		if onlyMesh(f.Comparison) == nil {
-			fmt.Fprintf(b, "\n## %s: %s\n", heading, md(cell.Cell))
+			m.block("## %s: %s", heading, md(cell.Cell))
 		}
-		markdownMesh(b, m)
+		m.mesh(mesh)
 		return
 	}
-	fmt.Fprintf(b, "\n## %s: %s\n\n- %s: %s\n- %s: %s\n", heading, md(cell.Cell),
+	m.block("## %s: %s\n\n- %s: %s\n- %s: %s", heading, md(cell.Cell),
 		md(f.nameA), md(describeSide(f.nameA, cell.A, cell.B)), md(f.nameB), md(describeSide(f.nameB, cell.B, cell.A)))
 	if cell.NotComparedReason != "" {
-		fmt.Fprintf(b, "- %s\n", md(cell.NotComparedReason))
+		m.item("%s", md(cell.NotComparedReason))
 	}
 	if t := f.differenceTable(cell.Differences, true); len(t.Rows) > 0 {
-		b.WriteString("\n")
-		markdownTable(b, t)
+		m.table(t)
 	}
 	if t := f.differenceTable(nonNumeric(cell.UnconfirmedDifferences), true); len(t.Rows) > 0 {
-		fmt.Fprintf(b, "\n%s:\n\n", f.unconfirmedTitle())
-		markdownTable(b, t)
+		m.block("%s:", f.unconfirmedTitle())
+		m.table(t)
 	}
-	for i, v := range f.variations(cell) {
-		if i == 0 {
-			b.WriteString("\nVaries between repeated runs:\n\n")
-		}
-		fmt.Fprintf(b, "- %s\n", md(v))
-	}
+	m.optionalList("Varies between repeated runs:", lists.Map(f.variations(cell), md))
 }

@@ -39,8 +39,7 @@ func (t *textWriter) printFullGate(g GateResult) {
 // printDetail prints the first rows of a table as one paragraph each, because the table is too wide
 // for a terminal.
 func (t *textWriter) printDetail(cell string, of judge.Table, maxRows int) {
-	t.print("\n")
-	t.paragraph("", cell+": "+of.Title)
+	t.separateParagraph("", cell+": "+of.Title)
 	for i, row := range of.Rows {
 		if i == maxRows {
 			t.paragraph(indent, fmt.Sprintf("%s not shown; -v lists all", count(len(of.Rows)-i, "more row")))
@@ -70,25 +69,24 @@ func WriteGateJSON(w io.Writer, g GateResult) error {
 
 // WriteGateMarkdown writes the result of an upgrade gate as Markdown for a pull request.
 func WriteGateMarkdown(w io.Writer, g GateResult) error {
-	var b strings.Builder
+	var m markdownWriter
 	lead := g.lead()
-	markdownLead(&b, lead)
+	m.lead(lead)
 	if onlyMesh(g.Comparison) == nil && !g.NothingNewer {
-		b.WriteString("\n## Test cases\n\n")
-		markdownTable(&b, g.cellTable())
+		m.block("## Test cases")
+		m.table(g.cellTable())
 	}
 	for _, c := range g.Cells {
 		for _, detail := range c.Details {
-			fmt.Fprintf(&b, "\n## %s: %s\n\n", md(c.Cell), md(detail.Title))
-			markdownTable(&b, detail)
+			m.block("## %s: %s", md(c.Cell), md(detail.Title))
+			m.table(detail)
 		}
 	}
 	for _, c := range g.changedCells() {
-		markdownCompared(&b, g.comparer(), g.pair(c), strings.ToUpper(g.label(c)))
+		m.compared(g.comparer(), g.pair(c), strings.ToUpper(g.label(c)))
 	}
-	fmt.Fprintf(&b, "\n%s\n", md(lead.ExitLine))
-	_, err := io.WriteString(w, b.String())
-	return err
+	m.paragraph(lead.ExitLine)
+	return m.writeTo(w)
 }
 
 // WriteGateHTML writes a page with the result of an upgrade gate, and the old and new timelines of

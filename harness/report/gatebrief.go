@@ -107,7 +107,7 @@ func (t *textWriter) printHeading(label string, cells []gate.CellResult) {
 	label = strings.ToUpper(label)
 	names := text.JoinFirst(lists.Map(cells, func(c gate.CellResult) string { return c.Cell }), briefNames, ", ")
 	t.print("\n")
-	t.hanging(t.colored(label, label)+columnGap, len(label+columnGap), names)
+	t.labeled(label, label, names)
 }
 
 // printUpgrade prints the result of an upgrade in place: the objects by cause, and then the counts.

@@ -17,20 +17,19 @@ import (
 // WriteGateJUnit writes one testcase for the gate, one for each cell, and one for each finding in the
 // proxy configuration. What fails the gate is a failure, and what leaves it undecided is an error.
 func WriteGateJUnit(w io.Writer, g GateResult) error {
-	s := junitSuite{Name: "gate/" + g.Component, Time: seconds(0)}
+	s := junitSuite{Name: "gate/" + g.Component}
 	add := func(name, message string, details []string, fails, isUndecided bool) {
 		c := junitCase{Name: Sanitize(name), Class: s.Name}
 		problem := &junitMessage{Message: Sanitize(message), Type: "gate", Text: strings.Join(lists.Map(details, Sanitize), "\n")}
-		s.Tests++
 		switch {
 		case fails:
-			c.Failure, s.Failures = problem, s.Failures+1
+			c.Failure = problem
 		case isUndecided:
-			c.Error, s.Errors = problem, s.Errors+1
+			c.Error = problem
 		default:
 			c.SystemOut = &junitText{strings.TrimSpace(problem.Message + "\n" + problem.Text)}
 		}
-		s.Cases = append(s.Cases, c)
+		s.addCase(c)
 	}
 	lead := g.lead()
 	add("gate", lead.Sentence, lead.Details, lead.Tone == WordUnsafe, lead.Tone != WordSafe)
@@ -43,7 +42,7 @@ func WriteGateJUnit(w io.Writer, g GateResult) error {
 			}
 		}
 	}
-	return junitSuites{Name: "reckon", Tests: s.Tests, Failures: s.Failures, Errors: s.Errors, Suites: []junitSuite{s}}.write(w)
+	return writeJUnit(w, "reckon", s)
 }
 
 func (f meshFinding) factLines() []string {

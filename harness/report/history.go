@@ -195,33 +195,32 @@ const maxHistoryTableBytes = 400 << 10
 
 // WriteHistoryMarkdown writes the changes of the last night and the status of the cells for a job summary.
 func WriteHistoryMarkdown(w io.Writer, h *history.History) error {
-	var b strings.Builder
+	var m markdownWriter
 	label, sentence := HistoryHeadline(h)
-	fmt.Fprintf(&b, "# Reckon history\n\n**%s** %s.\n\n%s\n", label, md(sentence), historyTotals(h))
+	m.block("# Reckon history\n\n**%s** %s.\n\n%s", label, md(sentence), historyTotals(h))
 	for _, note := range skippedNotes(h) {
-		fmt.Fprintf(&b, "\n**Warning:** %s\n", md(note))
+		m.block("**Warning:** %s", md(note))
 	}
 	section := func(title string, t judge.Table) {
 		if len(t.Rows) == 0 {
 			return
 		}
-		b.WriteString("\n## " + title + "\n\n")
-		markdownTable(&b, judge.Table{Head: t.Head})
-		limit := b.Len() + maxHistoryTableBytes
+		m.block("## %s", title)
+		m.tableHead(t.Head)
+		limit := m.Len() + maxHistoryTableBytes
 		for i, row := range t.Rows {
 			row = lists.Map(row, md)
-			if b.Len()+len(strings.Join(row, " | ")) > limit {
-				fmt.Fprintf(&b, "\nThe JSON output has %s.\n", count(len(t.Rows)-i, "more row"))
+			if m.Len()+len(strings.Join(row, " | ")) > limit {
+				m.block("The JSON output has %s.", count(len(t.Rows)-i, "more row"))
 				return
 			}
-			markdownRow(&b, row...)
+			m.row(row...)
 		}
 	}
 	changes, cells := historyTables(h, true)
 	section("Changes since the previous night", changes)
 	section(nounsOf(h).Heading+"s", cells)
-	_, err := io.WriteString(w, b.String())
-	return err
+	return m.writeTo(w)
 }
 
 // WriteHistoryJSON writes the changes and the status of the cells, with a message for a chat webhook.

@@ -23,7 +23,7 @@ func WriteRunsJSON(w io.Writer, vs []judge.Verdict, exitCode int) error {
 		ExitCode int             `json:"exitCode"`
 		Runs     []judge.Verdict `json:"runs"`
 	}{runsFormat, worstOutcome(vs), exitCode, make([]judge.Verdict, len(vs))}
-	if exitCode == exitAborted {
+	if exitCode == ExitAborted {
 		out.Outcome = outcomeAborted
 	}
 	for i, v := range vs {
@@ -34,9 +34,6 @@ func WriteRunsJSON(w io.Writer, vs []judge.Verdict, exitCode int) error {
 
 // outcomeAborted is the overall outcome if some runs were interrupted.
 const outcomeAborted judge.Outcome = "aborted"
-
-// exitAborted is the documented exit code for interrupted runs.
-const exitAborted = 5
 
 // worstOutcome returns the worst outcome of the runs, in the order fail, invalid, inconclusive,
 // pass. It returns inconclusive if there are no runs.

@@ -8,33 +8,32 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // WriteRunsJUnit writes one testsuite per cell and one testcase per claim and guard. Inconclusive and
 // invalid results are errors, because CI systems treat skipped tests as passed. Each run also has a
 // testcase "run", which is an error if the run proves nothing; an empty suite would pass.
 func WriteRunsJUnit(w io.Writer, vs []judge.Verdict) error {
-	all := junitSuites{Name: "reckon"}
-	suiteIndex := map[[2]string]int{}
-	for _, v := range vs {
-		key := [2]string{v.Drill, v.Cell}
-		i, ok := suiteIndex[key]
-		if !ok {
-			i = len(all.Suites)
-			suiteIndex[key] = i
-			all.Suites = append(all.Suites, junitSuite{Name: v.Drill + "/" + v.Cell})
+	var suites []junitSuite
+	for _, runs := range lists.GroupBy(vs, func(v judge.Verdict) [2]string { return [2]string{v.Drill, v.Cell} }) {
+		suite := junitSuite{Name: runs[0].Drill + "/" + runs[0].Cell}
+		for _, v := range runs {
+			suite.addRun(v)
 		}
-		all.Suites[i].add(v)
+		suites = append(suites, suite)
 	}
-	for i := range all.Suites {
-		s := &all.Suites[i]
-		s.Time = seconds(s.seconds)
-		all.Tests, all.Failures, all.Errors = all.Tests+s.Tests, all.Failures+s.Failures, all.Errors+s.Errors
-	}
-	return all.write(w)
+	return writeJUnit(w, "reckon", suites...)
 }
 
-func (all junitSuites) write(w io.Writer) error {
+// writeJUnit writes a report with the given suites and their totals.
+func writeJUnit(w io.Writer, name string, suites ...junitSuite) error {
+	all := junitSuites{Name: name}
+	for _, s := range suites {
+		s.Time = seconds(s.seconds)
+		all.Tests, all.Failures, all.Errors = all.Tests+s.Tests, all.Failures+s.Failures, all.Errors+s.Errors
+		all.Suites = append(all.Suites, s)
+	}
 	text, err := xml.MarshalIndent(all, "", "  ")
 	if err != nil {
 		return err
@@ -95,9 +94,9 @@ type junitMessage struct {
 	Text    string `xml:",cdata"`
 }
 
-func (s *junitSuite) add(v judge.Verdict) {
+func (s *junitSuite) addRun(v judge.Verdict) {
 	s.seconds += v.DurationSec
-	s.properties(v)
+	s.addRunProperties(v)
 	run := runCase(v)
 	run.Time = seconds(v.DurationSec) // some tools compute a suite's time from its cases
 	s.addRunCase(v, "run", run)
@@ -135,8 +134,8 @@ func (s *junitSuite) addCase(c junitCase) {
 	s.Cases = append(s.Cases, c)
 }
 
-// properties adds a run's properties to the suite, without duplicates.
-func (s *junitSuite) properties(v judge.Verdict) {
+// addRunProperties adds a run's properties to the suite, without duplicates.
+func (s *junitSuite) addRunProperties(v judge.Verdict) {
 	put := func(name, value string) {
 		if p := (junitProperty{name, value}); !slices.Contains(s.Properties, p) {
 			s.Properties = append(s.Properties, p)

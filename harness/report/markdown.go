@@ -16,95 +16,85 @@ func WriteRunsMarkdown(w io.Writer, rs []RunData) error { return WritePartialRun
 
 // WritePartialRunsMarkdown is WriteRunsMarkdown for a campaign in which missing runs have no result.
 func WritePartialRunsMarkdown(w io.Writer, rs []RunData, missing int) error {
-	var b strings.Builder
+	var m markdownWriter
 	if vs := Verdicts(rs); len(vs) > 1 || missing > 0 {
-		markdownSummary(&b, vs, missing)
-		markdownObserved(&b, vs)
+		m.summary(vs, missing)
+		m.observed(vs)
 	}
 	for _, r := range rs {
-		if b.Len() > 0 {
-			b.WriteString("\n")
-		}
 		if len(rs) > MaxDetailedRuns { // too slow for many runs: it repeats the prediction dozens of times
 			r.DecisiveParams = nil
 		}
-		markdownRun(&b, r)
+		m.run(r)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return m.writeTo(w)
 }
 
-func markdownSummary(b *strings.Builder, vs []judge.Verdict, missing int) {
+func (m *markdownWriter) summary(vs []judge.Verdict, missing int) {
 	head := overviewOf(vs, missing)
-	fmt.Fprintf(b, "# %s: %s\n", head.label, md(head.sentence))
+	m.block("# %s: %s", head.label, md(head.sentence))
 	if len(vs) == 0 {
 		return
 	}
-	fmt.Fprintf(b, "\n%s\n\n", md(strings.Join(head.details, " ")))
-	markdownRow(b, "Result", "Cell", "Repetition", "What happened", "Claims matched")
-	markdownRow(b, "---", "---", "---:", "---", "---:")
+	m.paragraph(strings.Join(head.details, " "))
+	m.tableHead([]string{"Result", "Cell", "Repetition", "What happened", "Claims matched"}, 2, 4)
 	for _, v := range vs {
 		h, c := HeadlineOf(v), tallyClaims(v)
 		label := h.Label()
 		if needsAttention(v) {
 			label = "**" + label + "**"
 		}
-		markdownRow(b, label, md(v.Cell), fmt.Sprint(v.Repetition), md(h.Sentence), fmt.Sprintf("%d of %d", c.held, c.all))
+		m.row(label, md(v.Cell), fmt.Sprint(v.Repetition), md(h.Sentence), fmt.Sprintf("%d of %d", c.held, c.all))
 	}
 }
 
-func markdownRun(b *strings.Builder, r RunData) {
+func (m *markdownWriter) run(r RunData) {
 	v := r.Verdict
 	h := HeadlineOf(v)
-	fmt.Fprintf(b, "## %s: %s\n\n", h.Label(), md(h.Sentence))
+	m.block("## %s: %s", h.Label(), md(h.Sentence))
 	if text := strings.Join(lists.Unique([]string{caveat(v), PredictionSentence(v)}), " "); text != "" {
-		fmt.Fprintf(b, "%s\n\n", md(strings.TrimSpace(text)))
+		m.paragraph(strings.TrimSpace(text))
 	}
-	fmt.Fprintf(b, "- Tested: %s\n- Cell: %s\n- Model: %s\n- Cluster: %s\n", md(setupLine(v)), md(runName(v)), md(v.Model), md(fidelity(v)))
+	m.block("- Tested: %s\n- Cell: %s\n- Model: %s\n- Cluster: %s", md(setupLine(v)), md(runName(v)), md(v.Model), md(fidelity(v)))
 	if len(r.ChangedParams) > 0 {
-		fmt.Fprintf(b, "- Parameters changed: %s\n", md(strings.Join(r.ChangedParams, " ")))
+		m.item("Parameters changed: %s", md(strings.Join(r.ChangedParams, " ")))
 	}
 	for _, e := range sourceEdits(v) {
-		fmt.Fprintf(b, "- Source edited before building: %s\n", md(e))
+		m.item("Source edited before building: %s", md(e))
 	}
 	for _, r := range remarksOf(v) {
-		fmt.Fprintf(b, "- %s: %s\n", r.label, md(r.text))
+		m.item("%s: %s", r.label, md(r.text))
 	}
 	for _, n := range notesOf(v) {
-		fmt.Fprintf(b, "- Note: %s\n", md(n))
+		m.item("Note: %s", md(n))
 	}
 	if v.Outcome != judge.Pass {
-		fmt.Fprintf(b, "\n%s:\n\n", whyTitle(v))
-		for _, r := range v.Reasons {
-			fmt.Fprintf(b, "- %s\n", md(r))
-		}
+		m.list(whyTitle(v)+":", lists.Map(v.Reasons, md)...)
 	}
-	markdownGuards(b, r)
-	markdownRouting(b, v)
-	markdownClaims(b, v)
-	markdownTraffic(b, v)
-	markdownEvidence(b, v)
-	markdownSubstitutions(b, v)
-	markdownBasis(b, v)
-	markdownBinaries(b, v)
+	m.guards(r)
+	m.routing(v)
+	m.claims(v)
+	m.traffic(v)
+	m.evidence(v)
+	m.substitutions(v)
+	m.basis(v)
+	m.binaries(v)
 }
 
-// markdownClaims writes the table of claims, folded if all of them matched.
-func markdownClaims(b *strings.Builder, v judge.Verdict) {
+// claims writes the table of claims, folded if all of them matched.
+func (m *markdownWriter) claims(v judge.Verdict) {
 	claims := tallyClaims(v)
 	if claims.all == 0 {
 		return
 	}
 	if claims.held == claims.all {
-		fmt.Fprintf(b, "\n<details><summary>Claims about the controller (%d of %d matched)</summary>\n", claims.held, claims.all)
-		defer b.WriteString("\n</details>\n")
+		m.block("<details><summary>Claims about the controller (%d of %d matched)</summary>", claims.held, claims.all)
+		defer m.block("</details>")
 	}
-	b.WriteString("\n")
-	markdownRow(b, "Claim", "Predicted", "Observed", "Result")
-	markdownRow(b, "---", "---", "---", "---")
+	m.tableHead([]string{"Claim", "Predicted", "Observed", "Result"})
 	for _, c := range v.Claims {
 		predicted, observed := claimValues(c)
-		markdownRow(b, markdownName(c.Name(), c.ID, c.Sentence), md(predicted), md(observed), boldUnlessHeld(c.Status, claimWord(c, v.Gate)))
+		m.row(markdownName(c.Name(), c.ID, c.Sentence), md(predicted), md(observed), boldUnlessHeld(c.Status, claimWord(c, v.Gate)))
 	}
 }
 
@@ -116,46 +106,34 @@ func markdownName(title, id, sentence string) string {
 	return "**" + md(title) + "** (" + md(id) + "): " + md(sentence)
 }
 
-func markdownGuards(b *strings.Builder, r RunData) {
+func (m *markdownWriter) guards(r RunData) {
 	v := r.Verdict
 	if len(v.Guards) == 0 {
 		return
 	}
-	b.WriteString("\n")
-	markdownRow(b, "Safety", "Observed", "Limit", "Predicted", "Result")
-	markdownRow(b, "---", "---:", "---:", "---:", "---")
+	m.tableHead([]string{"Safety", "Observed", "Limit", "Predicted", "Result"}, 1, 2, 3)
 	for _, g := range v.Guards {
-		markdownRow(b, markdownName(g.Name(), g.ID, g.Sentence), md(FormatOptional(g.Worst, g.Unit)), md(FormatValue(g.Limit, g.Unit)),
+		m.row(markdownName(g.Name(), g.ID, g.Sentence), md(FormatOptional(g.Worst, g.Unit)), md(FormatValue(g.Limit, g.Unit)),
 			md(FormatOptional(g.PredictedWorst, g.Unit)), boldUnlessHeld(g.Status, guardOutcome(g)))
 	}
 	explanations := r.guardExplanations()
 	for _, g := range v.Guards {
 		for _, text := range slices.Concat(g.Notes, explanations[g.ID]) {
-			fmt.Fprintf(b, "\n> %s: %s\n", md(g.Name()), md(text))
+			m.block("> %s: %s", md(g.Name()), md(text))
 		}
 	}
 }
 
-// markdownTraffic writes the weight disagreements, traffic statistics and claim detail tables.
-func markdownTraffic(b *strings.Builder, v judge.Verdict) {
+// traffic writes the weight disagreements, traffic statistics and claim detail tables.
+func (m *markdownWriter) traffic(v judge.Verdict) {
 	for _, t := range slices.Concat(summaryTables(v), keyFigureTables(v), trafficTables(v), reconvergenceTables(v)) {
-		fmt.Fprintf(b, "\n%s:\n\n", md(t.Title))
-		markdownTable(b, t)
+		m.block("%s:", md(t.Title))
+		m.table(t)
 	}
 	for _, c := range v.Claims {
 		if c.Detail != nil && len(c.Detail.Rows) > 0 {
-			fmt.Fprintf(b, "\n<details><summary>%s: %s</summary>\n\n", md(c.Name()), md(c.Detail.Title))
-			markdownTable(b, *c.Detail)
-			b.WriteString("\n</details>\n")
+			m.foldedTable(md(c.Name())+": "+md(c.Detail.Title), *c.Detail)
 		}
-	}
-}
-
-func markdownTable(b *strings.Builder, t judge.Table) {
-	markdownRow(b, lists.Map(t.Head, md)...)
-	markdownRow(b, slices.Repeat([]string{"---"}, len(t.Head))...)
-	for _, row := range t.Rows {
-		markdownRow(b, lists.Map(row, md)...)
 	}
 }
 
@@ -167,14 +145,14 @@ func boldUnlessHeld(s judge.Status, text string) string {
 	return "**" + text + "**"
 }
 
-// markdownEvidence lists the reason, time and objects of each broken or inconclusive result.
-func markdownEvidence(b *strings.Builder, v judge.Verdict) {
+// evidence lists the reason, time and objects of each broken or inconclusive result.
+func (m *markdownWriter) evidence(v judge.Verdict) {
 	var out []string
 	for _, e := range evidenceOf(v) {
 		if e.status == judge.StatusHeld {
 			continue
 		}
-		text := fmt.Sprintf("- **%s**: %s", md(e.title), md(e.why))
+		text := fmt.Sprintf("**%s**: %s", md(e.title), md(e.why))
 		if e.atSec != nil {
 			text += ", at " + formatRecordingTime(e.atSec)
 		}
@@ -183,45 +161,29 @@ func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 		}
 		out = append(out, text)
 	}
-	if len(out) > 0 {
-		b.WriteString("\nEvidence:\n\n" + strings.Join(out, "\n") + "\n")
-	}
+	m.optionalList("Evidence:", out)
 }
 
-func markdownBasis(b *strings.Builder, v judge.Verdict) {
+func (m *markdownWriter) basis(v judge.Verdict) {
 	var out []string
 	for _, e := range evidenceOf(v) {
 		for _, s := range e.basis {
-			out = append(out, fmt.Sprintf("- %s: %s", md(e.title), md(s)))
+			out = append(out, md(e.title)+": "+md(s))
 		}
 	}
 	if len(out) > 0 {
-		b.WriteString("\n<details><summary>Sources of the predictions</summary>\n\n" + strings.Join(out, "\n") + "\n\n</details>\n")
+		m.list("<details><summary>Sources of the predictions</summary>", out...)
+		m.block("</details>")
 	}
 }
 
-func markdownBinaries(b *strings.Builder, v judge.Verdict) {
+func (m *markdownWriter) binaries(v judge.Verdict) {
 	if len(v.Components) == 0 {
 		return
 	}
-	b.WriteString("\n<details><summary>Binaries</summary>\n\n")
-	markdownRow(b, "Component", "Version", "Source", "Binary", "Digest")
-	markdownRow(b, "---", "---", "---", "---", "---")
+	t := judge.Table{Head: []string{"Component", "Version", "Source", "Binary", "Digest"}}
 	for _, d := range binariesOf(v) {
-		markdownRow(b, md(d.Component), md(d.Version), md(d.Source), md(d.Binary), md(d.Digest))
+		t.Rows = append(t.Rows, []string{d.Component, d.Version, d.Source, d.Binary, d.Digest})
 	}
-	b.WriteString("\n</details>\n")
+	m.foldedTable("Binaries", t)
 }
-
-func markdownRow(b *strings.Builder, cells ...string) {
-	b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
-}
-
-// md escapes Markdown and HTML markup, including the pipe that would end a table cell.
-func md(s string) string {
-	valid := string([]rune(Sanitize(s))) // replaces each invalid UTF-8 byte with U+FFFD
-	return escapeMentions(markdownEscaper.Replace(valid))
-}
-
-var markdownEscaper = strings.NewReplacer("|", `\|`, `\`, `\\`, "`", "\\`", "*", `\*`, "[", `\[`, "]", `\]`, "_", `\_`, "~", `\~`,
-	"<", "&lt;", ">", "&gt;", "&", "&amp;")

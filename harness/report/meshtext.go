@@ -113,33 +113,29 @@ func (f meshFinding) shortValues() []pair {
 		{"Before", short(f.Change.Before)}, {"After", short(f.Change.After)}}
 }
 
-func markdownMesh(b *strings.Builder, m *meshView) {
+func (m *markdownWriter) mesh(v *meshView) {
 	left := maxMarkdownFindings
-	for _, s := range m.Sections() {
-		fmt.Fprintf(b, "\n## %s\n\n", s.Title)
+	for _, s := range v.Sections() {
+		m.list("## " + s.Title)
 		for i, f := range s.Findings {
 			if left == 0 {
-				fmt.Fprintf(b, "- %d of %d not shown; the HTML report lists all\n", len(s.Findings)-i, len(s.Findings))
+				m.item("%d of %d not shown; the HTML report lists all", len(s.Findings)-i, len(s.Findings))
 				break
 			}
 			left--
-			fmt.Fprintf(b, "- **%s** (%s)\n", md(f.Sentence()), md(f.ID))
+			m.item("**%s** (%s)", md(f.Sentence()), md(f.ID))
 			if f.Class == xdsgate.Cosmetic {
 				continue
 			}
 			for _, fact := range append(f.facts(maxListedItems/2), f.shortValues()...) {
-				fmt.Fprintf(b, "  - %s: %s\n", fact.Name, md(fact.Value))
+				fmt.Fprintf(m, "  - %s: %s\n", fact.Name, md(fact.Value))
 			}
 		}
 	}
-	for _, l := range m.Remarks() {
-		fmt.Fprintf(b, "\n## %s\n\n", l.Title)
-		for i, item := range l.Items {
-			if i == maxListedItems {
-				fmt.Fprintf(b, "- %d more; the HTML report lists all\n", len(l.Items)-i)
-				break
-			}
-			fmt.Fprintf(b, "- %s\n", md(item))
+	for _, l := range v.Remarks() {
+		m.list("## "+l.Title, lists.Map(l.Items[:min(len(l.Items), maxListedItems)], md)...)
+		if more := len(l.Items) - maxListedItems; more > 0 {
+			m.item("%d more; the HTML report lists all", more)
 		}
 	}
 }

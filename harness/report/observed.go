@@ -2,30 +2,29 @@ package report
 
 import (
 	"fmt"
-	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// markdownObserved writes one table for each scenario with several runs. It has a row per run and a
+// observed writes one table for each scenario with several runs. It has a row per run and a
 // column per claim, so that versions are easy to compare.
-func markdownObserved(b *strings.Builder, vs []judge.Verdict) {
+func (m *markdownWriter) observed(vs []judge.Verdict) {
 	for _, name := range lists.Unique(lists.Map(vs, func(v judge.Verdict) string { return v.Scenario })) {
 		if runs := lists.Filter(vs, func(v judge.Verdict) bool { return v.Scenario == name }); len(runs) > 1 {
-			fmt.Fprintf(b, "\n## Observed: %s\n\n", md(name))
-			observedTable(b, runs)
+			m.block("## Observed: %s", md(name))
+			m.table(observedTable(runs))
 		}
 	}
 }
 
-func observedTable(b *strings.Builder, vs []judge.Verdict) {
+func observedTable(vs []judge.Verdict) judge.Table {
 	ids := resultIDs(vs)
 	t := judge.Table{Head: append([]string{"Cell"}, lists.Map(ids, func(id string) string { return titleOf(vs, id) })...)}
 	for _, v := range vs {
 		t.Rows = append(t.Rows, append([]string{v.Cell}, lists.Map(ids, func(id string) string { return observedValue(v, id) })...))
 	}
-	markdownTable(b, t)
+	return t
 }
 
 // resultIDs returns the IDs of all claims and then of all guards, in order of appearance.

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -70,15 +69,14 @@ func (t *textWriter) routing(v judge.Verdict) {
 	t.paragraph(indent, strings.Join(view.Notes, " "))
 }
 
-// markdownRouting writes the load of each Service and subset.
-func markdownRouting(b *strings.Builder, v judge.Verdict) {
+// routing writes the load of each Service and subset.
+func (m *markdownWriter) routing(v judge.Verdict) {
 	view := newRoutingView(v)
 	if view == nil {
 		return
 	}
-	fmt.Fprintf(b, "\n%s\n", md(strings.Join(view.Notes, " ")))
+	m.paragraph(strings.Join(view.Notes, " "))
 	if len(view.Table.Rows) > 0 {
-		b.WriteString("\n")
-		markdownTable(b, view.Table)
+		m.table(view.Table)
 	}
 }

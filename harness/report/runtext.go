@@ -180,8 +180,7 @@ func (t *textWriter) claims(v judge.Verdict) {
 		if len(shown) < len(v.Claims) && v.Outcome != judge.Invalid {
 			text += " Use -v to list all claims."
 		}
-		t.print("\n")
-		t.paragraph(indent, text)
+		t.separateParagraph(indent, text)
 	}
 	if len(shown) == 0 {
 		return
@@ -222,8 +221,7 @@ func (t *textWriter) dataTables(tables []judge.Table) {
 			long := slices.ContainsFunc(data.Rows, func(row []string) bool { return utf8.RuneCountInString(row[i]) > maxUnwrappedCell })
 			tab.columns = append(tab.columns, column{Sanitize(strings.ToUpper(head)), long})
 		}
-		t.print("\n")
-		t.paragraph(indent, data.Title)
+		t.separateParagraph(indent, data.Title)
 		t.paintedTable(tab, indent)
 	}
 }
@@ -262,8 +260,7 @@ func (t *textWriter) evidence(v judge.Verdict) {
 		if e.status == judge.StatusHeld {
 			continue
 		}
-		t.print("\n")
-		t.paragraph(indent, t.name(e.title, e.id)+": "+e.sentence)
+		t.separateParagraph(indent, t.name(e.title, e.id)+": "+e.sentence)
 		t.paragraph(lead+"Reason:  ", e.why)
 		if e.atSec != nil {
 			t.print("%sTime:    %s (%s)\n", lead, formatRecordingTime(e.atSec), count(e.samples, "sample"))

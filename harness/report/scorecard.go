@@ -44,7 +44,7 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 		t.detail = fullScorecard
 	}
 	l := t.view.lead()
-	t.hanging(t.colored(string(l.Tone), l.Label)+columnGap, len(l.Label+columnGap), l.Sentence)
+	t.labeled(string(l.Tone), l.Label, l.Sentence)
 	t.writeTable()
 	for i, f := range t.view.failures()[:t.limit(len(s.Failures), t.detail.failures)] {
 		t.writeFailure(f, i < t.detail.fullFailures && (f.Answer == scorecard.Unsafe || o.Verbose))
@@ -168,7 +168,7 @@ func (t *scorecardWriter) writeList(rows []scorecard.Scores) {
 func (t *scorecardWriter) writeFailure(f failureView, full bool) {
 	label := fmt.Sprintf("%s %d", answerLabel(f.Answer), f.Number)
 	t.print("\n")
-	t.hanging(t.colored(string(answerTone(f.Answer)), label)+columnGap, len(label+columnGap), f.Subject)
+	t.labeled(string(answerTone(f.Answer)), label, f.Subject)
 	for _, sentence := range f.Sentences {
 		t.paragraph(indent, sentence)
 	}

@@ -41,40 +41,39 @@ const (
 // WriteScorecardMarkdown writes the result of `reckon test` for a pull request or a job summary.
 func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) error {
 	v := newScorecardView(s, exitCode)
-	var b strings.Builder
+	var m markdownWriter
 	l := v.lead()
-	fmt.Fprintf(&b, "# reckon test: %s, %s\n\n%s %s\n", l.Label, md(l.Sentence), md(v.scope()), md(v.exit.Line(v.totals())))
-	markdownScores(&b, v)
+	m.block("# reckon test: %s, %s\n\n%s %s", l.Label, md(l.Sentence), md(v.scope()), md(v.exit.Line(v.totals())))
+	m.scores(v)
 	failures := v.failures()
 	detailed := min(len(failures), maxMarkdownFailures)
 	for _, f := range failures[:detailed] {
-		markdownFailure(&b, f)
+		m.scorecardProblem(f)
 	}
-	markdownItems(&b, "## More problems", lists.Map(failures[detailed:], func(f failureView) string {
+	m.scorecardList("## More problems", lists.Map(failures[detailed:], func(f failureView) string {
 		return fmt.Sprintf("%s %d: %s at %s: %s", answerLabel(f.Answer), f.Number, f.Subject, f.Location, f.Occurrences[0].Sentence)
 	}))
-	markdownItems(&b, "## Not read", lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }))
+	m.scorecardList("## Not read", lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }))
 	notes := lists.Map(v.notes(), func(n scoreNote) string { return notePrefix(n.Label) + " " + n.sentence(maxMarkdownPlaces) })
 	for _, note := range v.generalNotes(maxMarkdownPlaces) {
 		notes = append(notes, labelNote+": "+note)
 	}
-	markdownItems(&b, "## Coverage and notes", notes)
+	m.scorecardList("## Coverage and notes", notes)
 	if v.HasAnswer() {
-		fmt.Fprintf(&b, "\n%s\n", scorecardFidelity)
+		m.block("%s", scorecardFidelity)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return m.writeTo(w)
 }
 
-func markdownScores(b *strings.Builder, v scorecardView) {
+func (m *markdownWriter) scores(v scorecardView) {
 	if len(v.Rows) == 0 {
 		return
 	}
-	b.WriteString("\n")
-	markdownRow(b, append([]string{"Workload"}, lists.Map(v.Questions, questionTitle)...)...)
-	b.WriteString(strings.Repeat("|---", len(v.Questions)+1) + "|\n")
+	m.WriteString("\n")
+	m.row(append([]string{"Workload"}, lists.Map(v.Questions, questionTitle)...)...)
+	m.WriteString(strings.Repeat("|---", len(v.Questions)+1) + "|\n")
 	for _, row := range v.Rows[:min(len(v.Rows), maxMarkdownRows)] {
-		markdownRow(b, append([]string{md(v.rowLabel(row))}, lists.Map(v.columnsOf(row), func(r scorecard.Result) string {
+		m.row(append([]string{md(v.rowLabel(row))}, lists.Map(v.columnsOf(row), func(r scorecard.Result) string {
 			if r.Answer == scorecard.Safe || r.Answer == scorecard.NotApplicable {
 				return md(resultLabel(r))
 			}
@@ -82,7 +81,7 @@ func markdownScores(b *strings.Builder, v scorecardView) {
 		})...)...)
 	}
 	if left := len(v.Rows) - maxMarkdownRows; left > 0 {
-		fmt.Fprintf(b, "\nThe HTML page has %s.\n", count(left, "more row"))
+		m.block("The HTML page has %s.", count(left, "more row"))
 	}
 }
 
@@ -91,44 +90,36 @@ func questionTitle(q scorecard.Question) string {
 	return strings.TrimSuffix(asSentence(strings.ReplaceAll(string(q), "-", " ")), ".")
 }
 
-func markdownFailure(b *strings.Builder, f failureView) {
+func (m *markdownWriter) scorecardProblem(f failureView) {
 	// Each paragraph starts with fixed text, so that a user's text cannot start a list or a heading.
-	fmt.Fprintf(b, "\n## %s %d: %s\n\nAt %s: %s\n", answerLabel(f.Answer), f.Number, md(f.Subject), md(f.Source()), md(strings.Join(f.Sentences, " ")))
+	m.block("## %s %d: %s\n\nAt %s: %s", answerLabel(f.Answer), f.Number, md(f.Subject), md(f.Source()), md(strings.Join(f.Sentences, " ")))
 	if f.Answer == scorecard.Unsafe {
-		for i, fix := range f.Fixes {
-			fmt.Fprintf(b, "\n%s\n", md(fixText(f.Fixes, i)))
-			markdownCode(b, "diff", changedLines(fix.Diff, f.Location.File, maxDiffLines))
-		}
+		m.fixes(f.Fixes, f.Location.File, maxDiffLines)
 		if len(f.Command) > 0 {
-			b.WriteString("\nReproduce:\n")
-			markdownCode(b, "sh", []string{strings.Join(f.Command, " ")})
+			m.block("Reproduce:")
+			m.code("sh", []string{strings.Join(f.Command, " ")})
 		}
 	}
 	if len(f.Others) > 0 {
-		fmt.Fprintf(b, "\nAlso: %s\n", md(text.JoinFirst(f.Others, maxMarkdownPlaces, "; ")))
+		m.block("Also: %s", md(text.JoinFirst(f.Others, maxMarkdownPlaces, "; ")))
 	}
 }
 
-// markdownItems writes a list that refers to the HTML page if it is cut short. Each item must start with fixed text.
-func markdownItems(b *strings.Builder, title string, items []string) {
+// scorecardList writes a list that refers to the HTML page if it is cut short. Each item must start with fixed text.
+func (m *markdownWriter) scorecardList(title string, items []string) {
 	const limit = maxMarkdownItems
 	if left := len(items) - limit; left > 0 {
 		items = append(items[:limit-1:limit-1], fmt.Sprintf("%d more; the HTML page lists them", left+1))
 	}
-	markdownList(b, title, items)
+	m.optionalList(title, lists.Map(items, md))
 }
 
 // WriteScorecardJUnit writes one testsuite per workload and one testcase per question that applies.
 // Questions without a result are errors, because CI systems treat skipped tests as passed. Results that
 // neither fail the test nor are safe are skipped.
 func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error {
-	v, all := newScorecardView(s, exitCode), junitSuites{Name: "reckon test"}
-	add := func(suite junitSuite) {
-		suite.Time = seconds(0)
-		all.Tests, all.Failures, all.Errors = all.Tests+suite.Tests, all.Failures+suite.Failures, all.Errors+suite.Errors
-		all.Suites = append(all.Suites, suite)
-	}
-	add(v.coverageSuite())
+	v := newScorecardView(s, exitCode)
+	suites := []junitSuite{v.coverageSuite()}
 	for _, row := range v.Rows {
 		suite := junitSuite{Name: xmlLines(v.names[row.WorkloadRef]), Properties: []junitProperty{{"manifest", xmlLines(row.Manifest.String())}}}
 		for _, same := range row.Equivalent {
@@ -141,9 +132,9 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error
 				suite.addCase(c)
 			}
 		}
-		add(suite)
+		suites = append(suites, suite)
 	}
-	return all.write(w)
+	return writeJUnit(w, "reckon test", suites...)
 }
 
 // coverageSuite fails if the test has unread inputs, did not finish or answers nothing, because CI systems

@@ -91,13 +91,11 @@ func (t *textWriter) substitutions(v judge.Verdict) {
 	}
 }
 
-func markdownSubstitutions(b *strings.Builder, v judge.Verdict) {
+func (m *markdownWriter) substitutions(v judge.Verdict) {
 	relevant, routine := substitutionTables(v.Substitutions)
 	for _, t := range []*judge.Table{relevant, routine} {
 		if t != nil {
-			fmt.Fprintf(b, "\n<details><summary>%s (%d)</summary>\n\n", t.Title, len(t.Rows))
-			markdownTable(b, *t)
-			b.WriteString("\n</details>\n")
+			m.foldedTable(fmt.Sprintf("%s (%d)", t.Title, len(t.Rows)), *t)
 		}
 	}
 }

@@ -53,6 +53,17 @@ func (t *textWriter) paragraph(lead, text string) {
 	t.hanging(lead, utf8.RuneCountInString(lead), text)
 }
 
+// separateParagraph writes a blank line and then a paragraph.
+func (t *textWriter) separateParagraph(lead, text string) {
+	t.print("\n")
+	t.paragraph(lead, text)
+}
+
+// labeled writes a label in the colour of result, and wrapped text beside it.
+func (t *textWriter) labeled(result, label, text string) {
+	t.hanging(t.colored(result, label)+columnGap, len(label+columnGap), text)
+}
+
 // hanging writes lead and then wrapped text with a hanging indent. leadWidth is the visible width
 // of lead, which may contain colour codes.
 func (t *textWriter) hanging(lead string, leadWidth int, text string) {
@@ -103,7 +114,7 @@ func (t *textWriter) colored(result, text string) string {
 // lead writes the first lines of a result: a coloured label, a sentence, and indented details.
 func (t *textWriter) lead(label, sentence string, details ...string) {
 	defer t.widenForLogs()()
-	t.hanging(t.colored(label, label)+columnGap, len(label+columnGap), sentence)
+	t.labeled(label, label, sentence)
 	for _, text := range details {
 		if text != "" {
 			t.paragraph(indent, text)

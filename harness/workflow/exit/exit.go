@@ -1,4 +1,4 @@
-// Package exit defines Reckon's exit codes and maps errors and run results to them.
+// Package exit maps errors and run results to Reckon's exit codes.
 package exit
 
 import (
@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/interrupt"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -16,17 +17,17 @@ import (
 	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
-// These are the exit codes of reckon. If several apply, the first in the order 7, 5, 1, 4, 3 is used.
+// These are the exit codes of reckon, which package report defines and explains.
 const (
-	CodePass          = 0 // all runs passed; for compare, nothing differs
-	CodeFail          = 1 // a claim or a guard failed; for compare, something differs
-	CodeUsage         = 2 // invalid flags or drill file, or a component cannot be built
-	CodeInconclusive  = 3 // too little was observed to decide
-	CodeInvalid       = 4 // the environment or the recorder failed
-	CodeAborted       = 5 // interrupted, or aborted by a guard
-	CodeRefused       = 6 // the cluster is not trusted, or the plan's hash differs
-	CodeCleanupFailed = 7 // a resource that Reckon created could not be removed
-	CodeNotRun        = 8 // only for gate --allow-not-run: a version needs a newer Go
+	CodePass          = report.ExitPass
+	CodeFail          = report.ExitFail
+	CodeUsage         = report.ExitUsage
+	CodeInconclusive  = report.ExitInconclusive
+	CodeInvalid       = report.ExitInvalid
+	CodeAborted       = report.ExitAborted
+	CodeRefused       = report.ExitRefused
+	CodeCleanupFailed = report.ExitCleanupFailed
+	CodeNotRun        = report.ExitNotRun
 )
 
 // Error ends a command with an exit code. Err is nil if the problem was already printed.

@@ -18,7 +18,7 @@ type Summary struct {
 }
 
 // Line returns the last line of a command's output, which states the exit code and its reason.
-func (s Summary) Line() string { return fmt.Sprintf("Exit code %d: %s.", s.Code, s.Reason()) }
+func (s Summary) Line() string { return report.CommandExit{Code: s.Code}.Line(s.Reason()) }
 
 // Reason returns why the command ends with its exit code, as a clause.
 func (s Summary) Reason() string {
