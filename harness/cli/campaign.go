@@ -2,58 +2,92 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/campaignrun"
-	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
-// runPlanFlags and gatePlanFlags are the flags that cannot be combined with --resume, because the
-// saved campaign already determines them.
-var (
-	runPlanFlags = []string{"set", "guard", "rollout", "deployment", "statefulset", "plugin", "version", "kubernetes", "provider",
-		"node-image", "repeat", "real-time", "label-filter", "sem-ver-filter", "shard", "plan", "junit",
-		"context", "on", "namespace", "image", "shards", "cpu", "arch"}
-	gatePlanFlags = []string{"set", "guard", "rollout", "deployment", "statefulset", "plugin", "version", "kubernetes", "provider",
-		"node-image", "repeat", "real-time", "drill", "fleet", "baselines", "recorded", "search", "chaos", "faults", "budget", "seed",
-		"manifests", requireCompleteFlag}
-)
-
-// addResumeFlag registers --resume, whose optional value names the campaign to continue.
-func addResumeFlag(cmd *cobra.Command, campaignOf *string) {
-	cmd.Flags().StringVar(campaignOf, resumeFlag, "", "finish an interrupted campaign (default: the latest)")
-	cmd.Flags().Lookup(resumeFlag).NoOptDefVal = campaign.LatestAlias
+// campaignFlags are the flags of every command that runs or combines a campaign. Each command registers
+// those that apply to it.
+type campaignFlags struct {
+	plan.Overrides
+	results, output, shard string
+	label, versions, junit string
+	keep, ginkgo           bool
+	resume                 resumeFlags
+	cluster                contextFlags
+	pods                   jobFlags
+	// scorecardOutputs replaces output for the campaign of a test.
+	scorecardOutputs []output
 }
 
-// campaignToResume returns the name of the campaign to continue, from the value of --resume or from
-// the command's argument. It fails if the user also set one of the flags in planned, because a
-// resumed campaign reuses its saved plan.
-func campaignToResume(cmd *cobra.Command, args []string, value string, planned []string) (string, error) {
-	for _, name := range planned {
-		if cmd.Flags().Changed(name) {
-			return "", fmt.Errorf("--%s cannot be combined with --%s: it reuses the saved plan", resumeFlag, name)
-		}
+func (f *campaignFlags) check() error {
+	if f.results == "" {
+		return errors.New("--results: the directory is missing")
 	}
-	switch {
-	case value == "":
+	if f.output == roleOutput {
+		return errors.New("-o role cannot be combined with --resume")
+	}
+	return scheduler.CheckFilters(f.label, f.versions)
+}
+
+const (
+	resumeFlag  = "resume"
+	resumeUsage = "finish an interrupted campaign (default: the latest)"
+)
+
+// resumeFlags holds --resume, whose optional value names the campaign to continue.
+type resumeFlags struct {
+	value string
+	// planFlags cannot be combined with --resume, because the saved campaign already determines them.
+	planFlags []string
+}
+
+func (f *resumeFlags) add(cmd *cobra.Command, usage string, planFlags []string) {
+	// A resumed campaign ignores --requests, and scripts may pass it.
+	f.planFlags = lists.Filter(planFlags, func(name string) bool { return name != "requests" })
+	cmd.Flags().StringVar(&f.value, resumeFlag, "", usage)
+	cmd.Flag(resumeFlag).NoOptDefVal = campaign.LatestAlias
+}
+
+// campaignName returns the name of the campaign to continue, from the value of --resume or from the
+// command's argument.
+func (f *resumeFlags) campaignName(cmd *cobra.Command, args []string) (string, error) {
+	switch i := slices.IndexFunc(f.planFlags, cmd.Flags().Changed); {
+	case i >= 0:
+		return "", fmt.Errorf("--%s cannot be combined with --%s: it reuses the saved plan", resumeFlag, f.planFlags[i])
+	case f.value == "":
 		return "", fmt.Errorf("--%s: the campaign is missing", resumeFlag)
 	case len(args) == 0:
-		return value, nil
-	case value != campaign.LatestAlias:
-		return "", fmt.Errorf("--%s takes one campaign, got %s and %s", resumeFlag, value, args[0])
+		return f.value, nil
+	case f.value != campaign.LatestAlias:
+		return "", fmt.Errorf("--%s takes one campaign, got %s and %s", resumeFlag, f.value, args[0])
 	}
 	return args[0], nil
 }
 
+// argsUnlessResumed validates the arguments with check. With --resume, it accepts one campaign instead.
+func argsUnlessResumed(check cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if cmd.Flags().Changed(resumeFlag) {
+			return cobra.MaximumNArgs(1)(cmd, args)
+		}
+		return check(cmd, args)
+	}
+}
+
 // newExecutor returns an executor that prints to this command's streams.
-func (a *app) newExecutor(f *runFlags) (*campaignrun.Executor, error) {
+func (a *app) newExecutor(f *campaignFlags) (*campaignrun.Executor, error) {
 	st := a.newStatus()
 	e, err := a.engine(f.results, f.keep, st)
 	if err != nil {
@@ -85,23 +119,10 @@ func (a *app) newExecutor(f *runFlags) (*campaignrun.Executor, error) {
 // planRunner returns a function that runs a plan and writes the runs below results.
 func (a *app) planRunner(results string) campaignrun.RunPlanFunc {
 	return func(ctx context.Context, p *plan.Plan) ([]scheduler.Result, []int, error) {
-		w, err := a.newExecutor(&runFlags{results: results})
+		w, err := a.newExecutor(&campaignFlags{results: results})
 		if err != nil {
 			return nil, nil, err
 		}
 		return w.RunPlan(ctx, p)
 	}
 }
-
-func (a *app) resume(ctx context.Context, name string, f *runFlags) error {
-	if err := f.check(); err != nil {
-		return exit.UsageError(err)
-	}
-	w, err := a.newExecutor(f)
-	if err != nil {
-		return exit.UsageError(err)
-	}
-	return w.Resume(ctx, name)
-}
-
-const resumeFlag = "resume"

@@ -19,7 +19,7 @@ import (
 const requireCompleteFlag = "require-complete"
 
 func newChaos(a *app) *cobra.Command {
-	f := &runFlags{}
+	f := &campaignFlags{}
 	var sweep campaign.ChaosOptions
 	cmd := &cobra.Command{
 		Use:   "chaos",
@@ -53,15 +53,12 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 		}.help(),
 		Example: examples("reckon chaos --budget 10m", "reckon chaos --rollout checkout.yaml --faults crash,conflict",
 			"reckon chaos --version argo-rollouts=v1.9.2 --shard 2/8", "reckon chaos --resume"),
-		Args: func(cmd *cobra.Command, args []string) error {
-			if cmd.Flags().Changed(resumeFlag) {
-				return cobra.MaximumNArgs(1)(cmd, args)
-			}
+		Args: argsUnlessResumed(func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return fmt.Errorf("unexpected argument %q: pass a manifest with --rollout, --deployment or --statefulset", args[0])
 			}
 			return nil
-		},
+		}),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			result, err := a.chaos(cmd, args, f, sweep)
 			if err != nil {
@@ -70,18 +67,20 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 			return a.printChaos(result, f.output)
 		},
 	}
-	addWorkloadFlags(cmd, &f.Overrides)
+	planFlags := declareFlags(cmd, func(cmd *cobra.Command) {
+		addWorkloadFlags(cmd, &f.Overrides)
+		addRealTimeFlag(cmd, &f.RealTime)
+		cmd.Flags().StringVar(&f.shard, "shard", "", "run one shard of the cases, such as 2/8; \"reckon merge\" combines the shards")
+		f.pods.add(cmd)
+	})
 	cmd.MarkFlagsMutuallyExclusive("rollout", "deployment", "statefulset")
-	addRealTimeFlag(cmd, &f.RealTime)
 	addChaosFlags(cmd, &sweep, "")
-	cmd.Flags().StringVar(&f.shard, "shard", "", "run one shard of the cases, such as 2/8; \"reckon merge\" combines the shards")
-	f.pods.add(cmd)
 	f.cluster.addFiles(cmd)
 	a.addSourceFlag(cmd)
 	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, fmt.Sprintf("number of parallel runs (default %d)", chaos.DefaultParallel))
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit")
-	addResumeFlag(cmd, &f.resume)
+	f.resume.add(cmd, resumeUsage, append([]string{"faults", "seed"}, planFlags...))
 	completeBy(cmd, resumeFlag, completeCampaigns(&f.results, cobra.ShellCompDirectiveNoFileComp))
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		return cmp.Or(f.check(), checkParallel(cmd, f.Parallel), f.pods.check(cmd.Flags().Changed))
@@ -108,7 +107,7 @@ func addChaosFlags(cmd *cobra.Command, o *campaign.ChaosOptions, prefix string) 
 	})
 }
 
-func (a *app) chaos(cmd *cobra.Command, args []string, f *runFlags, o campaign.ChaosOptions) (chaos.Result, error) {
+func (a *app) chaos(cmd *cobra.Command, args []string, f *campaignFlags, o campaign.ChaosOptions) (chaos.Result, error) {
 	ctx := cmd.Context()
 	x, err := a.newExecutor(f)
 	if err != nil {
@@ -122,7 +121,7 @@ func (a *app) chaos(cmd *cobra.Command, args []string, f *runFlags, o campaign.C
 		}
 		return chaos.Start(ctx, x, m)
 	}
-	name, err := campaignToResume(cmd, args, f.resume, append([]string{"faults", "seed"}, runPlanFlags...))
+	name, err := f.resume.campaignName(cmd, args)
 	if err != nil {
 		return chaos.Result{}, exit.UsageError(err)
 	}

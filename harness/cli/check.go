@@ -19,7 +19,6 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/parallel"
@@ -29,18 +28,21 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
+// inputFlags are the flags that check and test share: how to render the files, and what to compare them with.
+type inputFlags struct {
+	check.Request
+	// versionValues holds each --version. With to, it determines the versions in Request.
+	versionValues []string
+	to            string
+	// versionGiven reports that a --version is for Argo Rollouts.
+	versionGiven bool
+}
+
 // checkFlags are the flags of `reckon check`.
 type checkFlags struct {
-	render.Options
-	versionGiven, fromGiven, toGiven     bool
-	version, from, to, against, baseline string
-	baselineFlag, failOn, explain        string
-	// versionValues holds each --version, from which version and prometheus are set.
-	versionValues []string
-	prometheus    string
-	strict        bool
-	outputs       []string
-	deep          time.Duration
+	inputFlags
+	explain string
+	outputs []string
 }
 
 func newCheck(a *app) *cobra.Command {
@@ -79,16 +81,17 @@ defaults to the current directory.
 			if len(args) == 0 {
 				args = []string{"."}
 			}
-			f.noteGivenFlags(cmd)
 			return a.check(cmd, args, f)
 		},
 	}
-	f.addInputFlags(cmd)
+	f.addRenderFlags(cmd)
+	f.addComparisonFlags(cmd, "compare two Argo Rollouts versions: the old version",
+		"fail only on findings that are new since this Git revision or directory")
 	flags := cmd.Flags()
 	addOutputsFlag(cmd, &f.outputs, checkFormats())
-	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
-	flags.Lookup("deep").NoOptDefVal = "30s"
-	flags.StringVar(&f.failOn, "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
+	flags.DurationVar(&f.FaultSearchDuration, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
+	cmd.Flag("deep").NoOptDefVal = "30s"
+	flags.StringVar((*string)(&f.FailOn), "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
 	flags.StringVar(&f.explain, "explain", "", "describe the rule with this ID, or all rules, and exit")
 	complete(cmd, "fail-on", failingSeverities)
 	complete(cmd, "explain", append(findings.RuleIDs(), allRules))
@@ -97,61 +100,56 @@ defaults to the current directory.
 	return cmd
 }
 
-// addInputFlags registers the flags that check and test share: how to render the files, and what to
-// compare them with.
-func (f *checkFlags) addInputFlags(cmd *cobra.Command) {
+// addRenderFlags registers the flags that specify how to render the files, and for which versions.
+func (f *inputFlags) addRenderFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.ValuesFiles, "values", nil,
+	flags.StringArrayVar(&f.Render.ValuesFiles, "values", nil,
 		"Helm values file (repeatable); a pattern with * or {name} creates one release per matching file")
-	flags.StringVar(&f.ReleaseName, "release", "", "Helm release name (default: the chart name)")
-	flags.StringVarP(&f.Namespace, "namespace", "n", "",
+	flags.StringVar(&f.Render.ReleaseName, "release", "", "Helm release name (default: the chart name)")
+	flags.StringVarP(&f.Render.Namespace, "namespace", "n", "",
 		"namespace for objects without one (default: the one used in their file, or default)")
 	setFlagGroup(cmd, renderingFlags, "namespace")
-	flags.StringArrayVar(&f.AllowDirs, "allow-dir", nil,
+	flags.StringArrayVar(&f.Render.AllowDirs, "allow-dir", nil,
 		"directory outside the repository that symlinks and chart dependencies may use (repeatable)")
-	flags.Var(&f.RepoMap, "repo", "local directory with the content of a Git repository, Helm repository or chart (repeatable)")
-	flags.DurationVar(&f.RenderCPULimit, "render-timeout", 0,
+	flags.Var(&f.Render.RepoMap, "repo", "local directory with the content of a Git repository, Helm repository or chart (repeatable)")
+	flags.DurationVar(&f.Render.RenderCPULimit, "render-timeout", 0,
 		"CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
 	flags.StringArrayVar(&f.versionValues, "version", nil,
 		"Argo Rollouts version (default: the one that the files pin, or "+toolchain.ComponentByName(scenario.ArgoRollouts).Default+
 			"), or prometheus=VERSION (default: "+toolchain.ComponentByName(scenario.Prometheus).Default+"); repeatable")
-	flags.StringVar(&f.from, "from", "", "compare two Argo Rollouts versions: the old version")
+}
+
+// addComparisonFlags registers the flags that decide which findings count. The help of --from and
+// --against depends on the command.
+func (f *inputFlags) addComparisonFlags(cmd *cobra.Command, fromUsage, againstUsage string) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.FromVersion, "from", "", fromUsage)
 	flags.StringVar(&f.to, "to", "", "the new version; --from defaults to the one that the files pin")
-	flags.StringVar(&f.against, "against", "",
-		"fail only on findings that are new since this Git revision or directory")
-	addKnownFindingsFlag(cmd, &f.baseline)
-	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
+	flags.StringVar(&f.Against, "against", "", againstUsage)
+	addRenamedFlag(cmd, &f.BaselineFile, "known-findings", "fail only on findings that are not in this file, written by reckon check -o json=FILE")
+	flags.BoolVar(&f.Strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
 	cmd.MarkFlagsMutuallyExclusive("to", "against")
 }
 
-// noteGivenFlags records what the values of the input flags alone do not tell.
-func (f *checkFlags) noteGivenFlags(cmd *cobra.Command) {
-	f.fromGiven, f.toGiven = cmd.Flags().Changed("from"), cmd.Flags().Changed("to")
-	f.baselineFlag = flagAsTyped(cmd, "known-findings")
-}
-
-// request validates the input flags, and resolves their version queries.
-func (f *checkFlags) request(paths []string, resolver plan.Resolver) (check.Request, error) {
-	if f.RenderCPULimit < 0 {
-		return check.Request{}, fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.RenderCPULimit)
+// resolve validates the flags, resolves their version queries, and completes f.Request.
+func (f *inputFlags) resolve(cmd *cobra.Command, paths []string, resolver plan.Resolver) error {
+	if f.Render.RenderCPULimit < 0 {
+		return fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.Render.RenderCPULimit)
 	}
-	if err := cmp.Or(f.parseVersionValues(), f.validateVersions(), f.validatePaths(paths)); err != nil {
-		return check.Request{}, err
+	given := cmd.Flags().Changed
+	if err := cmp.Or(f.parseVersionValues(given), f.validateVersions(given), f.validatePaths(paths)); err != nil {
+		return err
 	}
-	if err := resolver.Replace(scenario.ArgoRollouts, &f.from, &f.version); err != nil {
-		return check.Request{}, err
+	if err := resolver.Replace(scenario.ArgoRollouts, &f.FromVersion, &f.Version); err != nil {
+		return err
 	}
-	if err := resolver.Replace(scenario.Prometheus, &f.prometheus); err != nil {
-		return check.Request{}, err
-	}
-	f.Progress = &parallel.Progress{}
-	q := check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from, Against: f.against,
-		BaselineFile: f.baseline, BaselineFlag: f.baselineFlag, FaultSearchDuration: f.deep, FailOn: findings.Severity(f.failOn),
-		Strict: f.strict, FromInstalled: f.from == "" && f.to != "", PrometheusVersion: f.prometheus}
+	f.Paths, f.Render.Progress = paths, &parallel.Progress{}
+	f.BaselineFlag = flagAsTyped(cmd, "known-findings")
+	f.FromInstalled = f.FromVersion == "" && f.to != ""
 	if scenario.IsVersionQuery(f.to) {
-		q.VersionQuery = f.to
+		f.VersionQuery = f.to
 	}
-	return q, nil
+	return resolver.Replace(scenario.Prometheus, &f.PrometheusVersion)
 }
 
 // gcPercent is the GOGC value for commands that run many controller simulations. They allocate a
@@ -161,22 +159,21 @@ const gcPercent = 130
 func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
 	ctx := cmd.Context()
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
-	outputs, err := parseOutputs(f.outputs, checkFormats(), slices.Concat(paths, f.ValuesFiles))
+	outputs, err := parseOutputs(f.outputs, checkFormats(), slices.Concat(paths, f.Render.ValuesFiles))
 	if err == nil {
-		err = checkOneOf("--fail-on value", f.failOn, failingSeverities)
+		err = checkOneOf("--fail-on value", string(f.FailOn), failingSeverities)
 	}
-	if f.deep < 0 {
-		err = fmt.Errorf("--deep: %s is negative, expected a duration such as --deep=5m", f.deep)
+	if f.FaultSearchDuration < 0 {
+		err = fmt.Errorf("--deep: %s is negative, expected a duration such as --deep=5m", f.FaultSearchDuration)
 	}
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	request, err := f.request(paths, a.newResolver(ctx, false))
-	if err != nil {
+	if err := f.resolve(cmd, paths, a.newResolver(ctx, false)); err != nil {
 		return exit.UsageError(err)
 	}
-	stopWatching := a.newStatus().Watch(f.Progress)
-	r, err := check.Repository(ctx, request)
+	stopWatching := a.newStatus().Watch(f.Render.Progress)
+	r, err := check.Repository(ctx, f.Request)
 	stopWatching()
 	if err != nil {
 		return err
@@ -223,17 +220,17 @@ const allRules = "all"
 var failingSeverities = []string{string(findings.SeverityError), string(findings.SeverityWarning)}
 
 // parseVersionValues assigns each --version to its component. The last one for a component counts.
-func (f *checkFlags) parseVersionValues() error {
+func (f *inputFlags) parseVersionValues(isSet func(flag string) bool) error {
 	for _, value := range f.versionValues {
 		release, isPrometheus := strings.CutPrefix(value, scenario.Prometheus+"=")
 		release = drills.CanonicalVersion(release)
 		switch {
-		case !isPrometheus && (f.fromGiven || f.toGiven):
+		case !isPrometheus && (isSet("from") || isSet("to")):
 			return errors.New("--from and --to select the versions of Argo Rollouts; remove --version " + value)
 		case !isPrometheus:
-			f.version, f.versionGiven = value, true
+			f.Version, f.versionGiven = value, true
 		case semver.Canonical(release) == release && release != "" || scenario.IsVersionQuery(release):
-			f.prometheus = release
+			f.PrometheusVersion = release
 		default:
 			return fmt.Errorf("--version %s: expected a release such as prometheus=v2.34.0", value)
 		}
@@ -241,16 +238,16 @@ func (f *checkFlags) parseVersionValues() error {
 	return nil
 }
 
-// validateVersions validates --version, --from and --to, and sets f.version to the version to
+// validateVersions validates --version, --from and --to, and sets f.Version to the version to
 // check, if one was given.
-func (f *checkFlags) validateVersions() error {
-	isMissing := f.fromGiven && (f.from == "") != (f.to == "") || !f.fromGiven && f.toGiven && f.to == ""
+func (f *inputFlags) validateVersions(isSet func(flag string) bool) error {
+	isMissing := isSet("from") && (f.FromVersion == "") != (f.to == "") || !isSet("from") && isSet("to") && f.to == ""
 	if isMissing { // probably an unset shell variable
 		return errors.New("--from and --to: one of the two versions is missing")
 	}
-	f.from, f.to = drills.CanonicalVersion(f.from), drills.CanonicalVersion(f.to)
-	f.version = cmp.Or(f.to, drills.CanonicalVersion(strings.TrimPrefix(f.version, scenario.ArgoRollouts+"=")))
-	for _, given := range []struct{ flag, version string }{{"--from", f.from}, {"--to", f.to}, {"--version", f.version}} {
+	f.FromVersion, f.to = drills.CanonicalVersion(f.FromVersion), drills.CanonicalVersion(f.to)
+	f.Version = cmp.Or(f.to, drills.CanonicalVersion(strings.TrimPrefix(f.Version, scenario.ArgoRollouts+"=")))
+	for _, given := range []struct{ flag, version string }{{"--from", f.FromVersion}, {"--to", f.to}, {"--version", f.Version}} {
 		if given.version == "" && given.flag == "--version" && f.versionGiven {
 			return errors.New("--version: the version is missing")
 		} else if given.version == "" || scenario.IsVersionQuery(given.version) {
@@ -265,14 +262,14 @@ func (f *checkFlags) validateVersions() error {
 
 // validatePaths rejects a duration that was meant for --deep and, with --against, a path that would
 // refer to the same files in both states.
-func (f *checkFlags) validatePaths(paths []string) error {
-	for _, path := range slices.Concat(paths, f.ValuesFiles) {
+func (f *inputFlags) validatePaths(paths []string) error {
+	for _, path := range slices.Concat(paths, f.Render.ValuesFiles) {
 		_, missing := os.Stat(path)
-		if _, err := time.ParseDuration(path); err == nil && missing != nil && f.deep > 0 {
+		if _, err := time.ParseDuration(path); err == nil && missing != nil && f.FaultSearchDuration > 0 {
 			return fmt.Errorf("file %s not found; to pass a duration, write --deep=%s", path, path)
 		}
-		_, noDirectory := os.Stat(f.against) // a git revision, unlike a directory, also contains paths such as ../x
-		if f.against != "" && (filepath.IsAbs(path) || path == manifest.StdinPath || noDirectory == nil && !filepath.IsLocal(path)) {
+		_, noDirectory := os.Stat(f.Against) // a git revision, unlike a directory, also contains paths such as ../x
+		if f.Against != "" && (filepath.IsAbs(path) || path == manifest.StdinPath || noDirectory == nil && !filepath.IsLocal(path)) {
 			return fmt.Errorf("--against cannot compare %s: expected a relative path below the working directory",
 				path)
 		}

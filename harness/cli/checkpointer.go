@@ -9,7 +9,6 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/search"
@@ -25,14 +24,7 @@ func testCommandFor(cmd *cobra.Command, paths []string) string {
 		if flagGroupOf(f) != renderingFlags && !slices.Contains(sharedWithTest, f.Name) {
 			return
 		}
-		values := []string{f.Value.String()}
-		switch list := f.Value.(type) {
-		case pflag.SliceValue:
-			values = list.GetSlice()
-		case *render.RepoMap:
-			values = lists.Map(*list, render.RepoMapping.String)
-		}
-		for _, value := range values {
+		for _, value := range flagValues(f) {
 			words = append(words, "--"+f.Name, value)
 		}
 	})

@@ -46,10 +46,7 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 // components.
 func (a *app) addSourceFlag(cmd *cobra.Command) {
 	a.addSourceFlagWithoutAlias(cmd)
-	flags := cmd.Flags()
-	flags.StringVar(&a.sources, "from", "", "alias of --source")
-	flags.Lookup("from").Hidden = true
-	cmd.MarkFlagsMutuallyExclusive("source", "from")
+	addFlagAlias(cmd, &a.sources, "source", "from")
 }
 
 func (a *app) addSourceFlagWithoutAlias(cmd *cobra.Command) {

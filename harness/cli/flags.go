@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/progress"
@@ -32,9 +34,36 @@ var formerFlagNames = map[string]string{"manifests": "fleet", "known-findings": 
 func addRenamedFlag(cmd *cobra.Command, value *string, name, usage string) {
 	former := formerFlagNames[name]
 	cmd.Flags().StringVar(value, name, "", usage+" (alias: --"+former+")")
-	cmd.Flags().StringVar(value, former, "", "alias of --"+name)
-	cmd.Flag(former).Hidden = true
-	cmd.MarkFlagsMutuallyExclusive(name, former)
+	addFlagAlias(cmd, value, name, former)
+}
+
+// addFlagAlias registers a hidden second name for the string flag name.
+func addFlagAlias(cmd *cobra.Command, value *string, name, alias string) {
+	cmd.Flags().StringVar(value, alias, "", "alias of --"+name)
+	cmd.Flag(alias).Hidden = true
+	cmd.MarkFlagsMutuallyExclusive(name, alias)
+}
+
+// declareFlags calls add, and returns the names of the flags that it registered on cmd, in that order.
+func declareFlags(cmd *cobra.Command, add func(*cobra.Command)) (names []string) {
+	flags, earlier := cmd.Flags(), 0
+	flags.VisitAll(func(*pflag.Flag) { earlier++ })
+	add(cmd)
+	flags.SortFlags = false
+	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	flags.SortFlags = true
+	return names[earlier:]
+}
+
+// flagValues returns the value of a flag, or each value of a repeatable one.
+func flagValues(f *pflag.Flag) []string {
+	switch list := f.Value.(type) {
+	case pflag.SliceValue:
+		return list.GetSlice()
+	case *render.RepoMap:
+		return lists.Map(*list, render.RepoMapping.String)
+	}
+	return []string{f.Value.String()}
 }
 
 // flagAsTyped returns the name, with dashes, under which the user set a renamed flag, or "" if it is
@@ -48,16 +77,23 @@ func flagAsTyped(cmd *cobra.Command, name string) string {
 	return ""
 }
 
-func addKnownFindingsFlag(cmd *cobra.Command, file *string) {
-	addRenamedFlag(cmd, file, "known-findings", "fail only on findings that are not in this file, written by reckon check -o json=FILE")
-}
-
 // addOutputFlag registers --output with the known formats. The first one is the default.
 func addOutputFlag(cmd *cobra.Command, output *string, known ...string) {
 	last := len(known) - 1
 	cmd.Flags().StringVarP(output, "output", "o", known[0], "output format: "+strings.Join(known[:last], ", ")+" or "+known[last])
-	complete(cmd, "output", known)
-	addPreRunCheck(cmd, func(*cobra.Command) error { return checkOneOf("output", *output, known) })
+	restrictFlag(cmd, "output", "output", known)
+}
+
+// restrictFlag offers the known values of a flag as completions, and rejects any other. noun names the
+// value in the error.
+func restrictFlag(cmd *cobra.Command, name, noun string, known []string) {
+	complete(cmd, name, known)
+	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
+		if !cmd.Flags().Changed(name) {
+			return nil
+		}
+		return checkOneOf(noun, cmd.Flag(name).Value.String(), known)
+	})
 }
 
 func checkOneOf(what, got string, known []string) error {

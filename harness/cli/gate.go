@@ -17,8 +17,12 @@ import (
 
 type gateFlags struct {
 	upgradegate.Gate
-	recorded, results, output, resume string
-	allowNotRun                       bool
+	recorded, results, output string
+	resume                    resumeFlags
+	// overrideFlags names the flags that change the drill. istioPlanFlags determine the runs of an Istio
+	// gate, and istioDecisionFlags only its result.
+	overrideFlags, istioPlanFlags, istioDecisionFlags []string
+	allowNotRun                                       bool
 }
 
 // defaultBaselines is the directory of the committed recordings of each release.
@@ -68,13 +72,7 @@ gate.
 		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines", "reckon gate argo-rollouts v1.9.2 latest",
 		"reckon gate kubernetes v1.33.4 v1.34.3 --manifests ./manifests", "reckon gate istio 1.29.5 1.30.2 --manifests ./manifests",
 		"reckon gate istio 1.30.2 --manifests ./manifests --against origin/main", "reckon gate --resume")
-	arguments := cmd.Args
-	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		if cmd.Flags().Changed(resumeFlag) {
-			return cobra.MaximumNArgs(1)(cmd, args)
-		}
-		return arguments(cmd, args)
-	}
+	cmd.Args = argsUnlessResumed(gateArgs)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !cmd.Flags().Changed(resumeFlag) {
 			if err := f.setTarget(cmd, args); err != nil {
@@ -82,11 +80,7 @@ gate.
 			}
 			return f.markNotRun(a.gate(cmd.Context(), f))
 		}
-		name, err := campaignToResume(cmd, args, f.resume, slices.Concat(gatePlanFlags, istioPlanFlags))
-		if err != nil {
-			return exit.UsageError(err)
-		}
-		return f.markNotRun(a.resumeGate(cmd.Context(), name, f))
+		return f.markNotRun(a.resumeGate(cmd, args, f))
 	}
 	cmd.Flags().StringVar(&f.recorded, "recorded", "",
 		"decide from the recordings in this directory instead of running anything, such as results/runs of an earlier gate")
@@ -94,10 +88,13 @@ gate.
 	cmd.Flags().BoolVar(&f.allowNotRun, "allow-not-run", false,
 		"exit with 8 instead of 2 if a version needs a newer Go than the go command can get")
 	f.addChaosFlags(cmd)
-	f.addIstioDecisionFlags(cmd)
+	f.istioDecisionFlags = declareFlags(cmd, f.addIstioDecisionFlags)
+	setFlagGroup(cmd, istioFlags, f.istioDecisionFlags...)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html", "junit", "sarif")
-	addResumeFlag(cmd, &f.resume)
+	ownPlanFlags := []string{"drill", "fleet", "baselines", "recorded", "search", "chaos", "faults", "budget", "seed", "manifests",
+		requireCompleteFlag}
+	f.resume.add(cmd, resumeUsage, slices.Concat(f.overrideFlags, ownPlanFlags, f.istioPlanFlags))
 	return cmd
 }
 
@@ -156,8 +153,10 @@ func newGatePlan(a *app) *cobra.Command {
 // command returns a command with the arguments and flags that `gate` and `plan gate` share.
 func (f *gateFlags) command(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "gate COMPONENT OLD NEW", Args: gateArgs, ValidArgsFunction: completeGate}
-	addOverrideFlags(cmd, &f.Overrides)
-	addRealTimeFlag(cmd, &f.RealTime)
+	f.overrideFlags = declareFlags(cmd, func(cmd *cobra.Command) {
+		addOverrideFlags(cmd, &f.Overrides)
+		addRealTimeFlag(cmd, &f.RealTime)
+	})
 	a.addSourceFlag(cmd)
 	cmd.Flags().StringVar(&f.Drill, "drill", "",
 		"drill file, built-in drill or scenario to run on both versions (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
@@ -169,7 +168,8 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	cmd.Flags().IntVar(&f.MaxSearchedScripts, "search", 0,
 		"also run up to this many scripts that reckon search predicts to behave differently on NEW (argo-rollouts only)")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "search")
-	f.addIstioPlanFlags(cmd)
+	f.istioPlanFlags = declareFlags(cmd, f.addIstioPlanFlags)
+	setFlagGroup(cmd, istioFlags, f.istioPlanFlags...)
 	completeBy(cmd, "drill", completeDrills)
 	return cmd
 }
@@ -187,7 +187,7 @@ func baselinesArgs(n int) cobra.PositionalArgs {
 
 func addBaselinesFlag(cmd *cobra.Command, dir *string, help string) {
 	cmd.Flags().StringVar(dir, "baselines", "", help)
-	cmd.Flags().Lookup("baselines").NoOptDefVal = defaultBaselines
+	cmd.Flag("baselines").NoOptDefVal = defaultBaselines
 }
 
 func (a *app) gate(ctx context.Context, f *gateFlags) error {
@@ -210,7 +210,7 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 		}
 		return a.gatePrinter(f)(result, sides)
 	}
-	w, err := a.newExecutor(&runFlags{results: f.results})
+	w, err := a.newExecutor(&campaignFlags{results: f.results})
 	if err != nil {
 		return exit.UsageError(err)
 	}
@@ -221,12 +221,16 @@ func (a *app) printUpToDate(f *gateFlags) error {
 	return a.gatePrinter(f)(f.UpToDateResult(), upgradegate.GateRuns{})
 }
 
-func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
-	w, err := a.newExecutor(&runFlags{results: f.results})
+func (a *app) resumeGate(cmd *cobra.Command, args []string, f *gateFlags) error {
+	name, err := f.resume.campaignName(cmd, args)
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	return f.Resume(ctx, w, name, a.gatePrinter(f))
+	w, err := a.newExecutor(&campaignFlags{results: f.results})
+	if err != nil {
+		return exit.UsageError(err)
+	}
+	return f.Resume(cmd.Context(), w, name, a.gatePrinter(f))
 }
 
 // gatePrinter returns a function that prints a gate's result and returns an error with the exit

@@ -20,12 +20,6 @@ until you accept them, and a resource that was not loaded leaves it undecided.
 With --against, one istiod compares a Git revision with the working tree, and
 only breaking changes fail. With --drill, istio is gated like other components.`
 
-// istioPlanFlags determine the runs of an Istio gate, and istioDecisionFlags only its result.
-var (
-	istioPlanFlags     = []string{"against", "values", "mesh-config", "setting", "old-setting", "new-setting"}
-	istioDecisionFlags = []string{"accept", "accept-file", "fail-on"}
-)
-
 func (f *gateFlags) addIstioPlanFlags(cmd *cobra.Command) {
 	flags, o := cmd.Flags(), &f.Istio
 	flags.StringVar(&o.Against, "against", "", "istio: compare --manifests with this Git revision or directory, instead of comparing two versions")
@@ -36,7 +30,6 @@ func (f *gateFlags) addIstioPlanFlags(cmd *cobra.Command) {
 		"istio: environment variable or Helm value of istiod, such as PILOT_ENABLE_X=false or compatibilityVersion=1.30 (repeatable)")
 	flags.StringArrayVar(&o.OldSettings, "old-setting", nil, "istio: like --setting, for the old side only")
 	flags.StringArrayVar(&o.NewSettings, "new-setting", nil, "istio: like --setting, for the new side only")
-	setFlagGroup(cmd, istioFlags, istioPlanFlags...)
 	addPreRunCheck(cmd, func(*cobra.Command) error {
 		for _, setting := range slices.Concat(o.Settings, o.OldSettings, o.NewSettings) {
 			if name, _, ok := strings.Cut(setting, "="); !ok || name == "" {
@@ -53,20 +46,15 @@ func (f *gateFlags) addIstioDecisionFlags(cmd *cobra.Command) {
 	flags.StringVar(&o.AcceptPath, "accept-file", "", "istio: file with one 'ID: REASON' per line")
 	flags.StringVar(&o.FailOn, "fail-on", "",
 		"istio: mildest class of change that fails the gate: breaking or behavior (default: behavior, or breaking with --against)")
-	setFlagGroup(cmd, istioFlags, istioDecisionFlags...)
-	classes := []string{string(xdsgate.Breaking), string(xdsgate.Behavior)}
-	complete(cmd, "fail-on", classes)
-	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
+	addPreRunCheck(cmd, func(*cobra.Command) error {
 		for _, value := range o.Accept {
 			if id, reason, _ := strings.Cut(value, ":"); strings.TrimSpace(id) == "" || strings.TrimSpace(reason) == "" {
 				return fmt.Errorf("--accept %q: expected 'ID: REASON'", value)
 			}
 		}
-		if !cmd.Flags().Changed("fail-on") {
-			return nil
-		}
-		return checkOneOf("--fail-on value", o.FailOn, classes)
+		return nil
 	})
+	restrictFlag(cmd, "fail-on", "--fail-on value", []string{string(xdsgate.Breaking), string(xdsgate.Behavior)})
 }
 
 // gateArgs requires a component and two versions, or with --against at most one version.
@@ -90,9 +78,9 @@ func (f *gateFlags) setTarget(cmd *cobra.Command, args []string) error {
 	f.SetTarget(args[0], args[1:]...)
 	f.ManifestsFlag = flagAsTyped(cmd, "manifests")
 	const only = "works only with `reckon gate istio`, without --drill"
-	for _, name := range slices.Concat(istioPlanFlags, istioDecisionFlags) {
-		switch flag := cmd.Flags().Lookup(name); {
-		case flag == nil || !flag.Changed:
+	for _, name := range slices.Concat(f.istioPlanFlags, f.istioDecisionFlags) {
+		switch flag := cmd.Flag(name); {
+		case !flag.Changed:
 		case !f.ComparesProxyConfig():
 			return fmt.Errorf("--%s %s", name, only)
 		case flag.Value.String() == "": // probably an unset shell variable

@@ -23,13 +23,15 @@ type jobFlags struct {
 	isTest        bool
 }
 
-func (f *jobFlags) add(cmd *cobra.Command) { f.addWithNamespaceFlag(cmd, "namespace", "n") }
-
-// addWithNamespaceFlag is like add, for a command in which --namespace has another meaning.
-func (f *jobFlags) addWithNamespaceFlag(cmd *cobra.Command, name, shorthand string) {
-	f.namespaceFlag, f.isTest = name, cmd.Name() == "test"
-	cmd.Flags().StringVar(&f.KubeContext, "on", "", "run the drill as a Kubernetes Job on the cluster of this kubeconfig context")
-	cmd.Flags().StringVarP(&f.Namespace, name, shorthand, "", "with --on: the Job's namespace (default: the one trusted for jobs)")
+func (f *jobFlags) add(cmd *cobra.Command) {
+	f.namespaceFlag = "namespace"
+	noun, shorthand := "drill", "n"
+	if f.isTest { // --namespace is the default namespace of the manifests
+		f.namespaceFlag = "job-namespace"
+		noun, shorthand = "test", ""
+	}
+	cmd.Flags().StringVar(&f.KubeContext, "on", "", "run the "+noun+" as a Kubernetes Job on the cluster of this kubeconfig context")
+	cmd.Flags().StringVarP(&f.Namespace, f.namespaceFlag, shorthand, "", "with --on: the Job's namespace (default: the one trusted for jobs)")
 	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: reference of the image from reckon build --image")
 	cmd.Flags().IntVar(&f.Shards, "shards", 0, "with --on: number of pods")
 	cmd.Flags().StringVar(&f.cpu, "cpu", "1", "with --on: CPU request and limit per parallel run")

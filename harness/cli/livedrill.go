@@ -245,7 +245,7 @@ func describeStateAfterCrash(r livedrill.SteadyState, guards []livedrill.GuardFo
 }
 
 // runLiveDrill runs a drill on an existing cluster, provided that its plan has the hash in --plan.
-func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f *runFlags) error {
+func (a *app) runLiveDrill(ctx context.Context, arg string, f *runFlags) error {
 	if f.planHash == "" {
 		return &exit.Error{Code: exit.CodeRefused,
 			Err: errors.New("--plan is missing: run `reckon plan` with the same flags, review the changes, and pass its hash to --plan")}
@@ -254,7 +254,7 @@ func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f
 	if err != nil {
 		return err
 	}
-	if d.Site, d.ArgoRolloutsVersion, err = a.openNamespace(ctx, live, d.Namespace, tier, f.Versions); err != nil {
+	if d.Site, d.ArgoRolloutsVersion, err = a.openNamespace(ctx, f.cluster, d.Namespace, tier, f.Versions); err != nil {
 		return err
 	}
 	d.ResultsDir, d.Logf = f.results, a.newStatus().Printf

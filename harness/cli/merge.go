@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -15,7 +14,7 @@ import (
 )
 
 func newMerge(a *app) *cobra.Command {
-	f := &runFlags{}
+	f := &campaignFlags{}
 	cmd := &cobra.Command{
 		Use:   "merge DIR...",
 		Short: "Combine the results of sharded runs",
@@ -36,8 +35,8 @@ and "reckon run --resume" runs them. The same holds for "reckon chaos", and for
 		Example: examples("reckon merge shards/*", "reckon merge results -o markdown"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if f.results == "" {
-				return exit.UsageError(errors.New("--results: the directory is missing"))
+			if err := f.check(); err != nil {
+				return exit.UsageError(err)
 			}
 			return a.merge(cmd.Context(), args, f)
 		},
@@ -47,7 +46,7 @@ and "reckon run --resume" runs them. The same holds for "reckon chaos", and for
 	return cmd
 }
 
-func (a *app) merge(ctx context.Context, paths []string, f *runFlags) error {
+func (a *app) merge(ctx context.Context, paths []string, f *campaignFlags) error {
 	pieces, err := interrupt.Call(ctx, func() ([]campaign.MergeInput, error) { return campaign.FindMergeInputs(paths) })
 	if err != nil {
 		return exit.UsageError(err)

@@ -70,7 +70,7 @@ This needs only read access. -o role prints the RBAC objects for the run.
 	addOverrideFlags(cmd, &o)
 	addRealTimeFlag(cmd, &o.RealTime)
 	addParallelFlag(cmd, &o.Parallel)
-	addFailOnFlag(cmd, &o.FailOn)
+	addFailOnFlag(cmd, &o.FailOn, failOnUsage)
 	live.add(cmd)
 	live.rbac.add(cmd)
 	live.rbac.addControllerNamespace(cmd)

@@ -22,6 +22,7 @@ import (
 func newPredict(a *app) *cobra.Command {
 	o := plan.Overrides{RealTime: true}
 	var output string
+	var sharedWithRun []string
 	var show predict.Details
 	cmd := &cobra.Command{
 		Use:   "predict SCENARIO|DRILL",
@@ -46,35 +47,32 @@ same arguments checks it against the real controller.
 			if err != nil {
 				return err
 			}
-			return a.predict(p, runCommandFor(cmd, name), output, show)
+			return a.predict(p, runCommandFor(cmd, name, sharedWithRun), output, show)
 		},
 	}
-	addOverrideFlags(cmd, &o)
-	addFailOnFlag(cmd, new(judge.FailOn))
-	cmd.Flag("fail-on").Usage = `passed on to the "reckon run" command that is printed; a prediction never fails`
+	sharedWithRun = declareFlags(cmd, func(cmd *cobra.Command) {
+		addOverrideFlags(cmd, &o)
+		addFailOnFlag(cmd, new(judge.FailOn), `passed on to the "reckon run" command that is printed; a prediction never fails`)
+	})
 	cmd.Flags().BoolVar(&show.Basis, "basis", false, "also print the controller source lines that each claim is derived from")
 	cmd.Flags().BoolVar(&show.Trace, "trace", false, "also print the simulation's details, such as each reconcile")
 	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
-// runCommandFor returns the "reckon run" command that plans the same cells as cmd.
-func runCommandFor(cmd *cobra.Command, drill string) string {
-	words, overrides := []string{"reckon run", search.ShellQuote(drill)}, &cobra.Command{}
-	addOverrideFlags(overrides, &plan.Overrides{})
-	addFailOnFlag(overrides, new(judge.FailOn))
+// runCommandFor returns the "reckon run" command that plans the same cells as cmd. It repeats
+// the flags in shared.
+func runCommandFor(cmd *cobra.Command, drill string, shared []string) string {
+	words := []string{"reckon run", search.ShellQuote(drill)}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if overrides.Flags().Lookup(f.Name) == nil {
+		if !slices.Contains(shared, f.Name) {
 			return
 		}
 		if f.NoOptDefVal != "" { // a separate value would be taken for an argument
 			words = append(words, strings.TrimSuffix("--"+f.Name+"="+f.Value.String(), "="+f.NoOptDefVal))
 			return
 		}
-		values := []string{f.Value.String()}
-		if list, ok := f.Value.(pflag.SliceValue); ok {
-			values = list.GetSlice()
-		}
+		values := flagValues(f)
 		if sends, _ := cmd.Flags().GetBool("requests"); sends && f.Name == "set" {
 			values = values[:len(values)-1] // --requests has appended its own assignment
 		}

@@ -16,19 +16,14 @@ import (
 	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
+// failOnUsage is the help of --fail-on for a command that judges runs.
+const failOnUsage = "results that give exit code 1: unsafe (a safety limit is exceeded), " +
+	"mispredicted (the controller does not behave as predicted) or any (default: mispredicted, unless the drill sets gate)"
+
 // addFailOnFlag registers --fail-on, which selects the results that give exit code 1.
-func addFailOnFlag(cmd *cobra.Command, on *judge.FailOn) {
-	const name = "fail-on"
-	known := []string{string(judge.FailOnUnsafe), string(judge.FailOnMispredicted), string(judge.FailOnAny)}
-	cmd.Flags().StringVar((*string)(on), name, "", "results that give exit code 1: unsafe (a safety limit is exceeded), "+
-		"mispredicted (the controller does not behave as predicted) or any (default: mispredicted, unless the drill sets gate)")
-	complete(cmd, name, known)
-	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
-		if !cmd.Flags().Changed(name) {
-			return nil
-		}
-		return checkOneOf("--fail-on value", string(*on), known)
-	})
+func addFailOnFlag(cmd *cobra.Command, on *judge.FailOn, usage string) {
+	cmd.Flags().StringVar((*string)(on), "fail-on", "", usage)
+	restrictFlag(cmd, "fail-on", "--fail-on value", []string{string(judge.FailOnUnsafe), string(judge.FailOnMispredicted), string(judge.FailOnAny)})
 }
 
 // printResults prints the results of a campaign. It returns an error with the most severe exit code

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,22 +22,10 @@ import (
 )
 
 type runFlags struct {
-	plan.Overrides
-	results      string
-	label        string
-	versions     string
-	junit        string
-	planHash     string
-	output       string
-	resume       string
-	shard        string
-	keep, ginkgo bool
-	cluster      contextFlags
-	pods         jobFlags
-	rbac         rbacFlags
-	allowDrift   bool
-	// scorecardOutputs replaces output for the campaign of a test.
-	scorecardOutputs []output
+	campaignFlags
+	planHash   string
+	rbac       rbacFlags
+	allowDrift bool
 }
 
 func newRun(a *app) *cobra.Command {
@@ -75,45 +64,53 @@ changes with "reckon plan" and the same flags, then pass its hash to --plan.
 			"reckon run nightly --on ci --image registry.example/reckon:1 --shards 12",
 			"reckon run staged-rollback --context stage --rollout shop/checkout --plan HASH"),
 		ValidArgsFunction: completeDrills,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if cmd.Flags().Changed(resumeFlag) {
-				return cobra.MaximumNArgs(1)(cmd, args)
-			}
-			return requireDrillArg(cmd, args)
-		},
+		Args:              argsUnlessResumed(requireDrillArg),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !cmd.Flags().Changed(resumeFlag) {
-				return a.startRun(cmd, args[0], f)
+			if cmd.Flags().Changed(resumeFlag) {
+				return a.resumeRun(cmd, args, f)
 			}
-			name, err := campaignToResume(cmd, args, f.resume, runPlanFlags)
-			if err != nil {
-				return exit.UsageError(err)
-			}
-			return a.resume(cmd.Context(), name, f)
+			return a.startRun(cmd, args[0], f)
 		},
 	}
-	addOverrideFlags(cmd, &f.Overrides)
-	addRealTimeFlag(cmd, &f.RealTime)
-	f.cluster.add(cmd)
-	f.pods.add(cmd)
+	f.resume.add(cmd, resumeUsage, declareFlags(cmd, f.addPlanFlags))
+	f.cluster.addFiles(cmd)
 	f.rbac.add(cmd)
 	addAllowDriftFlag(cmd, &f.allowDrift)
 	a.addSourceFlag(cmd)
 	addResultsFlag(cmd, &f.results)
-	cmd.Flags().StringVar(&f.label, "label-filter", "",
-		"run only cells whose scenario, provider or version matches, such as 'rollback-window && argo-rollouts-v1.8.2'")
-	cmd.Flags().StringVar(&f.versions, "sem-ver-filter", "", "run only cells with this version, such as argo-rollouts=1.8.2")
-	cmd.Flags().StringVar(&f.junit, "junit", "", "write a JUnit report with one test case per cell to this file")
-	cmd.Flags().StringVar(&f.planHash, "plan", "", "run only if the plan still has this hash, which \"reckon plan\" prints")
-	cmd.Flags().StringVar(&f.shard, "shard", "", "run one shard of the cells, such as 2/8; \"reckon merge\" combines the shards")
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", roleOutput)
 	addParallelFlag(cmd, &f.Parallel)
-	addFailOnFlag(cmd, &f.FailOn)
-	addResumeFlag(cmd, &f.resume)
+	addFailOnFlag(cmd, &f.FailOn, failOnUsage)
 	completeBy(cmd, resumeFlag, completeCampaigns(&f.results, cobra.ShellCompDirectiveNoFileComp))
 	cmd.Flags().BoolVar(&f.keep, "keep", false, "keep each cluster running after its run until Ctrl-C; with --on, keep the Job")
 	cmd.Flags().BoolVar(&f.ginkgo, "ginkgo", false, "print the output of the Ginkgo test framework to standard error")
 	return cmd
+}
+
+// addPlanFlags registers the flags that determine what a campaign runs, and where.
+func (f *runFlags) addPlanFlags(cmd *cobra.Command) {
+	addOverrideFlags(cmd, &f.Overrides)
+	addRealTimeFlag(cmd, &f.RealTime)
+	cmd.Flags().StringVar(&f.label, "label-filter", "",
+		"run only cells whose scenario, provider or version matches, such as 'rollback-window && argo-rollouts-v1.8.2'")
+	cmd.Flags().StringVar(&f.versions, "sem-ver-filter", "", "run only cells with this version, such as argo-rollouts=1.8.2")
+	cmd.Flags().StringVar(&f.shard, "shard", "", "run one shard of the cells, such as 2/8; \"reckon merge\" combines the shards")
+	cmd.Flags().StringVar(&f.planHash, "plan", "", "run only if the plan still has this hash, which \"reckon plan\" prints")
+	cmd.Flags().StringVar(&f.junit, "junit", "", "write a JUnit report with one test case per cell to this file")
+	f.cluster.addContext(cmd)
+	f.pods.add(cmd)
+}
+
+func (a *app) resumeRun(cmd *cobra.Command, args []string, f *runFlags) error {
+	name, err := f.resume.campaignName(cmd, args)
+	if err := cmp.Or(err, f.check()); err != nil {
+		return exit.UsageError(err)
+	}
+	w, err := a.newExecutor(&f.campaignFlags)
+	if err != nil {
+		return exit.UsageError(err)
+	}
+	return w.Resume(cmd.Context(), name)
 }
 
 // startRun starts a drill locally, in a Job (--on) or on an existing cluster (--context).
@@ -129,7 +126,7 @@ func (a *app) startRun(cmd *cobra.Command, drill string, f *runFlags) error {
 		return exit.UsageError(err)
 	}
 	if f.cluster.context != "" {
-		return a.runLiveDrill(cmd.Context(), drill, f.cluster, f)
+		return a.runLiveDrill(cmd.Context(), drill, f)
 	}
 	return a.run(cmd.Context(), drill, f)
 }
@@ -195,16 +192,6 @@ func addOverrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	})
 }
 
-func (f *runFlags) check() error {
-	if f.results == "" {
-		return errors.New("--results: the directory is missing")
-	}
-	if f.output == roleOutput {
-		return errors.New("-o role cannot be combined with --resume")
-	}
-	return scheduler.CheckFilters(f.label, f.versions)
-}
-
 func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	if err := f.check(); err != nil {
 		return exit.UsageError(err)
@@ -218,7 +205,7 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 		return &exit.Error{Code: exit.CodeRefused,
 			Err: fmt.Errorf("the plan has changed: its hash is %s, not %s; review it with `reckon plan %s` and the same flags", p.Hash(), f.planHash, arg)}
 	}
-	w, err := a.newExecutor(f)
+	w, err := a.newExecutor(&f.campaignFlags)
 	if err != nil {
 		return exit.UsageError(err)
 	}

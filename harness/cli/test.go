@@ -28,22 +28,14 @@ import (
 
 // testFlags are the flags of `reckon test`. It finds workloads as check does, and runs them as run does.
 type testFlags struct {
-	checkFlags
-	run                  runFlags
-	workloads, questions []string
-	all, printDrill      bool
+	inputFlags
+	run                           campaignFlags
+	workloads, questions, outputs []string
+	all, printDrill               bool
 }
 
-const jobNamespaceFlag = "job-namespace"
-
-// testPlanFlags are the flags that cannot be combined with --resume, because the saved test already
-// determines them.
-var testPlanFlags = []string{"workload", "all", "question", "values", "release", "namespace", "allow-dir", "repo", "render-timeout",
-	"version", "kubernetes", "plugin", "real-time", "from", "to", "against", "known-findings", "baseline", "strict", "print-drill",
-	"shard", "on", jobNamespaceFlag, "image", "shards", "cpu", "arch"}
-
 func newTest(a *app) *cobra.Command {
-	f := &testFlags{}
+	f := &testFlags{run: campaignFlags{pods: jobFlags{isTest: true}}}
 	cmd := &cobra.Command{
 		Use:   "test [PATH...]",
 		Short: "Test the workloads in your manifests on real controllers",
@@ -86,37 +78,38 @@ To build the image for --on, run:
 			if len(args) == 0 {
 				args = []string{"."}
 			}
-			f.noteGivenFlags(cmd)
-			return a.test(cmd.Context(), args, f)
+			return a.test(cmd, args, f)
 		},
 	}
+	f.run.resume.add(cmd, "finish an interrupted test, given by its ID (default: the latest)", declareFlags(cmd, f.addPlanFlags))
+	a.addSourceFlagWithoutAlias(cmd)
+	addOutputsFlag(cmd, &f.outputs, campaignrun.ScorecardFormats)
+	addResultsFlag(cmd, &f.run.results)
+	cmd.Flags().IntVar(&f.run.Parallel, "parallel", 0, "number of parallel runs (default: as many as fit on this machine)")
+	f.run.cluster.addFiles(cmd)
+	setFlagGroup(cmd, inJobFlags, f.run.pods.namespaceFlag, "kubeconfig", "trust")
+	return cmd
+}
+
+// addPlanFlags registers the flags that determine what a test runs, and where.
+func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.workloads, "workload", nil, "test only this workload, as NAME or NAMESPACE/NAME; * matches any text (repeatable)")
 	flags.BoolVar(&f.all, "all", false, "also test the Deployments and StatefulSets that have no finding")
 	flags.StringSliceVar(&f.questions, "question", nil, "ask only these questions, separated by commas (default: all but zone)")
 	complete(cmd, "question", questionIDs())
-	f.addInputFlags(cmd)
-	flags.Lookup("against").Usage = "test only workloads that changed since this Git revision, and fail only on new harm"
-	flags.Lookup("from").Usage = "test an upgrade of Argo Rollouts, and fail only on new harm: the old version"
-	flags.StringVar(&f.run.KubernetesVersion, "kubernetes", "",
-		"Kubernetes version (default: "+toolchain.ComponentByName(scenario.Kubernetes).Default+")")
-	complete(cmd, "kubernetes", toolchain.ComponentByName(scenario.Kubernetes).Known)
-	cmd.MarkFlagsMutuallyExclusive("from", "against")
+	f.addRenderFlags(cmd)
+	kubernetes := toolchain.ComponentByName(scenario.Kubernetes)
+	flags.StringVar(&f.run.KubernetesVersion, "kubernetes", "", "Kubernetes version (default: "+kubernetes.Default+")")
+	complete(cmd, "kubernetes", kubernetes.Known)
 	addPluginFlag(cmd, &f.run.Plugins)
-	a.addSourceFlagWithoutAlias(cmd)
-	addOutputsFlag(cmd, &f.outputs, campaignrun.ScorecardFormats)
-	addResultsFlag(cmd, &f.run.results)
-	flags.BoolVar(&f.printDrill, "print-drill", false, "print the test as a drill file for reckon run, and run nothing")
-	flags.IntVar(&f.run.Parallel, "parallel", 0, "number of parallel runs (default: as many as fit on this machine)")
 	addRealTimeFlag(cmd, &f.run.RealTime)
-	addResumeFlag(cmd, &f.run.resume)
-	flags.Lookup(resumeFlag).Usage = "finish an interrupted test, given by its ID (default: the latest)"
+	f.addComparisonFlags(cmd, "test an upgrade of Argo Rollouts, and fail only on new harm: the old version",
+		"test only workloads that changed since this Git revision, and fail only on new harm")
+	cmd.MarkFlagsMutuallyExclusive("from", "against")
+	flags.BoolVar(&f.printDrill, "print-drill", false, "print the test as a drill file for reckon run, and run nothing")
 	flags.StringVar(&f.run.shard, "shard", "", "run one part of the test, such as 2/8; \"reckon merge\" combines the parts")
-	f.run.pods.addWithNamespaceFlag(cmd, jobNamespaceFlag, "")
-	flags.Lookup("on").Usage = "run the test as a Kubernetes Job on the cluster of this kubeconfig context"
-	f.run.cluster.addFiles(cmd)
-	setFlagGroup(cmd, inJobFlags, jobNamespaceFlag, "kubeconfig", "trust")
-	return cmd
+	f.run.pods.add(cmd)
 }
 
 // questionsHelp lists the questions with their IDs.
@@ -156,45 +149,46 @@ func (f *testFlags) checkRunFlags(cmd *cobra.Command) error {
 	return f.run.pods.check(func(flag string) bool { return flag != "from" && given(flag) }) // in run, --from means --source
 }
 
-func (a *app) test(ctx context.Context, paths []string, f *testFlags) error {
-	outputs, err := parseOutputs(f.outputs, campaignrun.ScorecardFormats, slices.Concat(paths, f.ValuesFiles, []string{f.baseline}))
+func (a *app) test(cmd *cobra.Command, paths []string, f *testFlags) error {
+	outputs, err := parseOutputs(f.outputs, campaignrun.ScorecardFormats, slices.Concat(paths, f.Render.ValuesFiles, []string{f.BaselineFile}))
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	g, err := a.generateTest(ctx, paths, f)
+	g, err := a.generateTest(cmd, paths, f)
 	if err != nil {
 		return err
 	}
 	if f.printDrill {
 		return a.printDrill(g)
 	}
-	x, err := a.newTestExecutor(&f.run, outputs)
+	f.run.scorecardOutputs = outputs
+	x, err := a.newExecutor(&f.run)
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	return x.RunTest(ctx, campaign.Manifest{Drill: g.Plan.Drill, Overrides: f.run.Overrides, Plan: g.Plan,
+	return x.RunTest(cmd.Context(), campaign.Manifest{Drill: g.Plan.Drill, Overrides: f.run.Overrides, Plan: g.Plan,
 		Test: &campaign.TestSpec{Selection: f.selection(paths), Drill: string(g.Text), Sheet: g.Sheet}})
 }
 
 // generateTest checks the files at paths, and plans the runs that answer the questions about them.
-func (a *app) generateTest(ctx context.Context, paths []string, f *testFlags) (*testplan.Generated, error) {
+func (a *app) generateTest(cmd *cobra.Command, paths []string, f *testFlags) (*testplan.Generated, error) {
+	ctx := cmd.Context()
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	if slices.Contains(paths, manifest.StdinPath) {
 		return nil, exit.UsageError(errors.New("cannot test standard input, because the runs refer to files; save it to a file and pass that"))
 	}
 	f.run.KubernetesVersion = drills.CanonicalVersion(f.run.KubernetesVersion)
 	f.run.Resolver = a.newResolver(ctx, f.run.shard != "")
-	request, err := f.request(paths, f.run.Resolver)
-	if err != nil {
+	if err := f.resolve(cmd, paths, f.run.Resolver); err != nil {
 		return nil, exit.UsageError(err)
 	}
-	q := testplan.Request{Request: request, Workloads: f.workloads, All: f.all, Overrides: f.run.Overrides,
+	q := testplan.Request{Request: f.Request, Workloads: f.workloads, All: f.all, Overrides: f.run.Overrides,
 		Questions: lists.Map(f.questions, func(id string) scorecard.Question { return scorecard.Question(id) })}
 	status := a.newStatus()
 	if !f.printDrill && f.run.pods.KubeContext == "" && a.requireLinux() == nil { // the runs are on this machine
 		q.WhyNoProxy = func() string { return a.whyNoTraefik(ctx, status) }
 	}
-	defer status.Watch(f.Progress)()
+	defer status.Watch(f.Render.Progress)()
 	return testplan.Generate(ctx, q)
 }
 
@@ -218,7 +212,7 @@ func (f *testFlags) selection(paths []string) []string {
 	for _, given := range []struct {
 		flag   string
 		values []string
-	}{{"--values", f.ValuesFiles}, {"--workload", f.workloads}, {"--question", f.questions}} {
+	}{{"--values", f.Render.ValuesFiles}, {"--workload", f.workloads}, {"--question", f.questions}} {
 		for _, value := range given.values {
 			out = append(out, given.flag, value)
 		}
@@ -226,7 +220,7 @@ func (f *testFlags) selection(paths []string) []string {
 	if f.all {
 		out = append(out, "--all")
 	}
-	if f.against != "" {
+	if f.Against != "" {
 		out = append(out, "--against")
 	}
 	if f.to != "" {
@@ -248,10 +242,10 @@ func (a *app) printDrill(g *testplan.Generated) error {
 }
 
 func (a *app) resumeTest(cmd *cobra.Command, args []string, f *testFlags) error {
-	if f.run.resume == "" || len(args) > 1 || len(args) == 1 && f.run.resume != campaign.LatestAlias {
+	if f.run.resume.value == "" || len(args) > 1 || len(args) == 1 && f.run.resume.value != campaign.LatestAlias {
 		return exit.UsageError(errors.New("--resume takes the ID of one test, or nothing for the latest"))
 	}
-	name, err := campaignToResume(cmd, args, f.run.resume, testPlanFlags)
+	name, err := f.run.resume.campaignName(cmd, args)
 	if err != nil {
 		return exit.UsageError(err)
 	}
@@ -259,17 +253,12 @@ func (a *app) resumeTest(cmd *cobra.Command, args []string, f *testFlags) error 
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	x, err := a.newTestExecutor(&f.run, outputs)
+	f.run.scorecardOutputs = outputs
+	x, err := a.newExecutor(&f.run)
 	if err != nil {
 		return exit.UsageError(err)
 	}
 	return x.ResumeTest(cmd.Context(), name)
-}
-
-// newTestExecutor returns an executor that prints a scorecard to outputs.
-func (a *app) newTestExecutor(f *runFlags, outputs []output) (*campaignrun.Executor, error) {
-	f.scorecardOutputs = outputs
-	return a.newExecutor(f)
 }
 
 // printTest prints a scorecard, and returns its exit code as an error unless it is 0. page is the path of

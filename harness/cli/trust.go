@@ -18,9 +18,12 @@ import (
 type contextFlags struct{ context, kubeconfig, trust string }
 
 func (f *contextFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.context, "context", "",
-		"kubeconfig context of an existing cluster (never defaults to the current one)")
+	f.addContext(cmd)
 	f.addFiles(cmd)
+}
+
+func (f *contextFlags) addContext(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.context, "context", "", "kubeconfig context of an existing cluster (never defaults to the current one)")
 }
 
 // addFiles registers the flags that name the kubeconfig and the trust file.

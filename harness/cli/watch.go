@@ -93,7 +93,7 @@ plan need. With --all they include the controller's namespace, by default argo-r
 	f.rbac.add(cmd)
 	f.rbac.addControllerNamespace(cmd)
 	cmd.Flags().DurationVar(&f.limit, "for", 0, "stop watching after this time, such as 30m")
-	addFailOnFlag(cmd, &f.failOn)
+	addFailOnFlag(cmd, &f.failOn, failOnUsage)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit", roleOutput)
 	setFlagGroup(cmd, workloadFlags, "namespace")

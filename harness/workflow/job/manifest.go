@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -21,7 +22,7 @@ const (
 	PodNameEnvVar         = "RECKON_POD"
 	NodeNameEnvVar        = "RECKON_NODE"
 	// exitUsage is the exit code for an unusable image. Such a pod is not retried.
-	exitUsage = 2
+	exitUsage = report.ExitUsage
 )
 
 const (
