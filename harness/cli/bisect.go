@@ -34,8 +34,7 @@ If a change was reverted and made again, the search may find the later one. With
 ` + exitCodes{
 			exit.CodePass:         "the first release that differs was found",
 			exit.CodeInconclusive: "no release was shown to differ, or a skipped release may be the first",
-			exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
-		}.help(),
+		}.help(exit.CodeUsage, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon bisect rollback-window --set routing=subsets --good v1.7.2 --bad v1.10.1",
 			"reckon bisect scenario:rollback-window --good v1.7.2 --bad v1.10.1 --baselines"),
 		Args:              baselinesArgs(1),

@@ -48,7 +48,7 @@ redirects hosts, as a comma-separated list such as
 dl.k8s.io=https://mirror.example/k8s,quay.io=registry.example/quay.
 Use --export and --import to move components to an offline machine.
 
-` + exitCodesHelp(exit.CodePass, exit.CodeUsage, exit.CodeAborted),
+` + exitCodes{}.help(exit.CodePass, exit.CodeUsage, exit.CodeAborted),
 		Example: `  reckon build argo-rollouts@v1.9.2 --source module
   reckon build --for nightly --image reckon.tar
   reckon build --export reckon-components.tar.zst

@@ -49,8 +49,7 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 			exit.CodeFail:         "a failure was confirmed",
 			exit.CodeInconclusive: "the undisturbed runs are unusable, most cases gave no result, or --require-complete is not met",
 			exit.CodeRefused:      "the campaign cannot be resumed, or the cluster is not trusted",
-			exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
-		}.help(),
+		}.help(exit.CodeUsage, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon chaos --budget 10m", "reckon chaos --rollout checkout.yaml --faults crash,conflict",
 			"reckon chaos --version argo-rollouts=v1.9.2 --shard 2/8", "reckon chaos --resume"),
 		Args: argsUnlessResumed(func(_ *cobra.Command, args []string) error {

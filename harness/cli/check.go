@@ -60,11 +60,10 @@ The last two lines of the report tell how much of that was checked. PATH
 defaults to the current directory.
 
 ` + exitCodes{
-			exit.CodePass:    "no errors, apart from accepted findings",
-			exit.CodeFail:    "an error was found, or a workload could not be checked",
-			exit.CodeUsage:   "invalid arguments or input, or no workload to check",
-			exit.CodeAborted: "",
-		}.help(),
+			exit.CodePass:  "no errors, apart from accepted findings",
+			exit.CodeFail:  "an error was found, or a workload could not be checked",
+			exit.CodeUsage: "invalid arguments or input, or no workload to check",
+		}.help(exit.CodeAborted),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
 			"reckon check . --from v1.8.3 --to v1.9.2", "reckon check --explain rollback"),
@@ -88,7 +87,7 @@ defaults to the current directory.
 	f.addComparisonFlags(cmd, "compare two Argo Rollouts versions: the old version",
 		"fail only on findings that are new since this Git revision or directory")
 	flags := cmd.Flags()
-	addOutputsFlag(cmd, &f.outputs, checkFormats())
+	addOutputsFlag(cmd, &f.outputs, checkFormats)
 	flags.DurationVar(&f.FaultSearchDuration, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
 	cmd.Flag("deep").NoOptDefVal = "30s"
 	flags.StringVar((*string)(&f.FailOn), "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
@@ -159,7 +158,7 @@ const gcPercent = 130
 func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
 	ctx := cmd.Context()
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
-	outputs, err := parseOutputs(f.outputs, checkFormats(), slices.Concat(paths, f.Render.ValuesFiles))
+	outputs, err := parseOutputs(f.outputs, checkFormats, slices.Concat(paths, f.Render.ValuesFiles))
 	if err == nil {
 		err = checkOneOf("--fail-on value", string(f.FailOn), failingSeverities)
 	}

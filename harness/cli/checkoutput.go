@@ -9,10 +9,7 @@ import (
 	"reckon.dev/reckon/harness/report"
 )
 
-// checkFormats returns the output formats of `reckon check`.
-func checkFormats() []string {
-	return []string{"text", "json", "markdown", "junit", "sarif", "github"}
-}
+var checkFormats = []string{"text", "json", "markdown", "junit", "sarif", "github"}
 
 // rulesURLEnvVar holds the address of docs/rules.md, for links in SARIF and Markdown.
 const rulesURLEnvVar = "RECKON_RULES_URL"

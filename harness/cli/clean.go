@@ -29,11 +29,10 @@ With --context, revert what an unfinished drill changed on that cluster. Fields
 that another client has changed since are listed and not reverted.
 
 ` + exitCodes{
-			exit.CodePass:          "",
 			exit.CodeUsage:         "invalid arguments or input",
 			exit.CodeRefused:       "the cluster is not trusted, or a drill is still running on it",
 			exit.CodeCleanupFailed: "something could not be removed or restored",
-		}.help(),
+		}.help(exit.CodePass),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if live.context != "" {

@@ -57,12 +57,8 @@ func newClusterUp(a *app) *cobra.Command {
 namespaces of an embedded cluster, and the default namespace of a kind cluster.
 
 ` + exitCodes{
-			exit.CodePass:          "",
-			exit.CodeUsage:         "",
-			exit.CodeInvalid:       "the cluster failed to start",
-			exit.CodeAborted:       "",
-			exit.CodeCleanupFailed: "",
-		}.help(),
+			exit.CodeInvalid: "the cluster failed to start",
+		}.help(exit.CodePass, exit.CodeUsage, exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon cluster up --version argo-rollouts=v1.9.2", "eval \"$(reckon cluster up --kubernetes v1.34.2)\""),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -266,10 +262,9 @@ func newClusterDown(a *app) *cobra.Command {
 		Long: `Remove a local cluster. NAME is optional if "reckon cluster up" started only one.
 
 ` + exitCodes{
-			exit.CodePass:          "",
 			exit.CodeUsage:         "no such cluster",
 			exit.CodeCleanupFailed: "the cluster could not be removed",
-		}.help(),
+		}.help(exit.CodePass),
 		Args: cobra.MaximumNArgs(1),
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 			all, _ := a.allClusters(cmd.Context())
@@ -367,17 +362,14 @@ func (a *app) clusterList(ctx context.Context, output string) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	if output == "json" {
-		return report.EncodeJSON(a.Out, clusters)
-	}
 	var rows [][]string
 	for _, c := range clusters {
 		rows = append(rows, []string{c.Name, c.Provider, c.Phase, fmt.Sprintf("%d of %d", c.RunningCount, c.TotalCount),
 			c.Created.Format("2006-01-02 15:04:05"), owner(c), c.Kubeconfig})
 	}
-	page := a.newPrinter()
-	page.PrintTable([]string{"NAME", "PROVIDER", "PHASE", "RUNNING", "CREATED", "OWNER", "KUBECONFIG"}, rows...)
-	return page.Err()
+	return a.printJSONOrText(output, clusters, func(page *report.Printer) {
+		page.PrintTable([]string{"NAME", "PROVIDER", "PHASE", "RUNNING", "CREATED", "OWNER", "KUBECONFIG"}, rows...)
+	})
 }
 
 func owner(c cluster.Summary) string {

@@ -30,8 +30,7 @@ func newDoctor(a *app) *cobra.Command {
 ` + exitCodes{
 			exit.CodePass:    "drills can run, possibly with warnings",
 			exit.CodeInvalid: "a required check failed",
-			exit.CodeAborted: "",
-		}.help(),
+		}.help(exit.CodeAborted),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context(), output) },
 	}

@@ -12,8 +12,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
-// exitCodes maps the exit codes of one command to their meanings. An empty meaning stands for the
-// one in defaultExitCodes.
+// exitCodes maps the exit codes of one command to their meanings.
 type exitCodes map[int]string
 
 // defaultExitCodes has the usual meaning of each exit code.
@@ -30,27 +29,19 @@ var defaultExitCodes = exitCodes{
 
 const exitCodesHeading = "Exit codes:"
 
-// help formats the exit codes for the end of a command's help text.
-func (codes exitCodes) help() string {
+// help formats the codes for the end of a command's help text, together with those that have their
+// usual meaning.
+func (codes exitCodes) help(usual ...int) string {
 	var b strings.Builder
 	b.WriteString(exitCodesHeading)
-	for _, code := range slices.Sorted(maps.Keys(codes)) {
+	for _, code := range slices.Sorted(slices.Values(slices.AppendSeq(usual, maps.Keys(codes)))) {
 		fmt.Fprintf(&b, "\n  %d  %s", code, cmp.Or(codes[code], defaultExitCodes[code]))
 	}
 	return b.String()
 }
 
-// exitCodesHelp formats exit codes that all have their usual meaning.
-func exitCodesHelp(codes ...int) string {
-	usual := exitCodes{}
-	for _, code := range codes {
-		usual[code] = ""
-	}
-	return usual.help()
-}
-
-// simpleExitCodes are the exit codes of a command that only prints information.
-var simpleExitCodes = exitCodes{exit.CodePass: "", exit.CodeUsage: "invalid arguments or input"}
+// simpleExitCodes is the help on the exit codes of a command that only prints information.
+var simpleExitCodes = exitCodes{exit.CodeUsage: "invalid arguments or input"}.help(exit.CodePass)
 
 // addDefaultExitCodes appends simpleExitCodes to the help of each command below parent that does not
 // list its own. It skips commands that only group others.
@@ -58,7 +49,7 @@ func addDefaultExitCodes(parent *cobra.Command) {
 	for _, cmd := range parent.Commands() {
 		addDefaultExitCodes(cmd)
 		if !cmd.HasSubCommands() && !strings.Contains(cmd.Long, exitCodesHeading) {
-			cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n\n" + simpleExitCodes.help()
+			cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n\n" + simpleExitCodes
 		}
 	}
 }

@@ -66,8 +66,7 @@ gate.
 		exit.CodeInconclusive: "undecided: runs are missing or invalid, or repeated runs disagree",
 		exit.CodeRefused:      "the campaign cannot be resumed",
 		exit.CodeNotRun:       "with --allow-not-run: a version needs a newer Go, so nothing ran",
-		exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
-	}.help()
+	}.help(exit.CodeUsage, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed)
 	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --manifests ./manifests",
 		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines", "reckon gate argo-rollouts v1.9.2 latest",
 		"reckon gate kubernetes v1.33.4 v1.34.3 --manifests ./manifests", "reckon gate istio 1.29.5 1.30.2 --manifests ./manifests",

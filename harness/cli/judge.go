@@ -31,12 +31,10 @@ func newJudge(a *app) *cobra.Command {
 verdict.json. No file is changed.
 
 ` + exitCodes{
-			exit.CodePass:         "all runs passed",
-			exit.CodeFail:         "",
-			exit.CodeUsage:        "invalid arguments or input",
-			exit.CodeInconclusive: "",
-			exit.CodeInvalid:      "a run was invalid, or its recording is truncated or modified",
-		}.help(),
+			exit.CodePass:    "all runs passed",
+			exit.CodeUsage:   "invalid arguments or input",
+			exit.CodeInvalid: "a run was invalid, or its recording is truncated or modified",
+		}.help(exit.CodeFail, exit.CodeInconclusive),
 		Example: examples("reckon judge results/runs/latest", "reckon judge results/runs/*-nightly-* -o junit"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -26,12 +26,9 @@ and "reckon run --resume" runs them. The same holds for "reckon chaos", and for
 
 ` + exitCodes{
 			exit.CodePass:         "all runs passed",
-			exit.CodeFail:         "",
 			exit.CodeUsage:        "invalid arguments or input",
 			exit.CodeInconclusive: "a run is inconclusive, or shards are missing or do not match",
-			exit.CodeInvalid:      "",
-			exit.CodeAborted:      "",
-		}.help(),
+		}.help(exit.CodeFail, exit.CodeInvalid, exit.CodeAborted),
 		Example: examples("reckon merge shards/*", "reckon merge results -o markdown"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/resolve"
@@ -38,10 +39,9 @@ Rollout, its predicted effect, and what would be left if Reckon crashed then.
 This needs only read access. -o role prints the RBAC objects for the run.
 
 ` + exitCodes{
-			exit.CodePass:    "",
 			exit.CodeUsage:   "invalid arguments or input, or a version cannot be resolved",
 			exit.CodeRefused: "the cluster is not trusted, or the Rollout is not ready for a drill",
-		}.help(),
+		}.help(exit.CodePass),
 		Example: examples("reckon plan default", "reckon plan my-drill.yaml -o json", "reckon plan default --shards 4 -o github",
 			"sed s/v1.8.2/v1.9.2/ my-drill.yaml | reckon plan -",
 			"reckon plan staged-rollback --context stage --rollout shop/checkout"),
@@ -118,11 +118,7 @@ func (a *app) outputGatePlan(g *upgradegate.Gate, p *plan.Plan, output string) e
 
 func (v planView) print(page *report.Printer) {
 	p := v.Plan
-	cells := fmt.Sprintf("%d cells", len(p.Cells))
-	if len(p.Cells) == 1 {
-		cells = "1 cell"
-	}
-	page.PrintParagraph("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells,
+	page.PrintParagraph("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, plural.Count(len(p.Cells), "cell"),
 		p.ExpectedDuration().Round(time.Second), p.ConcurrentRuns(), v.Hash))
 	if v.UserManifests != nil {
 		page.PrintParagraph("", v.manifestsSummary)

@@ -53,7 +53,7 @@ func (a *app) printRuns(runs []report.RunData, dirs []engine.RunDir, page, outpu
 	case "json":
 		return report.WriteRunsJSON(a.Out, end.Verdicts, end.Code)
 	case "markdown":
-		return report.WritePartialRunsMarkdown(a.Out, runs, end.Missing)
+		return report.WriteRunsMarkdown(a.Out, runs, end.Missing)
 	case "junit":
 		return report.WriteRunsJUnit(a.Out, end.Verdicts)
 	}

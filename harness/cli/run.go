@@ -54,11 +54,10 @@ With --context, Reckon changes a Rollout on your own cluster. First review the
 changes with "reckon plan" and the same flags, then pass its hash to --plan.
 
 ` + exitCodes{
-			exit.CodePass: "no run failed; a run can still be unsafe unless --fail-on is unsafe or any",
-			exit.CodeFail: "a run was mispredicted or unsafe, as selected by --fail-on", exit.CodeUsage: "",
-			exit.CodeInconclusive: "", exit.CodeInvalid: "", exit.CodeAborted: "interrupted, or stopped on request",
-			exit.CodeRefused: "", exit.CodeCleanupFailed: "",
-		}.help(),
+			exit.CodePass:    "no run failed; a run can still be unsafe unless --fail-on is unsafe or any",
+			exit.CodeFail:    "a run was mispredicted or unsafe, as selected by --fail-on",
+			exit.CodeAborted: "interrupted, or stopped on request",
+		}.help(exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid, exit.CodeRefused, exit.CodeCleanupFailed),
 		Example: examples("reckon run default", "reckon run my-drill.yaml --fail-on unsafe --parallel 2 --junit junit.xml",
 			"reckon run rollback-window --set replicas=3 --version argo-rollouts=v1.9.2", "reckon run --resume",
 			"reckon run nightly --on ci --image registry.example/reckon:1 --shards 12",

@@ -56,8 +56,7 @@ Moves for a Deployment: ` + workloadscript.SearchMovesHelp + `.
 ` + exitCodes{
 			exit.CodePass: "no problem was found within --moves moves", exit.CodeFail: "at least one problem was found",
 			exit.CodeInconclusive: "no problem was found, but the version is not modeled or memory ran out",
-			exit.CodeUsage:        "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
-		}.help(),
+		}.help(exit.CodeUsage, exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon search --rollout checkout.yaml",
 			"reckon search --rollout checkout.yaml --from v1.8.3 --to v1.9.2 --confirm",
 			"reckon search --rollout checkout.yaml --guard stuck --moves 6 --drill found.yaml",

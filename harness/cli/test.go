@@ -56,15 +56,11 @@ To build the image for --on, run:
   reckon test --print-drill | reckon build --for - --image FILE
 
 ` + exitCodes{
-			exit.CodePass:          "nothing is unsafe, apart from accepted and known harm",
-			exit.CodeFail:          "something is unsafe, or a workload could not be read",
-			exit.CodeUsage:         "invalid input, a component is unavailable, or nothing could be tested",
-			exit.CodeInconclusive:  "",
-			exit.CodeInvalid:       "",
-			exit.CodeAborted:       "",
-			exit.CodeRefused:       "refused: untrusted cluster, or the test cannot resume",
-			exit.CodeCleanupFailed: "",
-		}.help(),
+			exit.CodePass:    "nothing is unsafe, apart from accepted and known harm",
+			exit.CodeFail:    "something is unsafe, or a workload could not be read",
+			exit.CodeUsage:   "invalid input, a component is unavailable, or nothing could be tested",
+			exit.CodeRefused: "refused: untrusted cluster, or the test cannot resume",
+		}.help(exit.CodeInconclusive, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon test .", "reckon test . --workload 'shop-prod/*' --question rollback,zone",
 			"reckon test . --against origin/main -o markdown=scorecard.md", "reckon test . --from v1.8.3 --to v1.9.2",
 			"reckon test --resume", "reckon test . --print-drill > drill.yaml"),

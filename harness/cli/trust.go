@@ -68,10 +68,9 @@ Tiers:
   jobs      only create the Jobs of "reckon run --on"
 
 ` + exitCodes{
-			exit.CodePass:    "",
 			exit.CodeUsage:   "invalid arguments or input",
 			exit.CodeRefused: "the cluster's identity cannot be verified",
-		}.help(),
+		}.help(exit.CodePass),
 		Example: examples("reckon trust --context stage -n shop",
 			"reckon trust --context stage -n shop --tier template --expires 2027-03-31",
 			"reckon trust --context stage -n shop --tier template,evict --max-evict-percent 25"),

@@ -145,10 +145,10 @@ func (c CampaignPage) lead() lead {
 			out.Tone = WordCompleted
 		}
 	case c.ResumeCommand != "":
-		out = lead{Label: "INCOMPLETE", Tone: WordInconclusive, Sentence: c.Drill + ": the campaign has not finished", Details: []string{
+		out = lead{Label: labelIncomplete, Tone: WordInconclusive, Sentence: c.Drill + ": the campaign has not finished", Details: []string{
 			"The command is still running, or it ended before it could report. To continue the campaign, run: " + c.ResumeCommand}}
 	case c.RunsWithoutVerdict > 0 && h.Word != WordUnsafe:
-		out = lead{Label: "INCOMPLETE", Tone: WordInconclusive, Sentence: c.Drill + ": the campaign has not finished"}
+		out = lead{Label: labelIncomplete, Tone: WordInconclusive, Sentence: c.Drill + ": the campaign has not finished"}
 	}
 	if c.Gate == nil && len(vs) > 0 {
 		out.Details = append(out.Details, FormatRunTotals(vs)+". The most serious results come first.")

@@ -16,7 +16,7 @@ const maxListed = 3
 // WriteChaosText prints a sweep's result. o.Verbose adds the matrix, and lists every case that did not pass.
 func WriteChaosText(w io.Writer, s chaos.Sweep, o TextOptions) error {
 	t, v := newTextWriter(w, o), newSweepView(s)
-	t.lead(v.Lead.Label, v.Lead.Sentence, v.Lead.Details...)
+	t.lead(lead{Label: v.Lead.Label, Sentence: v.Lead.Sentence, Details: v.Lead.Details})
 	printSome(t, v.Causes, maxListed, indent, "cause", t.cause)
 	if len(v.Doubts) > 0 {
 		t.print("\n")

@@ -61,8 +61,8 @@ type checkPage struct {
 	o TextOptions
 	// groups and notes hold rendered blocks of lines, the most important first.
 	groups, notes []string
-	// shortened reports that details are left out. droppedGroups counts whole blocks.
-	shortened     bool
+	shortener
+	// droppedGroups counts the blocks that are left out.
 	droppedGroups int
 	ending        string
 }
@@ -142,14 +142,10 @@ func (p *checkPage) writeAdvice(t *textWriter, first findings.Problem) {
 	}
 	for i, fix := range fixes[:p.limit(len(fixes), p.fixes)] {
 		t.paragraph(indent, p.clip(fixText(fixes, i)))
-		lines := changedLines(fix.Diff, first.FixLocation.File, maxDiffLines)
-		if p.o.Verbose && fix.Diff != "" {
-			lines = strings.Split(strings.TrimSuffix(fix.Diff, "\n"), "\n")
-		} else if i >= p.diffs && len(lines) > 0 {
-			lines, p.shortened = nil, true
-		}
-		for _, line := range lines {
-			t.print("%s%s\n", indent+indent, t.coloredDiffLine(Sanitize(line)))
+		if p.o.Verbose || i < p.diffs {
+			t.diff(fix.Diff, first.FixLocation.File)
+		} else if len(changedLines(fix.Diff, first.FixLocation.File, maxDiffLines)) > 0 {
+			p.shortened = true
 		}
 	}
 	if words := first.CommandWords(); len(words) > 0 && p.reproduce {
@@ -164,14 +160,21 @@ func (p *checkPage) writeAdvice(t *textWriter, first findings.Problem) {
 	}
 }
 
-func (t *textWriter) coloredDiffLine(line string) string {
-	switch {
-	case strings.HasPrefix(line, "+"):
-		return t.colored(labelResolved, line)
-	case strings.HasPrefix(line, "-"):
-		return t.colored(labelError, line)
+// diff writes the changed lines of a fix to file or, if verbose, its whole diff.
+func (t *textWriter) diff(diff, file string) {
+	lines := changedLines(diff, file, maxDiffLines)
+	if t.o.Verbose && diff != "" {
+		lines = strings.Split(strings.TrimSuffix(diff, "\n"), "\n")
 	}
-	return line
+	for _, line := range lists.Map(lines, Sanitize) {
+		switch {
+		case strings.HasPrefix(line, "+"):
+			line = t.colored(labelResolved, line)
+		case strings.HasPrefix(line, "-"):
+			line = t.colored(labelError, line)
+		}
+		t.print("%s%s\n", indent+indent, line)
+	}
 }
 
 func (p *checkPage) addRemarks() {
@@ -198,16 +201,17 @@ func (p *checkPage) addRemarks() {
 			if r.label == labelNotRendered { // one line per cause
 				defer t.widenForLogs()()
 			}
-			for i, line := range wrap(Sanitize(r.label+": "+p.clip(r.text)), t.o.Width-len(indent)) {
-				t.print("%s%s\n", indent[:min(i, 1)*len(indent)], line)
-			}
+			t.note(r.label + ": " + p.clip(r.text))
 		}))
 	}
 }
 
+// shortener records whether a report leaves out details.
+type shortener struct{ shortened bool }
+
 // limit returns how many of n items to show, and records whether any are left out.
-func (p *checkPage) limit(n, upper int) int {
-	p.shortened = p.shortened || n > upper
+func (s *shortener) limit(n, upper int) int {
+	s.shortened = s.shortened || n > upper
 	return min(n, upper)
 }
 

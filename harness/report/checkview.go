@@ -283,12 +283,7 @@ func workloadRemarks(label string, notes []findings.WorkloadNote, each bool) []c
 }
 
 // workloadLabel returns a workload's name and what deploys it.
-func workloadLabel(w findings.WorkloadRef) string {
-	if w.DeployedAs == "" {
-		return w.Name
-	}
-	return fmt.Sprintf("%s (%s)", w.Name, w.DeployedAs)
-}
+func workloadLabel(w findings.WorkloadRef) string { return withNote(w.Name, w.DeployedAs) }
 
 // nameWorkloads returns the name of the first workload, together with the total if there are several.
 func nameWorkloads(all []findings.WorkloadRef) string {

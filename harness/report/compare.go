@@ -17,7 +17,7 @@ import (
 // exit code.
 func WriteComparisonText(w io.Writer, c compare.Comparison, exitCode int, o TextOptions) error {
 	t, lead := newTextWriter(w, o), comparisonLead(c, exitCode)
-	t.printLead(lead)
+	t.lead(lead)
 	for _, cell := range c.Cells {
 		if isNoteworthy(cell) || o.Verbose && len(cell.Variations) > 0 {
 			t.compared(formatterFor(c), cell, cellWord(cell))
@@ -26,14 +26,6 @@ func WriteComparisonText(w io.Writer, c compare.Comparison, exitCode int, o Text
 	t.printUnpaired(c)
 	t.print("\n%s\n", lead.ExitLine)
 	return t.err
-}
-
-func (t *textWriter) printLead(l lead) {
-	defer t.widenForLogs()()
-	t.labeled(string(l.Tone), l.Label, l.Sentence)
-	for _, detail := range l.Details {
-		t.paragraph(indent, detail)
-	}
 }
 
 func (m *markdownWriter) lead(l lead) {
@@ -55,7 +47,7 @@ func comparisonLead(c compare.Comparison, exitCode int) lead {
 		out.Label, out.Tone, exitReason = "DIFFERENT", WordUnsafe, "A and B differ"
 		out.Sentence = fmt.Sprintf("%s: %s is %s in A, but %s in B", workloadOf(cell), d.Name(), d.A.Observed, d.B.Observed)
 	case !c.Complete():
-		out.Label, out.Tone = "INCOMPLETE", WordInconclusive
+		out.Label, out.Tone = labelIncomplete, WordInconclusive
 		out.Sentence = "no difference was found, but some runs could not be compared"
 		exitReason = out.Sentence
 	case slices.ContainsFunc(c.Cells, func(cell compare.CellPair) bool { return cell.Mesh == nil && isNoteworthy(cell) }):

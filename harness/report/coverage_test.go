@@ -35,7 +35,7 @@ func TestEveryFormatStatesWhatWasNotCovered(t *testing.T) {
 		runs := []RunData{{Verdict: v}}
 		for format, write := range map[string]func(*strings.Builder) error{
 			"text":     func(b *strings.Builder) error { return WriteRunsText(b, runs, TextOptions{Width: 400}) },
-			"markdown": func(b *strings.Builder) error { return WriteRunsMarkdown(b, runs) },
+			"markdown": func(b *strings.Builder) error { return WriteRunsMarkdown(b, runs, 0) },
 			"html":     func(b *strings.Builder) error { return WriteRunHTML(b, runs[0]) },
 			"junit":    func(b *strings.Builder) error { return WriteRunsJUnit(b, Verdicts(runs)) },
 		} {

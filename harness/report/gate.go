@@ -24,7 +24,7 @@ func WriteGateText(w io.Writer, g GateResult, o TextOptions) error {
 }
 
 func (t *textWriter) printFullGate(g GateResult) {
-	t.printLead(g.lead())
+	t.lead(g.lead())
 	t.rows(g.cellTable())
 	for _, c := range g.Cells {
 		for _, detail := range c.Details {

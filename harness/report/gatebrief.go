@@ -73,7 +73,7 @@ func (g GateResult) causeSentences() []string {
 
 // printBriefGate prints the decision, what needs attention, and counts of the rest.
 func (t *textWriter) printBriefGate(g GateResult) {
-	t.printLead(g.decision())
+	t.lead(g.decision())
 	var others []gate.CellResult
 	for _, c := range g.cellsWorstFirst() {
 		switch pair := g.pair(c); {

@@ -49,7 +49,7 @@ func TestFormatsMatchTheirGoldenFiles(t *testing.T) {
 		"text":        text(TextOptions{}),
 		"text-narrow": text(TextOptions{Width: 60}),
 		"text-color":  text(TextOptions{Color: true}),
-		"markdown":    WriteRunsMarkdown,
+		"markdown":    allRunsMarkdown,
 		"junit":       onVerdicts(WriteRunsJUnit),
 		"json":        onVerdicts(func(w io.Writer, vs []judge.Verdict) error { return WriteVerdictJSON(w, vs[0]) }),
 	}
@@ -66,7 +66,7 @@ func TestFormatsMatchTheirGoldenFiles(t *testing.T) {
 		}
 	}
 	all := map[string]func(io.Writer, []RunData) error{
-		"text": text(TextOptions{}), "markdown": WriteRunsMarkdown, "junit": onVerdicts(WriteRunsJUnit),
+		"text": text(TextOptions{}), "markdown": allRunsMarkdown, "junit": onVerdicts(WriteRunsJUnit),
 		"json": onVerdicts(func(w io.Writer, vs []judge.Verdict) error { return WriteRunsJSON(w, vs, 1) }),
 	}
 	for format, render := range all {
@@ -90,3 +90,5 @@ func TestFormatsMatchTheirGoldenFiles(t *testing.T) {
 	}
 	golden.Check(t, "many.text.golden", b.Bytes())
 }
+
+func allRunsMarkdown(w io.Writer, rs []RunData) error { return WriteRunsMarkdown(w, rs, 0) }

@@ -11,11 +11,8 @@ import (
 )
 
 // WriteRunsMarkdown writes the runs for a pull request, a job summary or a committed baseline. Its
-// tables diff well line by line.
-func WriteRunsMarkdown(w io.Writer, rs []RunData) error { return WritePartialRunsMarkdown(w, rs, 0) }
-
-// WritePartialRunsMarkdown is WriteRunsMarkdown for a campaign in which missing runs have no result.
-func WritePartialRunsMarkdown(w io.Writer, rs []RunData, missing int) error {
+// tables diff well line by line. missing is the number of runs that have no result.
+func WriteRunsMarkdown(w io.Writer, rs []RunData, missing int) error {
 	var m markdownWriter
 	if vs := Verdicts(rs); len(vs) > 1 || missing > 0 {
 		m.summary(vs, missing)
@@ -32,11 +29,11 @@ func WritePartialRunsMarkdown(w io.Writer, rs []RunData, missing int) error {
 
 func (m *markdownWriter) summary(vs []judge.Verdict, missing int) {
 	head := overviewOf(vs, missing)
-	m.block("# %s: %s", head.label, md(head.sentence))
+	m.block("# %s: %s", head.Label, md(head.Sentence))
 	if len(vs) == 0 {
 		return
 	}
-	m.paragraph(strings.Join(head.details, " "))
+	m.paragraph(strings.Join(head.Details, " "))
 	m.tableHead([]string{"Result", "Cell", "Repetition", "What happened", "Claims matched"}, 2, 4)
 	for _, v := range vs {
 		h, c := HeadlineOf(v), tallyClaims(v)

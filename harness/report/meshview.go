@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/util/text"
 )
 
@@ -103,10 +104,7 @@ func (m meshView) result() string {
 
 // coverage states what was compared, and what was not.
 func (m meshView) coverage() []string {
-	compared := fmt.Sprintf("Compared what istiod sends to %d proxies", m.Proxies)
-	if m.Proxies == 1 {
-		compared = "Compared what istiod sends to 1 proxy"
-	}
+	compared := "Compared what istiod sends to " + plural.Count(m.Proxies, "proxy")
 	if m.OldProxyVersion != "" {
 		compared += ", before and after they are upgraded"
 	}

@@ -51,32 +51,27 @@ func FormatRunTotals(vs []judge.Verdict) string {
 	return text + "; all as predicted"
 }
 
-// overview is the start of the output for several runs, or for runs of which some have no result.
-type overview struct {
-	label, sentence string
-	details         []string
-}
-
-// overviewOf leads with the worst thing that happened. missing is the number of runs without a verdict.
-func overviewOf(vs []judge.Verdict, missing int) overview {
+// overviewOf returns the start of the output for several runs: the worst thing that happened. missing
+// is the number of runs without a verdict.
+func overviewOf(vs []judge.Verdict, missing int) lead {
 	unfinished := fmt.Sprintf("no result for %d of %s", missing, count(len(vs)+missing, "run"))
 	if len(vs) == 0 {
-		return overview{label: incompleteLabel, sentence: unfinished}
+		return lead{Label: labelIncomplete, Sentence: unfinished}
 	}
 	worst := worstRun(vs)
 	h, totals := HeadlineOf(worst), FormatRunTotals(vs)
 	if missing > 0 && h.Word != WordUnsafe && !h.Mispredicted {
-		return overview{incompleteLabel, unfinished, []string{"Finished " + totals + "."}}
+		return lead{Label: labelIncomplete, Sentence: unfinished, Details: []string{"Finished " + totals + "."}}
 	}
 	if missing > 0 {
 		totals += "; " + unfinished
 	}
-	out := overview{h.Label(), h.Sentence, []string{totals + "."}}
+	out := lead{Label: h.Label(), Sentence: h.Sentence, Details: []string{totals + "."}}
 	if n := lists.Count(vs, func(v judge.Verdict) bool { return v.RepeatReason != "" }); n > 0 {
-		out.details = append(out.details, "Repeated alone because of load or a timeout: "+count(n, "run")+".")
+		out.Details = append(out.Details, "Repeated alone because of load or a timeout: "+count(n, "run")+".")
 	}
 	if text := caveat(worst); text != "" {
-		out.details = append(out.details, text)
+		out.Details = append(out.Details, text)
 	}
 	shown := "The first line describes the worst run, "
 	if h.Word == WordSafe {
@@ -86,9 +81,6 @@ func overviewOf(vs []judge.Verdict, missing int) overview {
 	if HasScriptedReadiness(worst) {
 		shown += ", with " + scriptedReadinessLabel
 	}
-	out.details = append(out.details, shown+".")
+	out.Details = append(out.Details, shown+".")
 	return out
 }
-
-// incompleteLabel heads the output if runs are missing and the finished ones show nothing worse.
-const incompleteLabel = "INCOMPLETE"

@@ -68,8 +68,8 @@ func TestOverviewLeadsWithTheWorstRun(t *testing.T) {
 		{runs{good}, 2, "INCOMPLETE", "Finished 1 run: 1 safe; all as predicted."},
 		{runs{bad}, 1, "UNSAFE", "1 run: 1 unsafe; all as predicted; no result for 1 of 2 runs."},
 	} {
-		if got := overviewOf(c.of, c.missing); got.label != c.label || got.details[0] != c.totals {
-			t.Errorf("got %s, %q; want %s, %q", got.label, got.details[0], c.label, c.totals)
+		if got := overviewOf(c.of, c.missing); got.Label != c.label || got.Details[0] != c.totals {
+			t.Errorf("got %s, %q; want %s, %q", got.Label, got.Details[0], c.label, c.totals)
 		}
 	}
 }

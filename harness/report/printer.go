@@ -27,7 +27,7 @@ func (p *Printer) SetColor(on bool) { p.t.o.Color = on }
 
 // PrintHeadline writes a result's label and first sentence, followed by indented details.
 func (p *Printer) PrintHeadline(label, sentence string, details ...string) {
-	p.t.lead(label, sentence, details...)
+	p.t.lead(lead{Label: label, Sentence: sentence, Details: details})
 }
 
 // PrintParagraph writes lead and then a paragraph with a hanging indent.

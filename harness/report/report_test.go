@@ -109,7 +109,7 @@ func TestReadableFormatsShowChangedParams(t *testing.T) {
 	r.ChangedParams = []string{"replicas=7", "maxSurge=30%"}
 	for name, render := range map[string]func(*bytes.Buffer) error{
 		"text":     func(b *bytes.Buffer) error { return WriteRunsText(b, []RunData{r}, TextOptions{}) },
-		"markdown": func(b *bytes.Buffer) error { return WriteRunsMarkdown(b, []RunData{r}) },
+		"markdown": func(b *bytes.Buffer) error { return WriteRunsMarkdown(b, []RunData{r}, 0) },
 		"html":     func(b *bytes.Buffer) error { return WriteRunHTML(b, r) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -330,7 +330,7 @@ func TestJUnitGroupsRepetitionsAndSurvivesHostileText(t *testing.T) {
 
 func TestMarkdownTablesKeepTheirColumns(t *testing.T) {
 	var b bytes.Buffer
-	if err := WriteRunsMarkdown(&b, append(runs(t), hostile(t))); err != nil {
+	if err := WriteRunsMarkdown(&b, append(runs(t), hostile(t)), 0); err != nil {
 		t.Fatal(err)
 	}
 	columns := 0
@@ -357,7 +357,7 @@ func TestErrorsOfTheWriterAreReturned(t *testing.T) {
 		"json":     func() error { return WriteVerdictJSON(failWriter{full}, passing(t).Verdict) },
 		"runs":     func() error { return WriteRunsJSON(failWriter{full}, verdicts(t), 0) },
 		"junit":    func() error { return WriteRunsJUnit(failWriter{full}, verdicts(t)) },
-		"markdown": func() error { return WriteRunsMarkdown(failWriter{full}, runs(t)) },
+		"markdown": func() error { return WriteRunsMarkdown(failWriter{full}, runs(t), 0) },
 		"html":     func() error { return WriteRunHTML(failWriter{full}, passing(t)) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -439,7 +439,7 @@ func TestEveryFormatShowsSourceEdits(t *testing.T) {
 		"text":     func(b *bytes.Buffer) error { return WriteRunsText(b, []RunData{r}, TextOptions{}) },
 		"json":     func(b *bytes.Buffer) error { return WriteVerdictJSON(b, r.Verdict) },
 		"junit":    func(b *bytes.Buffer) error { return WriteRunsJUnit(b, []judge.Verdict{r.Verdict}) },
-		"markdown": func(b *bytes.Buffer) error { return WriteRunsMarkdown(b, []RunData{r}) },
+		"markdown": func(b *bytes.Buffer) error { return WriteRunsMarkdown(b, []RunData{r}, 0) },
 		"html":     func(b *bytes.Buffer) error { return WriteRunHTML(b, r) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -461,7 +461,7 @@ func TestEveryFormatRendersARunThatCannotBeRead(t *testing.T) {
 	var b bytes.Buffer
 	for name, err := range map[string]error{
 		"text": WriteRunsText(&b, []RunData{{Verdict: v}}, TextOptions{}), "json": WriteVerdictJSON(&b, v), "junit": WriteRunsJUnit(&b, []judge.Verdict{v}),
-		"markdown": WriteRunsMarkdown(&b, []RunData{{Verdict: v}}), "html": WriteRunHTML(&b, RunData{Verdict: v}),
+		"markdown": WriteRunsMarkdown(&b, []RunData{{Verdict: v}}, 0), "html": WriteRunHTML(&b, RunData{Verdict: v}),
 	} {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)

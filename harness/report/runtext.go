@@ -22,8 +22,7 @@ func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 	t.repeated = slices.ContainsFunc(rs, func(r RunData) bool { return r.Verdict.Repetition > 1 })
 	several := len(rs) > 1 || o.RunsWithoutVerdict > 0
 	if several {
-		head := overviewOf(Verdicts(rs), o.RunsWithoutVerdict)
-		t.lead(head.label, head.sentence, head.details...)
+		t.lead(overviewOf(Verdicts(rs), o.RunsWithoutVerdict))
 	}
 	if len(rs) > 1 {
 		t.runList(rs)
@@ -73,7 +72,7 @@ func (t *textWriter) runList(rs []RunData) {
 func (t *textWriter) run(r RunData) {
 	v := r.Verdict
 	h := HeadlineOf(v)
-	t.lead(h.Label(), h.Sentence, caveat(v), setupLine(v))
+	t.lead(lead{Label: h.Label(), Sentence: h.Sentence, Details: []string{caveat(v), setupLine(v)}})
 	t.setup(r)
 	t.dataTables(summaryTables(v))
 	t.guards(r)

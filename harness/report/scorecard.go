@@ -32,8 +32,7 @@ type scorecardWriter struct {
 	*textWriter
 	view   scorecardView
 	detail scorecardDetail
-	// shortened reports that details are left out.
-	shortened bool
+	shortener
 }
 
 // WriteScorecardText writes the result of `reckon test` for a terminal: the table, each failure, what
@@ -61,12 +60,6 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 	t.paragraph("", t.view.scope())
 	t.paragraph("", t.view.exit.Line(t.view.totals()))
 	return t.err
-}
-
-// limit returns how many of n items to show, and records whether any are left out.
-func (t *scorecardWriter) limit(n, upper int) int {
-	t.shortened = t.shortened || n > upper
-	return min(n, upper)
 }
 
 // minNameWidth is the least room for names beside the answers. With less, the table becomes a list.
@@ -190,13 +183,7 @@ func (t *scorecardWriter) writeFailure(f failureView, full bool) {
 func (t *scorecardWriter) writeAdvice(f failureView) {
 	for i, fix := range f.Fixes[:t.limit(len(f.Fixes), t.detail.fixes)] {
 		t.paragraph(indent, fixText(f.Fixes, i))
-		lines := changedLines(fix.Diff, f.Location.File, maxDiffLines)
-		if t.o.Verbose && fix.Diff != "" {
-			lines = strings.Split(strings.TrimSuffix(fix.Diff, "\n"), "\n")
-		}
-		for _, line := range lines {
-			t.print("%s%s\n", indent+indent, t.coloredDiffLine(Sanitize(line)))
-		}
+		t.diff(fix.Diff, f.Location.File)
 	}
 	if len(f.Command) > 0 {
 		t.command(indent+"Reproduce: ", f.Command)
@@ -219,9 +206,7 @@ func (t *scorecardWriter) writeNotes() {
 			texts = append(texts[:n], fmt.Sprintf("%d more", len(texts)-n))
 		}
 		for _, text := range texts {
-			for k, line := range wrap(Sanitize(labels[i]+" "+text), t.o.Width-len(indent)) {
-				t.print("%s%s\n", indent[:min(k, 1)*len(indent)], line)
-			}
+			t.note(labels[i] + " " + text)
 		}
 	}
 }

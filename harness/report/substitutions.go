@@ -43,19 +43,17 @@ const maxChangesPerLine = 4
 // substitutionLines returns one line for each reason, with the changes that it caused. Unless all is
 // set, it abbreviates long lists.
 func substitutionLines(substitutions []judge.Substitution, all bool) []string {
-	reasons := lists.Unique(lists.Map(substitutions, func(s judge.Substitution) string { return s.Reason }))
-	return lists.Map(reasons, func(reason string) string {
+	groups := lists.GroupBy(substitutions, func(s judge.Substitution) string { return s.Reason })
+	return lists.Map(groups, func(same []judge.Substitution) string {
 		var changes []string
 		object := ""
-		for _, s := range substitutions {
-			if s.Reason == reason {
-				changes, object = append(changes, describeSubstitution(s, s.Object != object)), s.Object
-			}
+		for _, s := range same {
+			changes, object = append(changes, describeSubstitution(s, s.Object != object)), s.Object
 		}
 		if n := len(changes) - maxChangesPerLine; n > 1 && !all {
 			changes = append(changes[:maxChangesPerLine], fmt.Sprintf("and %d more", n))
 		}
-		return reason + ": " + strings.Join(changes, ", ")
+		return same[0].Reason + ": " + strings.Join(changes, ", ")
 	})
 }
 

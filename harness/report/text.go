@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -73,6 +74,11 @@ func (t *textWriter) hanging(lead string, leadWidth int, text string) {
 	}
 }
 
+// note writes wrapped text, and indents all lines but the first.
+func (t *textWriter) note(text string) {
+	t.print("%s\n", strings.Join(wrap(Sanitize(text), t.o.Width-len(indent)), "\n"+indent))
+}
+
 // table writes a table whose last column is a result.
 func (t *textWriter) table(tab *table) {
 	t.print("\n")
@@ -111,11 +117,12 @@ func (t *textWriter) colored(result, text string) string {
 	return "\x1b[1;" + code + "m" + text + "\x1b[0m"
 }
 
-// lead writes the first lines of a result: a coloured label, a sentence, and indented details.
-func (t *textWriter) lead(label, sentence string, details ...string) {
+// lead writes the first lines of a result: a coloured label, a sentence, and indented details. The label's
+// own colour applies if there is no tone.
+func (t *textWriter) lead(l lead) {
 	defer t.widenForLogs()()
-	t.labeled(label, label, sentence)
-	for _, text := range details {
+	t.labeled(cmp.Or(string(l.Tone), l.Label), l.Label, l.Sentence)
+	for _, text := range l.Details {
 		if text != "" {
 			t.paragraph(indent, text)
 		}
