@@ -73,7 +73,7 @@ type ShutdownParams struct {
 	PreStop  *Duration `json:"preStop,omitempty" asked:"yes" max:"1h" doc:"time that a deleted pod keeps serving before SIGTERM; by default the sleep of its preStop hook"`
 }
 
-// RequestSettings holds the values of all parameters on requests, whichever of them a scenario has.
+// RequestSettings holds the HTTP load settings. A scenario may expose only some of them as parameters.
 type RequestSettings struct {
 	// UsesTraefik is set if the run sends real requests to simulated pods. The other fields also apply to
 	// the prediction of a run that sends none.

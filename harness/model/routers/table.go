@@ -10,8 +10,8 @@ const traefikDelay = 2 * time.Second
 
 const traefikDelaySource = "measured with Traefik 3.7.1, which applies changes at most every 2 s (`providersThrottleDuration`)"
 
-// both returns r with the same behavior for the stable and the canary Service.
-func both(r Router, effect Effect, source string) Router {
+// withEmptyServiceBehavior returns r with the same behavior for an empty stable and an empty canary Service.
+func withEmptyServiceBehavior(r Router, effect Effect, source string) Router {
 	r.EmptyStable = Behavior{effect, source}
 	r.EmptyCanary = r.EmptyStable
 	return r
@@ -19,10 +19,10 @@ func both(r Router, effect Effect, source string) Router {
 
 // table has the routers with their usual settings. A source starts with "read", "measured" or "assumed".
 var table = []Router{
-	both(Router{Kind: None, Title: "kube-proxy", Delay: time.Second,
+	withEmptyServiceBehavior(Router{Kind: None, Title: "kube-proxy", Delay: time.Second,
 		DelaySource: "read: kube-proxy syncs its rules at most once a second (`minSyncPeriod`)"},
 		LosesShare, "read: kube-proxy rejects connections to a Service without endpoints"),
-	both(Router{Kind: Istio, Title: "Istio", Delay: time.Second,
+	withEmptyServiceBehavior(Router{Kind: Istio, Title: "Istio", Delay: time.Second,
 		Attempts:    3, // the default retry policy has two retries
 		DelaySource: "assumed: istiod waits 100 ms to 10 s before a push (`PILOT_DEBOUNCE_AFTER`, `PILOT_DEBOUNCE_MAX`)"},
 		LosesShare, "read: Envoy picks a cluster by weight, and answers 503 if it is empty (argo-rollouts#4828)"),
@@ -33,15 +33,15 @@ var table = []Router{
 		EmptyCanary: Behavior{FallsBack, "read: `route_to_alternative_balancer` in `balancer.lua` skips an empty canary"},
 		DelaySource: "assumed: the controller syncs at most every 3.3 s (`--sync-rate-limit`), and NGINX reads the result once a second",
 	},
-	both(Router{Kind: ALB, Title: "ALB", Delay: 10 * time.Second,
+	withEmptyServiceBehavior(Router{Kind: ALB, Title: "ALB", Delay: 10 * time.Second,
 		DelaySource: "assumed: users report that the load balancer lags behind the weights (argo-rollouts#3926, #4595)"},
 		LosesShare, "read: a target group without targets keeps its weight and returns errors (argo-rollouts#3926)"),
-	both(Router{Kind: Traefik, Title: "Traefik", Delay: traefikDelay, Throttle: traefikDelay, DelaySource: traefikDelaySource},
+	withEmptyServiceBehavior(Router{Kind: Traefik, Title: "Traefik", Delay: traefikDelay, Throttle: traefikDelay, DelaySource: traefikDelaySource},
 		LosesShare, "measured with Traefik 3.7.1 and `allowEmptyServices`"),
-	both(Router{Kind: GatewayAPI, Title: "Gateway API", Delay: 3 * time.Second,
+	withEmptyServiceBehavior(Router{Kind: GatewayAPI, Title: "Gateway API", Delay: 3 * time.Second,
 		DelaySource: "assumed: it depends on the implementation; gateway-api-bench found 2 s for Traefik and 3 s for Kong"},
 		LosesShare, "read: the specification of `HTTPRouteRule.backendRefs` recommends 503 for that share"),
-	both(Router{Kind: SMI, Title: "SMI", Delay: time.Second, DelaySource: "assumed: the same as Istio"},
+	withEmptyServiceBehavior(Router{Kind: SMI, Title: "SMI", Delay: time.Second, DelaySource: "assumed: the same as Istio"},
 		LosesShare, "read: Linkerd keeps sending the share to an empty Service (linkerd2#5360)"),
 }
 
@@ -104,5 +104,5 @@ func (r Router) WithoutEmptyServices() Router {
 		return r
 	}
 	r.Title = "Traefik without allowEmptyServices"
-	return both(r, LosesAll, "measured with Traefik 3.7.1, which drops the route and answers 404 (argo-rollouts#2118)")
+	return withEmptyServiceBehavior(r, LosesAll, "measured with Traefik 3.7.1, which drops the route and answers 404 (argo-rollouts#2118)")
 }

@@ -15,7 +15,7 @@ type APIFaults interface {
 	Inject(name string, fault apiproxy.Fault) error
 	// Clear ends all faults and releases a held controller. A restart in progress continues.
 	Clear()
-	// AwaitHold waits until a Hold fault holds the controller. After limit it returns ErrNotReached.
+	// AwaitHold waits until an injected Hold fault blocks the controller. After limit it returns ErrNotReached.
 	AwaitHold(ctx context.Context, limit time.Duration) error
 	// Release ends the Hold faults, whether or not they have been reached.
 	Release()

@@ -246,7 +246,7 @@ func (m UnmeasuredMetric) isBlindTo(c Case) bool {
 	return c == CaseFailedMeasurements || m.IgnoresRequests && (c == CaseErrors || c == CaseSlow || c == CaseSmallestErrorRate)
 }
 
-// needsNoSeries reports whether a case has a verdict although no query is measured.
+// needsNoSeries reports whether c can be judged without simulating any Prometheus query.
 func (p *Params) needsNoSeries(c Case) bool {
 	if c == CaseErrors && p.LeavesErrorsToProviders {
 		c = CaseFailedMeasurements // it is the same update

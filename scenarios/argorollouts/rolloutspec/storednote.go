@@ -39,7 +39,8 @@ var (
 		Stored: "traffic is assumed to reach all pods, because the manifests do not show that it enters through " +
 			"Service %s, which selects only the stable pods"})
 	noteAssumesNoPanic = scenario.RegisterText(scenario.StoredText{
-		Stored: "%v. This result assumes that it does not"})
+		Stored: "%v. This result assumes that it does not",
+		Shown:  "%v. This result assumes that the controller does not panic"})
 	noteBrokenRoute = scenario.RegisterText(scenario.StoredText{
 		Stored: "the Rollout's route may not work on your cluster: %v"})
 	noteNoRollbackWindow = scenario.RegisterText(scenario.StoredText{

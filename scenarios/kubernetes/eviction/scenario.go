@@ -110,9 +110,9 @@ func (p *Params) expectedDuration() time.Duration {
 	return total
 }
 
-// TestsMinimumSize implements workload.MinimumSizeTester: the number of evictions that a
-// PDB allows is lowest at that size.
-func (*Params) TestsMinimumSize() {}
+// TestsMinReplicas implements workload.MinReplicasScenario: the number of evictions that a
+// PDB allows is lowest at the minimum replica count.
+func (*Params) TestsMinReplicas() {}
 
 // drains reports whether the scenario drains a node.
 func (p *Params) drains() bool { return p.Method == MethodDrain || p.Method == MethodKubectl }

@@ -142,7 +142,7 @@ func LoadManifestWith(loader *render.Loader, params any, given func(param string
 			"%s: no autoscaler found for this workload; pass a directory that contains both, or set maxReplicas",
 			r.Description)
 	}
-	if _, testsMinimum := params.(MinimumSizeTester); testsMinimum {
+	if _, testsMinimum := params.(MinReplicasScenario); testsMinimum {
 		r = r.AtAutoscalerMinimum()
 	}
 	r.FieldPathByParam, err = r.FillParams(params, func(param string) bool { _, ok := given(param); return ok })
@@ -378,9 +378,9 @@ func (m *Manifest) readAutoscaler() error {
 	return nil
 }
 
-// A MinimumSizeTester is a scenario's parameters if its worst case is the smallest size of a workload.
-// It then uses the minimum of an autoscaler, even if the manifest sets spec.replicas.
-type MinimumSizeTester interface{ TestsMinimumSize() }
+// MinReplicasScenario marks the parameters of a scenario whose worst case is a workload's minimum replica count.
+// Such a scenario uses the autoscaler's minimum, even if the manifest sets spec.replicas.
+type MinReplicasScenario interface{ TestsMinReplicas() }
 
 // AtAutoscalerMinimum returns the values of a workload that its autoscaler has scaled down. It returns m
 // if there is no autoscaler, or if spec.replicas is 0, which suspends a HorizontalPodAutoscaler.

@@ -72,7 +72,7 @@ func NewWaiter(d *driver.Driver, workload recording.Workload) *Waiter {
 // Perform performs a step's move and waits for the steady state that follows. A stuck workload is
 // not an error: guards report it from the recording. If the move returns driver.ErrNotReached, as for
 // a write that was refused in part, Perform waits as usual and then returns that error. The wait also
-// ends when a fault holds the controller.
+// ends when an injected fault blocks the controller.
 func (w *Waiter) Perform(ctx context.Context, step Step) error {
 	if err := w.begin(ctx); err != nil {
 		return err

@@ -37,9 +37,9 @@ func (s ScaleOut) CoV(t time.Duration) float64 {
 	return excess(s.FractionNotRebalanced(t), float64(s.ReplicasBefore), s.FinalPool())
 }
 
-// excess returns the coefficient of variation of connections per replica if the fraction unmoved of
-// the connections is on only carriers of the replicas, and the rest is spread over all. The counts
-// are multinomial. It is 0 without connections.
+// excess returns the coefficient of variation of connections per replica when a share of the
+// connections (unmoved) stays on a few replicas (carriers), and the rest is spread over all replicas.
+// The counts are multinomial. It is 0 without connections.
 func excess(unmoved, carriers float64, f ProxyPool) float64 {
 	if f.Connections <= 0 {
 		return 0
@@ -49,7 +49,7 @@ func excess(unmoved, carriers float64, f ProxyPool) float64 {
 }
 
 // concentration returns the coefficient of variation if all connections are spread evenly over only
-// carriers of the k replicas.
+// some (carriers) of the k replicas.
 func concentration(k int, carriers float64) float64 {
 	if carriers <= 0 || float64(k) <= carriers {
 		return 0

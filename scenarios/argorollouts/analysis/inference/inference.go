@@ -64,8 +64,8 @@ const (
 	// Mismatch means that a selector does not fit the manifests. It may be wrong, be about another
 	// workload, or rely on a configuration that they do not show.
 	Mismatch
-	// Empty means that the manifests or a library show that a matcher is wrong. The query's metrics are
-	// exported as they are in production, without regard to that matcher.
+	// Empty means that a label matcher cannot match in production, as the manifests or a metrics library
+	// show. The query's metrics are exported as they are in production, without regard to that matcher.
 	Empty
 )
 
