@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -36,10 +37,7 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 		}
 	}
 	resolve(slices.Concat(RolloutReferences(w), AdmissionReferences(f.TemplateSource(w))))
-	if o := f.TraefikServiceOf(w); o != nil {
-		add(*o)
-	}
-	for _, ref := range PluginHTTPRoutes(w) {
+	for _, ref := range RoutesOf(w, routelayout.KindTraefikService, routelayout.KindHTTPRoute) {
 		if o := f.Find(w, ref); o != nil {
 			add(*o)
 		}
@@ -71,7 +69,7 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 			resolve(r.out)
 		case "Service":
 			addRoutes(f.routesTo(o))
-		case KindTraefikService:
+		case routelayout.KindTraefikService:
 			addRoutes(f.routesToTraefikService(o))
 		}
 	}

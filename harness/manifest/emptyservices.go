@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -57,7 +58,7 @@ func (f *Set) TraefikSettingFor(ro Object) TraefikSetting {
 func traefikSettingsIn(objects []Object) (out []TraefikSetting) {
 	for _, o := range objects {
 		switch kind := o.GetKind(); {
-		case kind == KindTraefikService && o.GroupVersionKind().Group == OldTraefikGroup:
+		case kind == routelayout.KindTraefikService && o.GroupVersionKind().Group == OldTraefikGroup:
 			out = append(out, TraefikSetting{DropsEmptyServices: true, IsAssumed: true, Source: o.Location()})
 		case kind == "Deployment" || kind == "DaemonSet":
 			whole, _ := o.Whole() // an unreadable object shows nothing

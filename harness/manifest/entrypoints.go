@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-// routeKinds are the kinds that send traffic to Services.
-var routeKinds = []string{"Ingress", "HTTPRoute", "GRPCRoute", "VirtualService", "Route", "HTTPProxy", KindIngressRoute,
-	KindTraefikService}
+// isEntryKind reports whether objects of a kind send clients' traffic to Services.
+func isEntryKind(kind string) bool { return routelayout.OfKind(kind).ServiceKey != "" }
 
 // entryPoints indexes the objects through which traffic reaches pods.
 type entryPoints struct {
@@ -29,7 +29,7 @@ func indexEntryPoints(all []Object, namespace string) entryPoints {
 				key := slices.MinFunc(keys, func(a, b [3]string) int { return len(out.services[a]) - len(out.services[b]) })
 				out.services[key] = append(out.services[key], o)
 			}
-		case slices.Contains(routeKinds, kind):
+		case isEntryKind(kind):
 			for _, name := range appendBackends(nil, "", o.Object["spec"]) {
 				key := [2]string{cmp.Or(o.GetNamespace(), namespace), name}
 				out.routes[key] = append(out.routes[key], o)
@@ -47,11 +47,11 @@ func appendBackends(names []string, key string, value any) []string {
 			names = appendBackends(names, key, item)
 		}
 	case map[string]any:
-		switch key {
-		case "service", "services", "backendRefs", "to":
-			return append(names, tree.StringAt(v, "name"))
-		case "destination":
+		if key == "destination" {
 			return append(names, ServiceNameOfHost(tree.StringAt(v, "host")))
+		}
+		if key != "" && slices.ContainsFunc(routelayout.Table, func(l routelayout.Layout) bool { return l.ServiceKey == key }) {
+			return append(names, tree.StringAt(v, "name"))
 		}
 		for field, child := range v {
 			names = appendBackends(names, field, child)

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A fieldPattern selects fields, as a JSON pointer or a jq path expression does. Reckon does not run
@@ -34,7 +34,7 @@ func (p fieldPattern) covers(value any, field []string) Ignoring {
 		case len(field) == 0 || step.key != field[0] && step.key != EveryItem:
 			return NotIgnored
 		default:
-			value, field = childOf(value, field[0]), field[1:]
+			value, field = tree.Get(value, field[0]), field[1:]
 		}
 	}
 	return out
@@ -44,16 +44,6 @@ func (p fieldPattern) covers(value any, field []string) Ignoring {
 func (p fieldPattern) plainPath() ([]string, bool) {
 	return lists.Map(p, func(s patternStep) string { return s.key }),
 		!slices.ContainsFunc(p, func(s patternStep) bool { return s.condition != nil })
-}
-
-// childOf returns an entry of a map or an item of a list, or nil.
-func childOf(value any, key string) any {
-	items, isList := value.([]any)
-	if i, err := strconv.Atoi(key); isList && err == nil && i >= 0 && i < len(items) {
-		return items[i]
-	}
-	fields, _ := value.(map[string]any)
-	return fields[key]
 }
 
 var pointerEscapes = strings.NewReplacer("~1", "/", "~0", "~")
@@ -158,9 +148,7 @@ func parseJQCondition(condition string) patternStep {
 		return unknownStep
 	}
 	return patternStep{condition: func(value any) Ignoring {
-		for _, key := range keys {
-			value = childOf(value, key)
-		}
+		value = tree.Get(value, keys...)
 		if value == nil && slices.Contains(keys, "metadata") {
 			return MaybeIgnored
 		} else if (value == m[3]) == (m[2] == "==") {

@@ -53,7 +53,7 @@ func (f *file) inputs() []Input {
 	var out []Input
 	for _, o := range f.Objects {
 		in := Input{File: f.name, Line: o.Line, Kind: o.GetKind(), Name: o.GetName(), State: InputUsed, IsExported: o.GetUID() != ""}
-		if !isKnownKind(o.GroupVersionKind()) && !slices.Contains(routeKinds, o.GetKind()) && !isReadOnDemand(o) {
+		if !isKnownKind(o.GroupVersionKind()) && !isEntryKind(o.GetKind()) && !isReadOnDemand(o) {
 			in.State, in.Reason = InputIrrelevant, "no rule reads objects of this kind"
 		}
 		out = append(out, in)

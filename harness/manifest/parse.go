@@ -116,7 +116,7 @@ var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisrup
 
 // isKeptWhole reports whether objects of a kind are always parsed in full.
 func isKeptWhole(kind string) bool {
-	return slices.Contains(behaviourKinds, kind) || slices.Contains(routeKinds, kind)
+	return slices.Contains(behaviourKinds, kind) || isEntryKind(kind)
 }
 
 // kindOf returns the value of a "kind:" line if it is a plain word, or "".

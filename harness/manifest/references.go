@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -82,18 +83,14 @@ func (r *referenceCollector) add(kind, name string) {
 }
 
 func (r *referenceCollector) routing(routing map[string]any) {
-	r.virtualService(tree.StringAt(routing, "istio", "virtualService", "name"))
-	for _, vs := range tree.MapsAt(routing, "istio", "virtualServices") {
-		r.virtualService(tree.StringAt(vs, "name"))
+	for _, name := range routelayout.OfRouter("istio").ObjectNames(tree.MapAt(routing, "istio")) {
+		r.virtualService(name)
 	}
 	r.add("DestinationRule", tree.StringAt(routing, "istio", "destinationRule", "name"))
-	r.add("Ingress", tree.StringAt(routing, "nginx", "stableIngress"))
-	for _, name := range tree.StringsAt(tree.MapAt(routing, "nginx"), "stableIngresses") {
-		r.add("Ingress", name)
-	}
-	r.add("Ingress", tree.StringAt(routing, "alb", "ingress"))
-	for _, name := range tree.StringsAt(tree.MapAt(routing, "alb"), "ingresses") {
-		r.add("Ingress", name)
+	for _, router := range []string{"nginx", "alb"} {
+		for _, name := range routelayout.OfRouter(router).ObjectNames(tree.MapAt(routing, router)) {
+			r.add("Ingress", name)
+		}
 	}
 	r.add("Service", tree.StringAt(routing, "alb", "rootService"))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -13,9 +14,10 @@ import (
 var referableKinds = []string{"Service", "Ingress", "VirtualService", "DestinationRule", "AnalysisTemplate",
 	"ClusterAnalysisTemplate", "Rollout", "Deployment", "StatefulSet", "ReplicaSet", "PodTemplate"}
 
-// routerKinds are the further kinds in which a traffic router of Argo Rollouts sets weights.
-var routerKinds = []string{"HTTPRoute", "GRPCRoute", "TCPRoute", "TLSRoute", "TraefikService", "ApisixRoute", "VirtualRouter",
-	"HTTPProxy", "Route", "ServiceSplitter"}
+// isRouterKind reports whether a traffic router sets weights in a kind that is not among referableKinds.
+func isRouterKind(kind string) bool {
+	return routelayout.OfKind(kind).HasWeights() && !slices.Contains(referableKinds, kind)
+}
 
 func isFlaggerCanary(o Object) bool {
 	return o.GetKind() == "Canary" && o.GroupVersionKind().Group == "flagger.app"
@@ -23,7 +25,7 @@ func isFlaggerCanary(o Object) bool {
 
 // isReadOnDemand reports whether a rule may read the spec of an object of which only the metadata is parsed at first.
 func isReadOnDemand(o Object) bool {
-	return slices.Contains(routerKinds, o.GetKind()) || isFlaggerCanary(o) || o.GetKind() == "ArgoCD" ||
+	return isRouterKind(o.GetKind()) || isFlaggerCanary(o) || o.GetKind() == "ArgoCD" ||
 		o.GroupVersionKind().Group == "monitoring.coreos.com" && slices.Contains(monitoringKinds, o.GetKind())
 }
 
@@ -54,7 +56,7 @@ type unitAndKind struct {
 
 type kindAndName struct{ kind, name string }
 
-// referableIndex holds every object of referableKinds and routerKinds, duplicates included.
+// referableIndex holds every object of referableKinds and of the routers' kinds, duplicates included.
 type referableIndex struct {
 	byUnit map[unitAndKind][]Object
 	byName map[kindAndName][]Object
@@ -72,7 +74,7 @@ func newReferableIndex(all []Object) referableIndex {
 			index.addCanary(o)
 		}
 		isUsualGroup := group == groups[kind] || group == "apps" || group == "extensions" // unlike that of a Knative Service
-		isReferable := slices.Contains(referableKinds, kind) && isUsualGroup || slices.Contains(routerKinds, kind)
+		isReferable := slices.Contains(referableKinds, kind) && isUsualGroup || isRouterKind(kind)
 		if !isReferable {
 			continue
 		}

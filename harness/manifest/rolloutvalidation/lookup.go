@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -137,8 +138,7 @@ func isComplete(f *manifest.Set) bool {
 // isUsed reports whether a Rollout that is deployed with an object refers to it.
 func isUsed(f *manifest.Set, o manifest.Object) bool {
 	return slices.ContainsFunc(f.DeployedWith(o, "Rollout"), func(ro manifest.Object) bool {
-		traefik := manifest.Reference{Kind: manifest.KindTraefikService, Name: manifest.TraefikServiceName(ro)}
-		all := append(slices.Concat(manifest.RolloutReferences(ro), manifest.PluginHTTPRoutes(ro)), traefik)
+		all := append(manifest.RolloutReferences(ro), manifest.RoutesOf(ro, routelayout.KindHTTPRoute, routelayout.KindTraefikService)...)
 		return slices.ContainsFunc(all, func(ref manifest.Reference) bool {
 			return ref.Kind == o.GetKind() && ref.Name == o.GetName()
 		})

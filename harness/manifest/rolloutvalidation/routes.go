@@ -3,8 +3,10 @@ package rolloutvalidation
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -40,40 +42,37 @@ func (r *rollout) unnamedTraefikService() []Problem {
 
 func (r *rollout) weightedRoutes() (out []reference) {
 	if traefik := r.routing().Traefik; traefik != nil {
-		ref := r.reference(manifest.KindTraefikService, traefik.WeightedTraefikServiceName, traefikServicePath)
-		ref.validate = func(content map[string]any) []Problem {
-			return r.missingBackends(ref, "spec.weighted.services", tree.MapsAt(content, "spec", "weighted", "services"),
-				tree.MapAt(content, "spec", "weighted")["services"])
-		}
-		out = append(out, ref)
+		ref := r.reference(routelayout.KindTraefikService, traefik.WeightedTraefikServiceName, traefikServicePath)
+		out = append(out, r.requireBackends(ref, "spec.weighted.services"))
 	}
-	path := append(yamlpos.SplitPath(routingPath), "plugins", manifest.GatewayAPIPlugin)
+	path := append(yamlpos.SplitPath(routingPath), "plugins", routelayout.GatewayAPIPlugin)
 	config, at := tree.MapAt(r.object.Object, path...), yamlpos.JoinPath(path)
-	for _, route := range manifest.PluginHTTPRoutes(r.object) {
+	for _, route := range manifest.RoutesOf(r.object, routelayout.KindHTTPRoute) {
 		ref := reference{Reference: route, field: at + ".httpRoute"}
 		isNamed := func(item map[string]any) bool { return item["name"] == route.Name }
 		if i := slices.IndexFunc(tree.MapsAt(config, "httpRoutes"), isNamed); i >= 0 {
 			ref.field = fmt.Sprintf("%s.httpRoutes[%d].name", at, i)
 		}
-		ref.validate = func(content map[string]any) []Problem {
-			var backends []map[string]any
-			for _, rule := range tree.MapsAt(content, "spec", "rules") {
-				backends = append(backends, tree.MapsAt(rule, "backendRefs")...)
-			}
-			return r.missingBackends(ref, "its backendRefs", backends, tree.MapAt(content, "spec")["rules"])
-		}
-		out = append(out, ref)
+		out = append(out, r.requireBackends(ref, "its backendRefs"))
 	}
 	return out
 }
 
+// requireBackends returns route with missingBackends as its validation.
+func (r *rollout) requireBackends(route reference, where string) reference {
+	route.validate = func(content map[string]any) []Problem { return r.missingBackends(route, where, content) }
+	return route
+}
+
 // missingBackends reports the stable and the canary Service if they are not among a route's backends.
 // The controller compares only the names (getService in rollout/trafficrouting/traefik/traefik.go, v1.9.2).
-// written is the field that holds the backends, which may be a placeholder as a whole.
-func (r *rollout) missingBackends(route reference, where string, backends []map[string]any, written any) (out []Problem) {
-	if text, _ := written.(string); manifest.HasPlaceholder(text) {
+func (r *rollout) missingBackends(route reference, where string, content map[string]any) (out []Problem) {
+	layout := routelayout.OfKind(route.Kind)
+	outerList, _, _ := strings.Cut(layout.Backends[0], ".*")
+	if manifest.HasPlaceholder(tree.StringAt(content, strings.Split(outerList, ".")...)) {
 		return nil
 	}
+	backends := layout.BackendsIn(content)
 	for _, want := range [][2]string{{"stable", r.canary().StableService}, {"canary", r.canary().CanaryService}} {
 		role, name := want[0], want[1]
 		mayBeNamed := func(backend map[string]any) bool {

@@ -2,6 +2,8 @@
 // None of them modifies its input, and an empty result is nil.
 package lists
 
+import "slices"
+
 // Map returns the result of convert for each element of s.
 func Map[T, U any](s []T, convert func(T) U) []U {
 	var out []U
@@ -20,6 +22,14 @@ func Filter[T any](s []T, keep func(T) bool) []T {
 		}
 	}
 	return out
+}
+
+// Find returns the first element of s for which match returns true, and whether there is one.
+func Find[T any](s []T, match func(T) bool) (found T, ok bool) {
+	if i := slices.IndexFunc(s, match); i >= 0 {
+		return s[i], true
+	}
+	return found, false
 }
 
 // Count returns the number of elements of s for which match returns true.

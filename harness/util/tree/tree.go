@@ -58,6 +58,12 @@ func At(value any, path []string) (any, bool) {
 	return value, true
 }
 
+// Get returns the value at a path, or nil.
+func Get(value any, path ...string) any {
+	value, _ = At(value, path)
+	return value
+}
+
 // ExistingDepth returns how many elements of a path exist in an object.
 func ExistingDepth(object map[string]any, path []string) int {
 	depth := len(path)

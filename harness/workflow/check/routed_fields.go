@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -41,46 +42,36 @@ var (
 	subsetsRole  = fieldRole{"the subset labels", "each subset selects the pods of all versions"}
 )
 
-// A weightedRouter is a traffic router whose weights are in lists of an object that the user deploys.
-type weightedRouter struct {
-	// name is the router's key in trafficRouting, or in trafficRouting.plugins.
-	name, kind string
-	// objects returns the names of the objects in the router's settings. If it is nil, each object that is
-	// deployed with the Rollout counts.
-	objects func(settings map[string]any) []string
-	// backends are the paths of the lists of weighted backends, with * for each item of a list.
-	backends []string
-	// routeNames returns the names of the routes that the controller edits. It may be nil.
-	routeNames func(settings map[string]any, object string) []string
+// weightedRouters are the traffic routers whose weights are in lists of an object that the user deploys.
+var weightedRouters = lists.Filter(routelayout.Table, routelayout.Layout.HasWeights)
+
+// namesAt returns the non-empty strings at some patterns.
+func namesAt(m map[string]any, patterns ...string) []string {
+	return tree.Names(tree.Select(m, patterns...))
 }
 
-var weightedRouters = []weightedRouter{
-	{name: "istio", kind: "VirtualService", objects: namesAt("virtualService.name", "virtualServices.*.name"),
-		backends: []string{"spec.http.*.route", "spec.tls.*.route", "spec.tcp.*.route"}, routeNames: istioRouteNames},
-	{name: "traefik", kind: "TraefikService", objects: namesAt("weightedTraefikServiceName"), backends: []string{"spec.weighted.services"}},
-	{name: "apisix", kind: "ApisixRoute", objects: namesAt("route.name"), backends: []string{"spec.http.*.backends"},
-		routeNames: func(settings map[string]any, _ string) []string { return namesAt("route.rules.*")(settings) }},
-	{name: "appMesh", kind: "VirtualRouter", backends: []string{"spec.routes.*.*.action.weightedTargets"}},
-	gatewayRouter("HTTPRoute", "httpRoute"), gatewayRouter("GRPCRoute", "grpcRoute"),
-	gatewayRouter("TCPRoute", "tcpRoute"), gatewayRouter("TLSRoute", "tlsRoute"),
-	{name: "argoproj-labs/contour", kind: "HTTPProxy", objects: namesAt("httpProxies.*"), backends: []string{"spec.routes.*.services"}},
-	{name: "argoproj-labs/openshift", kind: "Route", objects: namesAt("routes.*"), backends: []string{"spec.to", "spec.alternateBackends"}},
-	{name: "hashicorp/consul", kind: "ServiceSplitter", objects: namesAt("serviceName"), backends: []string{"spec.splits"}},
+// backendNames returns the names by which a backend of any router refers to a Service, a subset or a virtual node.
+func backendNames(backend map[string]any) []string {
+	names := namesAt(backend, "name")
+	for _, router := range weightedRouters {
+		names = append(names, namesAt(backend, router.BackendNames...)...)
+	}
+	return names
 }
 
-func gatewayRouter(kind, key string) weightedRouter {
-	return weightedRouter{name: manifest.GatewayAPIPlugin, kind: kind, objects: namesAt(key, key+"s.*.name"),
-		backends: []string{"spec.rules.*.backendRefs"}}
+// subsetNames returns the names of the subsets and virtual nodes in the settings of any router.
+func subsetNames(settings map[string]any) (names []string) {
+	for _, router := range weightedRouters {
+		names = append(names, namesAt(settings, router.Subsets...)...)
+	}
+	return names
 }
 
-// backendNames returns the names by which a backend refers to a Service, a subset or a virtual node.
-var backendNames = namesAt("name", "serviceName", "serviceSubset", "destination.host", "destination.subset", "virtualNodeRef.name")
-
-// ownBackendNames returns such names in a router's settings.
-var ownBackendNames = namesAt("destinationRule.canarySubsetName", "destinationRule.stableSubsetName",
-	"virtualNodeGroup.*.name", "canarySubsetName", "stableSubsetName")
-
-func istioRouteNames(settings map[string]any, object string) []string {
+// routeNames returns the names of the routes in an object that the controller edits.
+func routeNames(router routelayout.Layout, settings map[string]any, object string) []string {
+	if router.Router != "istio" {
+		return namesAt(settings, router.Rules...)
+	}
 	for _, vs := range append(tree.MapsAt(settings, "virtualServices"), tree.MapAt(settings, "virtualService")) {
 		if manifest.ServiceNameOfHost(tree.StringAt(vs, "name")) == object {
 			return tree.StringsAt(vs, "routes")
@@ -100,31 +91,21 @@ func newRoutedRollout(f *manifest.Set, ro manifest.Object) routedRollout {
 	return routedRollout{ro, f, tree.MapAt(ro.Object, "spec", "strategy", "canary")}
 }
 
-// settingsOf returns the settings of a router or plugin, or nil.
-func (r routedRollout) settingsOf(router string) map[string]any {
-	if isPlugin(router) {
-		return tree.MapAt(r.canary, "trafficRouting", "plugins", router)
-	}
-	return tree.MapAt(r.canary, "trafficRouting", router)
-}
-
-func isPlugin(router string) bool { return strings.Contains(router, "/") }
-
 // unknownPlugins returns the Rollout's router plugins that weightedRouters does not have.
 func (r routedRollout) unknownPlugins() []string {
 	return lists.Filter(slices.Sorted(maps.Keys(tree.MapAt(r.canary, "trafficRouting", "plugins"))), func(name string) bool {
-		return !slices.ContainsFunc(weightedRouters, func(known weightedRouter) bool { return known.name == name })
+		return !slices.ContainsFunc(weightedRouters, func(known routelayout.Layout) bool { return known.Router == name })
 	})
 }
 
 // hasStep reports whether a step has a value other than 0 at a path.
 func (r routedRollout) hasStep(path string) bool {
-	return slices.ContainsFunc(valuesAt(r.canary, "steps.*."+path), func(v foundValue) bool { return v.value != int64(0) })
+	return slices.ContainsFunc(tree.Select(r.canary, "steps.*."+path), func(v tree.Node) bool { return v.Value != int64(0) })
 }
 
 func (r routedRollout) services() []string {
-	return namesAt("canary.stableService", "canary.canaryService", "canary.pingPong.pingService", "canary.pingPong.pongService",
-		"blueGreen.activeService", "blueGreen.previewService")(tree.MapAt(r.Object.Object, "spec", "strategy"))
+	return namesAt(tree.MapAt(r.Object.Object, "spec", "strategy"), "canary.stableService", "canary.canaryService",
+		"canary.pingPong.pingService", "canary.pingPong.pongService", "blueGreen.activeService", "blueGreen.previewService")
 }
 
 // fields returns the routed fields of all objects that a GitOps tool deploys. The controller creates the
@@ -154,50 +135,47 @@ func (r routedRollout) find(kind, namespace string, names []string) (out []manif
 	return out
 }
 
-func (r routedRollout) routerObjects(router weightedRouter) []manifest.Object {
-	settings := r.settingsOf(router.name)
+func (r routedRollout) routerObjects(router routelayout.Layout) []manifest.Object {
+	settings := router.Settings(r.Object.Object)
 	if settings == nil {
 		return nil
 	}
-	var names []string
-	if router.objects != nil {
-		names = router.objects(settings)
-	}
+	names := namesAt(settings, router.Objects...)
 	// The Gateway API plugin can also select routes by label, as with httpRouteSelector.
-	selector := tree.MapAt(settings, strings.ToLower(strings.TrimSuffix(router.kind, "Route"))+"RouteSelector")
-	for _, o := range r.set.DeployedWith(r.Object, router.kind) {
-		if router.objects == nil || selector != nil && selectorMatches(selector, o.GetLabels()) {
+	selector := tree.MapAt(settings, strings.ToLower(strings.TrimSuffix(router.Kind, "Route"))+"RouteSelector")
+	for _, o := range r.set.DeployedWith(r.Object, router.Kind) {
+		if router.Objects == nil || selector != nil && selectorMatches(selector, o.GetLabels()) {
 			names = append(names, o.GetName())
 		}
 	}
-	return r.find(router.kind, tree.StringAt(settings, "namespace"), names)
+	return r.find(router.Kind, tree.StringAt(settings, "namespace"), names)
 }
 
 // routeFields returns the weights of a route object, and what other steps add to it.
-func (r routedRollout) routeFields(router weightedRouter, o manifest.Object) (out []routedField) {
+func (r routedRollout) routeFields(router routelayout.Layout, o manifest.Object) (out []routedField) {
 	whole, err := o.Whole()
 	if err != nil {
 		return nil
 	}
 	content := render.CloneObject(whole).Object
 	add := func(role fieldRole, path []string, differs bool) {
-		out = append(out, routedField{liveField: liveField{object: o, path: path, ignoring: ignoring(o, content, path, router.name)},
+		out = append(out, routedField{liveField: liveField{object: o, path: path, ignoring: ignoring(o, content, path, router.Router)},
 			role: role, differs: differs, isAtomic: slices.ContainsFunc(path, isListIndex)})
 	}
 	for _, backend := range r.ownBackends(router, o.GetName(), content) {
 		if r.hasStep("setWeight") {
-			add(weightsRole, append(slices.Clone(backend.path), "weight"), backend.fields()["weight"] != nil)
+			add(weightsRole, append(slices.Clone(backend.Path), "weight"), backend.Map()["weight"] != nil)
 		}
-		if last := len(backend.path) - 1; r.hasStep("experiment.templates.*.weight") && isListIndex(backend.path[last]) {
-			add(weightsRole, backend.path[:last], true) // the experiment's Services become further backends
+		if last := len(backend.Path) - 1; r.hasStep("experiment.templates.*.weight") && isListIndex(backend.Path[last]) {
+			add(weightsRole, backend.Path[:last], true) // the experiment's Services become further backends
 		}
 	}
-	if router.name == manifest.GatewayAPIPlugin && o.GetKind() == "HTTPRoute" && r.hasStep("setHeaderRoute.match") {
+	if router.Router == routelayout.GatewayAPIPlugin && o.GetKind() == "HTTPRoute" && r.hasStep("setHeaderRoute.match") {
 		add(routesRole, []string{"spec", "rules"}, true)
 	}
-	if spec := tree.MapAt(content, "spec"); router.name == "istio" && spec != nil {
+	if spec := tree.MapAt(content, "spec"); router.Router == "istio" && spec != nil {
 		for _, name := range r.addedRoutes() {
-			routes, _ := spec["http"].([]any)
+			routes := tree.ListAt(spec, "http")
 			spec["http"] = append(routes, map[string]any{"name": name})
 			add(routesRole, []string{"spec", "http", strconv.Itoa(len(routes))}, true)
 			out[len(out)-1].addedItem = name
@@ -209,36 +187,37 @@ func (r routedRollout) routeFields(router weightedRouter, o manifest.Object) (ou
 // addedRoutes returns the names of the header and mirror routes that steps create. A step without
 // match removes its route.
 func (r routedRollout) addedRoutes() (names []string) {
-	for _, step := range slices.Concat(valuesAt(r.canary, "steps.*.setHeaderRoute"), valuesAt(r.canary, "steps.*.setMirrorRoute")) {
-		if step.fields()["match"] != nil {
-			names = append(names, tree.StringAt(step.fields(), "name"))
+	for _, step := range tree.Select(r.canary, "steps.*.setHeaderRoute", "steps.*.setMirrorRoute") {
+		if step.Map()["match"] != nil {
+			names = append(names, tree.StringAt(step.Map(), "name"))
 		}
 	}
 	return lists.Unique(names)
 }
 
 // ownBackends returns the backends of a route object whose weights the controller sets.
-func (r routedRollout) ownBackends(router weightedRouter, object string, content map[string]any) (out []foundValue) {
-	settings := r.settingsOf(router.name)
-	own := slices.Concat(r.services(), ownBackendNames(settings))
-	if router.kind == "ServiceSplitter" {
+func (r routedRollout) ownBackends(router routelayout.Layout, object string, content map[string]any) (out []tree.Node) {
+	settings := router.Settings(r.Object.Object)
+	own := slices.Concat(r.services(), subsetNames(settings))
+	if router.Kind == "ServiceSplitter" {
 		own = append(own, "stable", "canary") // the plugin's default subsets
 	}
-	isOwn := func(backend foundValue) bool {
-		return slices.ContainsFunc(backendNames(backend.fields()), func(name string) bool {
+	isOwn := func(backend tree.Node) bool {
+		return slices.ContainsFunc(backendNames(backend.Map()), func(name string) bool {
 			return slices.Contains(own, manifest.ServiceNameOfHost(name))
 		})
 	}
-	var routes []string
-	if router.routeNames != nil {
-		routes = router.routeNames(settings, object)
-	}
-	for _, path := range router.backends {
-		for _, list := range valuesAt(content, path) {
-			backends := lists.Filter(list.items(), isOwn)
+	routes := routeNames(router, settings, object)
+	for _, path := range router.Backends {
+		for _, list := range tree.Select(content, strings.TrimSuffix(path, ".*")) {
+			backends := []tree.Node{list}
+			if list.Map() == nil {
+				backends = list.Children()
+			}
+			backends = lists.Filter(backends, isOwn)
 			// A list with only one of the two Services, such as a route to the canary for testers, has no split.
-			isSplit := len(backends) > 1 || router.kind == "Route"
-			if isSplit && isNamedRoute(content, list.path, routes) {
+			isSplit := len(backends) > 1 || router.Kind == "Route"
+			if isSplit && isNamedRoute(content, list.Path, routes) {
 				out = append(out, backends...)
 			}
 		}
@@ -252,18 +231,19 @@ func isNamedRoute(content map[string]any, path, names []string) bool {
 	if len(names) == 0 || path[1] != "http" {
 		return true
 	}
-	return slices.ContainsFunc(valuesAt(content, "spec.http.*.name"), func(name foundValue) bool {
-		text, _ := name.value.(string)
-		return name.path[2] == path[2] && slices.Contains(names, text)
+	return slices.ContainsFunc(tree.Select(content, "spec.http.*.name"), func(name tree.Node) bool {
+		text, _ := name.Value.(string)
+		return name.Path[2] == path[2] && slices.Contains(names, text)
 	})
 }
 
 // albFields returns the action annotation of each Ingress, and the rules to which header routes are added.
 func (r routedRollout) albFields() (out []routedField) {
-	settings := r.settingsOf("alb")
+	alb := routelayout.OfRouter("alb")
+	settings := alb.Settings(r.Object.Object)
 	key := cmp.Or(tree.StringAt(settings, "annotationPrefix"), "alb.ingress.kubernetes.io") + "/actions." +
 		cmp.Or(tree.StringAt(settings, "rootService"), tree.StringAt(r.canary, "stableService"))
-	for _, o := range r.find("Ingress", "", namesAt("ingress", "ingresses.*")(settings)) {
+	for _, o := range r.find("Ingress", "", namesAt(settings, alb.Objects...)) {
 		if r.hasStep("setWeight") {
 			out = append(out, routedField{liveField: controllerField(o, "metadata", "annotations", key), role: weightsRole,
 				differs: o.GetAnnotations()[key] != ""})
@@ -285,12 +265,12 @@ func (r routedRollout) selectorFields() []routedField {
 
 // subsetFields returns the hash that the controller adds to two subsets of a DestinationRule.
 func (r routedRollout) subsetFields() (out []routedField) {
-	settings := r.settingsOf("istio")
-	for _, o := range r.find("DestinationRule", "", namesAt("destinationRule.name")(settings)) {
-		for _, subset := range valuesAt(o.Object, "spec.subsets.*") {
-			if slices.Contains(ownBackendNames(settings), tree.StringAt(subset.fields(), "name")) {
-				out = append(out, routedField{liveField: controllerField(o, append(subset.path, "labels", podTemplateHashLabel)...),
-					role: subsetsRole, differs: tree.MapAt(subset.fields(), "labels")[podTemplateHashLabel] != nil, isAtomic: true})
+	settings := tree.MapAt(r.canary, "trafficRouting", "istio")
+	for _, o := range r.find("DestinationRule", "", namesAt(settings, "destinationRule.name")) {
+		for _, subset := range tree.Select(o.Object, "spec.subsets.*") {
+			if slices.Contains(subsetNames(settings), tree.StringAt(subset.Map(), "name")) {
+				out = append(out, routedField{liveField: controllerField(o, append(subset.Path, "labels", podTemplateHashLabel)...),
+					role: subsetsRole, differs: tree.MapAt(subset.Map(), "labels")[podTemplateHashLabel] != nil, isAtomic: true})
 			}
 		}
 	}
@@ -309,10 +289,10 @@ func ignoring(o manifest.Object, content map[string]any, path []string, router s
 	rules := manifest.IgnoreRulesOf(o)
 	byPath := rules.IgnoresPath(content, path)
 	switch {
-	case !isPlugin(router) && slices.Contains(rules.Managers, "rollouts-controller"),
-		isPlugin(router) && slices.Contains(rules.Managers, router[strings.IndexByte(router, '/')+1:]):
+	case !routelayout.IsPlugin(router) && slices.Contains(rules.Managers, "rollouts-controller"),
+		routelayout.IsPlugin(router) && slices.Contains(rules.Managers, router[strings.IndexByte(router, '/')+1:]):
 		return manifest.Ignored
-	case isPlugin(router) && slices.ContainsFunc(rules.Managers, func(name string) bool { return name != "kube-controller-manager" }):
+	case routelayout.IsPlugin(router) && slices.ContainsFunc(rules.Managers, func(name string) bool { return name != "kube-controller-manager" }):
 		return max(byPath, manifest.MaybeIgnored)
 	}
 	return byPath

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -42,18 +42,18 @@ func traefikNames(s *userobjects.Set, namespace string) map[string]string {
 	}
 	addBackends := func(o *unstructured.Unstructured, backends []string) {
 		for _, backend := range backends {
-			if name := textAt(o, backend+".name"); textAt(o, backend+".kind") != manifest.KindTraefikService {
+			if name := textAt(o, backend+".name"); textAt(o, backend+".kind") != routelayout.KindTraefikService {
 				add(name, "kubernetescrd", name, textAt(o, backend+".port"))
 			}
 		}
 	}
-	for _, o := range s.OfKind(manifest.KindTraefikService) {
+	for _, o := range s.OfKind(routelayout.KindTraefikService) {
 		addBackends(o, userobjects.Items(o, "spec.weighted.services"))
 	}
-	for _, o := range s.OfKind(manifest.KindIngressRoute) {
+	for _, o := range s.OfKind(routelayout.KindIngressRoute) {
 		for _, route := range userobjects.Items(o, "spec.routes") {
 			backends := userobjects.Items(o, route+".services")
-			if len(backends) == 1 && textAt(o, backends[0]+".kind") != manifest.KindTraefikService { // named after its route
+			if len(backends) == 1 && textAt(o, backends[0]+".kind") != routelayout.KindTraefikService { // named after its route
 				digest := sha256.Sum256([]byte(textAt(o, route+".match")))
 				add(textAt(o, backends[0]+".name"), "kubernetescrd", o.GetName(), fmt.Sprintf("%.10x", digest[:]))
 			}

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -18,7 +19,8 @@ const istioAPIVersion = "networking.istio.io/v1alpha3"
 // form that the controller expects.
 func GenerateMissingObjects(s *userobjects.Set) {
 	g := generator{s, s.Workload()}
-	for _, ref := range manifest.RolloutReferences(manifest.Object{Unstructured: g.ro}) {
+	ro := manifest.Object{Unstructured: g.ro}
+	for _, ref := range append(manifest.RolloutReferences(ro), manifest.RoutesOf(ro, routelayout.KindTraefikService, routelayout.KindHTTPRoute)...) {
 		if s.Find(ref.Kind, ref.Name) != nil {
 			continue
 		}
@@ -32,10 +34,12 @@ func GenerateMissingObjects(s *userobjects.Set) {
 		case "DestinationRule":
 			stable, canary := g.subsets()
 			g.add(istioAPIVersion, ref.Kind, ref.Name, fields{"host": g.subsetHost(), "subsets": []fields{{"name": stable}, {"name": canary}}})
+		case routelayout.KindTraefikService:
+			g.add(g.traefikAPIVersion(), ref.Kind, ref.Name, fields{"weighted": fields{"services": g.weightedBackends()}})
+		case routelayout.KindHTTPRoute:
+			g.add("gateway.networking.k8s.io/v1", ref.Kind, ref.Name, fields{"rules": []fields{{"backendRefs": g.weightedBackends()}}})
 		}
 	}
-	g.addTraefikService()
-	g.addHTTPRoutes()
 	for _, o := range s.OfKind("Rollout", "AnalysisTemplate") {
 		for _, ref := range templateReferences(o) {
 			name := stringAt(o, ref+".templateName")

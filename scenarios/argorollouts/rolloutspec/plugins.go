@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -76,12 +75,5 @@ func adaptPlugins(s *userobjects.Set, supplied []Plugin) {
 	}
 	if len(routerPlugins(s)) == 0 {
 		unstructured.RemoveNestedField(ro.Object, yamlpos.SplitPath(pluginsPath)...)
-	}
-}
-
-// addHTTPRoutes adds the missing HTTPRoutes that the Rollout names for the Gateway API plugin.
-func (g generator) addHTTPRoutes() {
-	for _, ref := range manifest.PluginHTTPRoutes(manifest.Object{Unstructured: g.ro}) {
-		g.add("gateway.networking.k8s.io/v1", ref.Kind, ref.Name, fields{"rules": []fields{{"backendRefs": g.weightedBackends()}}})
 	}
 }

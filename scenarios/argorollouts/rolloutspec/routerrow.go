@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -65,7 +66,7 @@ func readRouter(f *manifest.Set, ro manifest.Object) (field string, setup Router
 	case "traefik":
 		setup.Traefik = f.TraefikSettingFor(ro)
 	case "plugins":
-		_, setup.IsGatewayAPI = tree.MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "plugins")[manifest.GatewayAPIPlugin]
+		_, setup.IsGatewayAPI = tree.MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "plugins")[routelayout.GatewayAPIPlugin]
 	}
 	return field, setup
 }

@@ -3,6 +3,7 @@ package rolloutspec
 import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -24,15 +25,10 @@ func listTraefikFlags(s *userobjects.Set) {
 	}
 }
 
-// addTraefikService adds the weighted TraefikService that the Rollout names, if it is missing.
-func (g generator) addTraefikService() {
-	name := manifest.TraefikServiceName(manifest.Object{Unstructured: g.ro})
-	if name == "" {
-		return
+// traefikAPIVersion returns the API version for a generated TraefikService.
+func (g generator) traefikAPIVersion() string {
+	if routes := g.set.OfKind(routelayout.KindIngressRoute); len(routes) > 0 {
+		return routes[0].GetAPIVersion()
 	}
-	apiVersion := manifest.TraefikGroup + "/v1alpha1"
-	if routes := g.set.OfKind(manifest.KindIngressRoute); len(routes) > 0 {
-		apiVersion = routes[0].GetAPIVersion()
-	}
-	g.add(apiVersion, manifest.KindTraefikService, name, fields{"weighted": fields{"services": g.weightedBackends()}})
+	return manifest.TraefikGroup + "/v1alpha1"
 }

@@ -162,8 +162,7 @@ func (p *RolloutPlan) useBuiltInRouting(s *userobjects.Set, reason string) {
 	s.Replace(ro, canaryPath+"stableService", nonZero(c.StableService), reason)
 	s.Replace(ro, canaryPath+"canaryService", nonZero(c.CanaryService), reason)
 	s.Replace(ro, canaryPath+"pingPong", nil, reason)
-	for _, o := range s.OfKind("VirtualService", "DestinationRule", "Ingress", "HTTPRoute", "GRPCRoute",
-		manifest.KindTraefikService, manifest.KindIngressRoute) {
+	for _, o := range s.Routes() {
 		s.Remove(o, reason)
 	}
 	for _, o := range readObjects(p.routingManifestPaths()) {

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/ptr"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/routelayout"
 )
 
 // target is a Service, or a subset of one.
@@ -72,8 +72,8 @@ const (
 	kindVirtualService = "VirtualService"
 	kindIngress        = "Ingress"
 	kindTrafficSplit   = "TrafficSplit"
-	kindTraefikService = manifest.KindTraefikService
-	kindIngressRoute   = manifest.KindIngressRoute
+	kindTraefikService = routelayout.KindTraefikService
+	kindIngressRoute   = routelayout.KindIngressRoute
 	kindGatewayRoute   = "Gateway API route"
 )
 
@@ -89,7 +89,7 @@ func (t *trafficRouting) writes(kind string) bool {
 	case kindTraefikService, kindIngressRoute:
 		return t.Traefik != nil
 	}
-	_, hasPlugin := t.Plugins[manifest.GatewayAPIPlugin]
+	_, hasPlugin := t.Plugins[routelayout.GatewayAPIPlugin]
 	return hasPlugin
 }
 

@@ -11,8 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 )
 
 // Resolve returns copies of the objects as they are sent to the run's cluster, in creation order.
@@ -71,6 +72,13 @@ type CustomResource struct {
 	Kind string
 }
 
+// Routes returns the routes that a run can create, and the DestinationRules.
+func (s *Set) Routes() []*unstructured.Unstructured {
+	return lists.Filter(s.Objects, func(o *unstructured.Unstructured) bool {
+		return routelayout.OfKind(o.GetKind()).IsRunnable || o.GetKind() == "DestinationRule"
+	})
+}
+
 // CustomResources returns the custom resources for routes that the objects need. It returns none for a
 // nil Set.
 func (s *Set) CustomResources() (out []CustomResource) {
@@ -82,8 +90,10 @@ func (s *Set) CustomResources() (out []CustomResource) {
 			out = append(out, r)
 		}
 	}
-	for _, o := range s.OfKind("VirtualService", "DestinationRule", "HTTPRoute", "GRPCRoute", manifest.KindTraefikService, manifest.KindIngressRoute) {
-		add(o.GroupVersionKind().GroupVersion(), o.GetKind())
+	for _, o := range s.Routes() {
+		if o.GetKind() != routelayout.KindIngress {
+			add(o.GroupVersionKind().GroupVersion(), o.GetKind())
+		}
 	}
 	if Get(s.Workload(), "spec.strategy.canary.trafficRouting.smi") != nil { // the controller creates the TrafficSplit
 		add(schema.GroupVersion{Group: "split.smi-spec.io", Version: "v1alpha1"}, "TrafficSplit")

@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -82,12 +83,13 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 		s.Replace(o, "apiVersion", served, reason)
 	}
 	s.replaceUnrenderedLabels(o)
+	if layout := routelayout.OfKind(o.GetKind()); layout.ServiceKey != "" && !layout.IsRunnable {
+		s.Remove(o, reasonUnknownRoute)
+	}
 	switch o.GetKind() {
 	case KindScaledObject:
 		s.leaveOutScaledObject(o)
-	case "Route", "HTTPProxy":
-		s.Remove(o, reasonUnknownRoute)
-	case manifest.KindTraefikService, manifest.KindIngressRoute:
+	case routelayout.KindTraefikService, routelayout.KindIngressRoute:
 		s.adaptTraefikRoute(o, namespace)
 	case "Rollout", "Deployment", "StatefulSet", "AnalysisTemplate", "ClusterAnalysisTemplate":
 		s.redactLiterals(o, keptArgs)
@@ -95,13 +97,7 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 		s.adaptService(o)
 	case "HTTPRoute", "GRPCRoute":
 		s.Replace(o, "apiVersion", gatewayAPIVersion, judge.ReasonServedVersion)
-		for _, rule := range Items(o, "spec.rules") {
-			for _, backend := range Items(o, rule+".backendRefs") {
-				if Get(o, backend+".namespace") == namespace {
-					s.Replace(o, backend+".namespace", namespacePlaceholder, judge.ReasonNamespaceReference)
-				}
-			}
-		}
+		s.adaptBackends(o, o.GetKind(), namespace)
 	case "VirtualService", "DestinationRule":
 		for _, field := range hostFields(o) {
 			host, _ := Get(o, field).(string)
@@ -109,6 +105,15 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 				parts[1] = namespacePlaceholder
 				s.Replace(o, field, strings.Join(parts, "."), judge.ReasonNamespaceReference)
 			}
+		}
+	}
+}
+
+// adaptBackends points the backends in the user's namespace to the run's. kind selects the layout.
+func (s *Set) adaptBackends(o *unstructured.Unstructured, kind, namespace string) {
+	for _, backend := range tree.SelectInLists(o.Object, routelayout.OfKind(kind).Backends...) {
+		if backend.Map()["namespace"] == namespace {
+			s.UseRunNamespace(o, yamlpos.JoinPath(backend.Path)+".namespace", judge.ReasonNamespaceReference)
 		}
 	}
 }

@@ -3,10 +3,8 @@ package userobjects
 import (
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -34,7 +32,7 @@ func RedactLiterals(o map[string]any) {
 	if value := preStopAnnotation(o); value != "" {
 		setValue(o, preStopPath, value)
 	}
-	findLiteralLists(o["spec"], nil, func(path []string, items []any) { redactItems(path[len(path)-1], items, nil) })
+	findLiteralLists(tree.Node{Value: o["spec"]}, func(path []string, items []any) { redactItems(path[len(path)-1], items, nil) })
 }
 
 // redactLiterals is like RedactLiterals, and lists the changes.
@@ -42,7 +40,7 @@ func (s *Set) redactLiterals(o *unstructured.Unstructured, keptArgs []string) {
 	if value := preStopAnnotation(o.Object); value != "" {
 		s.Replace(o, yamlpos.JoinPath(preStopPath), value, judge.ReasonPreStop)
 	}
-	findLiteralLists(o.Object["spec"], []string{"spec"}, func(path []string, items []any) {
+	findLiteralLists(tree.Node{Path: []string{"spec"}, Value: o.Object["spec"]}, func(path []string, items []any) {
 		items = toUnstructured(items).([]any)
 		redactItems(path[len(path)-1], items, keptArgs)
 		s.Redact(o, yamlpos.JoinPath(path), items, judge.ReasonRedacted)
@@ -56,26 +54,19 @@ var preStopPath = []string{"spec", "template", "metadata", "annotations", podsto
 func preStopAnnotation(o map[string]any) string {
 	var pod corev1.PodSpec
 	spec := tree.MapAt(o, "spec", "template", "spec")
-	if spec == nil || valueAt(o, preStopPath) != nil || manifest.ConvertUnstructured(spec, &pod) != nil {
+	if spec == nil || tree.Field(o, preStopPath...) != nil || manifest.ConvertUnstructured(spec, &pod) != nil {
 		return "" // the API server reports an invalid pod spec
 	}
 	return podstop.FormatPreStop(prestop.Delay(&pod))
 }
 
-func findLiteralLists(value any, path []string, visit func(path []string, items []any)) {
-	switch value := value.(type) {
-	case []any:
-		if len(path) > 0 && slices.Contains(literalLists, path[len(path)-1]) {
-			visit(path, value)
-			return
-		}
-		for i, item := range value {
-			findLiteralLists(item, append(slices.Clip(path), strconv.Itoa(i)), visit)
-		}
-	case fields:
-		for _, key := range slices.Sorted(maps.Keys(value)) {
-			findLiteralLists(value[key], append(slices.Clip(path), key), visit)
-		}
+func findLiteralLists(n tree.Node, visit func(path []string, items []any)) {
+	if items, isList := n.Value.([]any); isList && len(n.Path) > 0 && slices.Contains(literalLists, n.Path[len(n.Path)-1]) {
+		visit(n.Path, items)
+		return
+	}
+	for _, child := range n.Children() {
+		findLiteralLists(child, visit)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/model/podstop"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 func TestThePreStopTimeSurvivesRedaction(t *testing.T) {
@@ -28,7 +29,7 @@ func TestThePreStopTimeSurvivesRedaction(t *testing.T) {
 		RedactLiterals(patch)
 		RedactLiterals(patch) // a stored patch is decoded again
 		for _, o := range []fields{workload.Object, patch} {
-			if got := valueAt(o, preStopPath); got != tt.want || strings.Contains(encode(o), "secret") {
+			if got := tree.Field(o, preStopPath...); got != tt.want || strings.Contains(encode(o), "secret") {
 				t.Errorf("%s: %s is %v, want %v and no secret in %s", name, podstop.PreStopAnnotation, got, tt.want, encode(o))
 			}
 		}

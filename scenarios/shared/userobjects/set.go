@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -62,8 +63,7 @@ func (s *Set) Workload() *unstructured.Unstructured { return s.Objects[len(s.Obj
 // TemplateSource returns the object with the pod template: the Deployment in a Rollout's workloadRef,
 // or else the workload.
 func (s *Set) TemplateSource() *unstructured.Unstructured {
-	name, _, _ := unstructured.NestedString(s.Workload().Object, "spec", "workloadRef", "name")
-	if o := s.Find("Deployment", name); o != nil {
+	if o := s.Find("Deployment", tree.StringAt(s.Workload().Object, "spec", "workloadRef", "name")); o != nil {
 		return o
 	}
 	return s.Workload()
@@ -80,10 +80,8 @@ func (s *Set) PodAnnotations() map[string]string {
 
 // Find returns the object with a kind and name, or nil.
 func (s *Set) Find(kind, name string) *unstructured.Unstructured {
-	if i := slices.IndexFunc(s.Objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == kind && o.GetName() == name }); i >= 0 {
-		return s.Objects[i]
-	}
-	return nil
+	o, _ := lists.Find(s.Objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == kind && o.GetName() == name })
+	return o
 }
 
 // OfKind returns the objects of the given kinds.
@@ -127,7 +125,7 @@ func (s *Set) isGenerated(o *unstructured.Unstructured) bool {
 // JSON. A nil value removes the field. Replace lists the change, unless the field already has that value.
 func (s *Set) Replace(o *unstructured.Unstructured, field string, value any, reason string) {
 	path := yamlpos.SplitPath(field)
-	original, value := valueAt(o.Object, path), toUnstructured(value)
+	original, value := tree.Get(o.Object, path...), toUnstructured(value)
 	if encode(original) == encode(value) {
 		return
 	}
@@ -160,7 +158,7 @@ func (s *Set) indexOf(o *unstructured.Unstructured, field string) int {
 
 // Get returns the value of a field, such as "spec.steps[1].pause", or nil.
 func Get(o *unstructured.Unstructured, field string) any {
-	return valueAt(o.Object, yamlpos.SplitPath(field))
+	return tree.Get(o.Object, yamlpos.SplitPath(field)...)
 }
 
 // Items returns the paths of the items of a list field, such as "spec.ports[0]".
@@ -183,24 +181,6 @@ func New(apiVersion, kind, name string, spec any) *unstructured.Unstructured {
 		o.Object["spec"] = toUnstructured(spec)
 	}
 	return o
-}
-
-func valueAt(value any, path []string) any {
-	for _, key := range path {
-		switch parent := value.(type) {
-		case fields:
-			value = parent[key]
-		case []any:
-			i, err := strconv.Atoi(key)
-			if err != nil || i >= len(parent) {
-				return nil
-			}
-			value = parent[i]
-		default:
-			return nil
-		}
-	}
-	return value
 }
 
 // setValue sets or removes the value at path below parent, and returns the parent. It creates missing

@@ -3,8 +3,8 @@ package userobjects
 import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/routelayout"
 )
 
 // ManagedTraefikService returns the TraefikService in which Argo Rollouts sets the workload's weights, or
@@ -13,7 +13,10 @@ func (s *Set) ManagedTraefikService() *unstructured.Unstructured {
 	if s == nil {
 		return nil
 	}
-	return s.Find(manifest.KindTraefikService, manifest.TraefikServiceName(manifest.Object{Unstructured: s.Workload()}))
+	if refs := manifest.RoutesOf(manifest.Object{Unstructured: s.Workload()}, routelayout.KindTraefikService); len(refs) > 0 {
+		return s.Find(routelayout.KindTraefikService, refs[0].Name)
+	}
+	return nil
 }
 
 // adaptTraefikRoute points the backends of a TraefikService or an IngressRoute to the run's namespace.
@@ -22,13 +25,6 @@ func (s *Set) adaptTraefikRoute(o *unstructured.Unstructured, namespace string) 
 		s.Remove(o, reasonUnknownRoute)
 		return
 	}
-	backends := Items(o, "spec.weighted.services")
-	for _, route := range Items(o, "spec.routes") {
-		backends = append(backends, Items(o, route+".services")...)
-	}
-	for _, backend := range backends {
-		if Get(o, backend+".namespace") == namespace {
-			s.Replace(o, backend+".namespace", namespacePlaceholder, judge.ReasonNamespaceReference)
-		}
-	}
+	s.adaptBackends(o, routelayout.KindTraefikService, namespace)
+	s.adaptBackends(o, routelayout.KindIngressRoute, namespace)
 }

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -67,15 +68,8 @@ func selects(service *unstructured.Unstructured, labels fields) bool {
 func backendNames(o *unstructured.Unstructured) (out []string) {
 	var backends []fields
 	switch o.GetKind() {
-	case kindIngress:
-		for _, rule := range tree.MapsAt(o.Object, "spec", "rules") {
-			for _, path := range tree.MapsAt(rule, "http", "paths") {
-				backends = append(backends, tree.MapAt(path, "backend", "service"))
-			}
-		}
-		backends = append(backends, tree.MapAt(o.Object, "spec", "defaultBackend", "service"))
-	case kindTraefikService:
-		backends = tree.MapsAt(o.Object, "spec", "weighted", "services")
+	case kindIngress, kindTraefikService:
+		backends = routelayout.OfKind(o.GetKind()).BackendsIn(o.Object)
 	case kindHTTPRoute:
 		for _, rule := range ordinaryRules(o) {
 			backends = append(backends, tree.MapsAt(rule, "backendRefs")...)

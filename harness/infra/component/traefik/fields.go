@@ -1,10 +1,10 @@
 package traefik
 
 import (
-	"slices"
-
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -15,10 +15,10 @@ type fields = map[string]any
 const (
 	kindService        = "Service"
 	kindEndpointSlice  = "EndpointSlice"
-	kindIngress        = "Ingress"
-	kindTraefikService = "TraefikService"
-	kindIngressRoute   = "IngressRoute"
-	kindHTTPRoute      = "HTTPRoute"
+	kindIngress        = routelayout.KindIngress
+	kindTraefikService = routelayout.KindTraefikService
+	kindIngressRoute   = routelayout.KindIngressRoute
+	kindHTTPRoute      = routelayout.KindHTTPRoute
 )
 
 func firstAt(parent fields, path ...string) any {
@@ -30,8 +30,6 @@ func firstAt(parent fields, path ...string) any {
 
 // find returns the object with a kind and name, or nil.
 func find(objects []*unstructured.Unstructured, kind, name string) *unstructured.Unstructured {
-	if i := slices.IndexFunc(objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == kind && o.GetName() == name }); i >= 0 {
-		return objects[i]
-	}
-	return nil
+	o, _ := lists.Find(objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == kind && o.GetName() == name })
+	return o
 }

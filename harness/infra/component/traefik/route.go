@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -30,10 +31,7 @@ type Route struct {
 // ErrNoService means that a workload has neither a router nor a Service.
 var ErrNoService = errors.New("no Service selects the workload's pods")
 
-const (
-	gatewayPlugin = "argoproj-labs/gatewayAPI"
-	nginxPrefix   = "nginx.ingress.kubernetes.io"
-)
+const nginxPrefix = "nginx.ingress.kubernetes.io"
 
 // FindRoute returns the route of a Rollout, Deployment or StatefulSet, or explains why Traefik cannot
 // carry its requests. objects are the other objects of its namespace.
@@ -108,7 +106,7 @@ func declaredRoute(workload *unstructured.Unstructured) (Route, error) {
 		return Route{Kind: routers.None, Service: tree.StringAt(strategy, "blueGreen", "activeService")}, nil
 	}
 	for _, name := range names {
-		if name != "nginx" && name != "traefik" && name != gatewayPlugin {
+		if name != "nginx" && name != "traefik" && name != routelayout.GatewayAPIPlugin {
 			return Route{}, errors.New(cmp.Or(refusedRouters[name],
 				fmt.Sprintf("Traefik cannot read the routes of the traffic router %q; %s", name, useAnotherRouter)))
 		}
@@ -128,7 +126,7 @@ func declaredRoute(workload *unstructured.Unstructured) (Route, error) {
 	case slices.Contains(names, "traefik"):
 		route.Kind, route.Object = routers.Traefik, tree.StringAt(routing, "traefik", "weightedTraefikServiceName")
 	default:
-		plugin := tree.MapAt(routing, "plugins", gatewayPlugin)
+		plugin := tree.MapAt(routing, "plugins", routelayout.GatewayAPIPlugin)
 		first, _ := firstAt(plugin, "httpRoutes").(fields)
 		route.Kind, route.Object = routers.GatewayAPI, cmp.Or(tree.StringAt(plugin, "httpRoute"), tree.StringAt(first, "name"))
 	}

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -179,7 +180,7 @@ func (r Route) backendsIn(o *unstructured.Unstructured) []fields {
 			}
 		}
 	}
-	return tree.MapsAt(o.Object, "spec", "weighted", "services")
+	return routelayout.OfKind(kindTraefikService).BackendsIn(o.Object)
 }
 
 // carries reports whether a backend gets requests. The Services of other workloads are not on the test

@@ -1,15 +1,12 @@
 package manifest
 
 import (
+	"cmp"
 	"slices"
 
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
-)
-
-// Traefik's kinds of route.
-const (
-	KindTraefikService = "TraefikService"
-	KindIngressRoute   = "IngressRoute"
 )
 
 // Traefik's API groups. Traefik 2.10 added TraefikGroup, and Traefik 3 removed OldTraefikGroup.
@@ -21,18 +18,28 @@ const (
 // IsTraefikGroup reports whether an API group is one of Traefik's.
 func IsTraefikGroup(group string) bool { return group == TraefikGroup || group == OldTraefikGroup }
 
-// TraefikServiceName returns the name of the TraefikService in which a Rollout's weights are set, or "".
-func TraefikServiceName(ro Object) string {
-	return tree.StringAt(ro.Object, "spec", "strategy", "canary", "trafficRouting", "traefik", "weightedTraefikServiceName")
+// RoutesOf returns the objects of some kinds that a Rollout names in the settings of their routers.
+func RoutesOf(ro Object, kinds ...string) []Reference {
+	var r referenceCollector
+	for _, layout := range lists.Map(kinds, routelayout.OfKind) {
+		settings := layout.Settings(ro.Object)
+		r.namespace = ro.GetNamespace()
+		if routelayout.IsPlugin(layout.Router) {
+			r.namespace = cmp.Or(tree.StringAt(settings, "namespace"), r.namespace)
+		}
+		for _, name := range layout.ObjectNames(settings) {
+			r.add(layout.Kind, name)
+		}
+	}
+	return r.out
 }
 
 // TraefikServiceOf returns the TraefikService in which a Rollout's weights are set, or nil.
 func (f *Set) TraefikServiceOf(ro Object) *Object {
-	name := TraefikServiceName(ro)
-	if name == "" {
-		return nil
+	if refs := RoutesOf(ro, routelayout.KindTraefikService); len(refs) > 0 {
+		return f.Find(ro, refs[0])
 	}
-	return f.Find(ro, Reference{Kind: KindTraefikService, Namespace: ro.GetNamespace(), Name: name})
+	return nil
 }
 
 // routesToTraefikService returns the IngressRoutes and TraefikServices that send traffic to a TraefikService.
