@@ -139,12 +139,12 @@ func normalize(o *Object, namespace string) {
 	}
 	o.ExportedFromCluster = o.ExportedFromCluster || o.GetUID() != ""
 	delete(o.Object, "status")
-	metadata, _ := o.Object["metadata"].(map[string]any)
+	metadata := tree.MapAt(o.Object, "metadata")
 	for _, field := range []string{"resourceVersion", "uid", "creationTimestamp", "generation", "managedFields",
 		"selfLink", "ownerReferences", "finalizers"} {
 		delete(metadata, field)
 	}
-	annotations, _ := metadata["annotations"].(map[string]any)
+	annotations := tree.MapAt(metadata, "annotations")
 	for _, name := range []string{"rollout.argoproj.io/revision", "kubectl.kubernetes.io/last-applied-configuration"} {
 		delete(annotations, name)
 	}

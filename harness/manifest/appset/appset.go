@@ -14,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/util/sandbox"
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Limits of one ApplicationSet. docs/limits.md lists them.
@@ -197,8 +198,7 @@ func (x *expansion) addApplication(template map[string]any, set parameterSet) er
 	if err != nil {
 		return err
 	}
-	metadata, _ := app["metadata"].(map[string]any)
-	name, _ := metadata["name"].(string)
+	name := tree.StringAt(app, "metadata", "name")
 	if name == "" {
 		return errors.New("the template gives an Application without a name")
 	} else if x.names[name] {

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // A Cluster is a cluster that is registered with Argo CD.
@@ -33,7 +35,7 @@ func ClusterOf(o *unstructured.Unstructured) (c Cluster, ok bool) {
 		if text, ok, _ := unstructured.NestedString(o.Object, "stringData", name); ok {
 			return text
 		}
-		encoded, _, _ := unstructured.NestedString(o.Object, "data", name)
+		encoded := tree.StringAt(o.Object, "data", name)
 		text, err := base64.StdEncoding.DecodeString(encoded)
 		if err != nil {
 			return ""

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // parameters are the values for one Application. They are nested for Go templates, and otherwise
@@ -110,8 +111,7 @@ func (x *expansion) decodeGenerator(fields map[string]any, outer parameters) (g 
 	if len(outer) > 0 {
 		fields = maps.Clone(fields)
 		for _, kind := range slices.Sorted(maps.Keys(fields)) {
-			body, _ := fields[kind].(map[string]any)
-			body = maps.Clone(body)
+			body := maps.Clone(tree.MapAt(fields, kind))
 			for _, key := range slices.Sorted(maps.Keys(body)) {
 				if key == "values" || key == "generators" || key == "template" {
 					continue
@@ -133,8 +133,7 @@ func (x *expansion) decodeGenerator(fields map[string]any, outer parameters) (g 
 // templateOf returns the template with which a generator overrides that of the ApplicationSet.
 func templateOf(generator map[string]any) map[string]any {
 	for _, kind := range slices.Sorted(maps.Keys(generator)) {
-		body, _ := generator[kind].(map[string]any)
-		if template, ok := body["template"].(map[string]any); ok {
+		if template, ok := tree.Field(generator, kind, "template").(map[string]any); ok {
 			return template
 		}
 	}
@@ -171,7 +170,7 @@ func (x *expansion) generateMatrix(g *combination, outer parameters, depth int) 
 	firsts, incomplete := x.generate(g.Generators[0], outer, depth)
 	var out []parameterSet
 	for _, first := range firsts {
-		seconds, err := x.generate(g.Generators[1], merged(first.values, outer), depth)
+		seconds, err := x.generate(g.Generators[1], tree.Merge(first.values, outer), depth)
 		if err != nil {
 			incomplete = cmp.Or(incomplete, first.explain(err))
 		}
@@ -182,7 +181,7 @@ func (x *expansion) generateMatrix(g *combination, outer parameters, depth int) 
 			if key := conflictingKey(first.values, second.values); key != "" && !x.GoTemplate {
 				return nil, fmt.Errorf("the generators of a matrix give different values for %s", key)
 			}
-			out = append(out, parameterSet{merged(second.values, first.values), first.assumesCluster || second.assumesCluster})
+			out = append(out, parameterSet{tree.Merge(second.values, first.values), first.assumesCluster || second.assumesCluster})
 		}
 	}
 	return out, incomplete
@@ -220,7 +219,7 @@ func (x *expansion) generateMerge(g *combination, outer parameters, depth int) (
 			if i == 0 {
 				position[key], out = len(out), append(out, set)
 			} else if at, ok := position[key]; ok {
-				out[at].values = merged(out[at].values, set.values)
+				out[at].values = tree.Merge(out[at].values, set.values)
 			}
 		}
 	}
@@ -255,7 +254,7 @@ func (x *expansion) addValues(to parameters, values map[string]string, outer par
 	if len(values) == 0 {
 		return nil
 	}
-	known, rendered := merged(outer, to), parameters{}
+	known, rendered := tree.Merge(outer, to), parameters{}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		text, err := x.renderText(values[key], known)
 		if err != nil {
@@ -273,20 +272,6 @@ func (x *expansion) shape(nested parameters) parameters {
 		return nested
 	}
 	return flatten(nested)
-}
-
-// merged returns base with the entries of over, merging nested maps. It modifies neither.
-func merged(base, over parameters) parameters {
-	out := make(parameters, len(base)+len(over))
-	maps.Copy(out, base)
-	for key, value := range over {
-		below, isMap := out[key].(map[string]any)
-		if above, ok := value.(map[string]any); ok && isMap {
-			value = merged(below, above)
-		}
-		out[key] = value
-	}
-	return out
 }
 
 // flatten turns nested parameters into strings with keys such as "cluster.zones.0".

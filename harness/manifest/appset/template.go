@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/util/mergepatch"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // templater fills parameters into strings, with either of Argo CD's two syntaxes.
@@ -123,8 +124,7 @@ func overlay(base, over map[string]any) map[string]any {
 	for key, value := range over {
 		switch value := value.(type) {
 		case map[string]any:
-			below, _ := out[key].(map[string]any)
-			if both := overlay(below, value); len(both) > 0 {
+			if both := overlay(tree.MapAt(out, key), value); len(both) > 0 {
 				out[key] = both
 			}
 		case []any:

@@ -108,8 +108,7 @@ func decodeSources(app *application, o manifest.Object) ([]*appSource, error) {
 			destinationNamespace: tree.StringAt(spec, "destination", "namespace"),
 			layers:               []sourceLayer{{o.File, fields, find.below(at...)}}})
 	}
-	several, _ := spec["sources"].([]any)
-	for i, content := range several {
+	for i, content := range tree.ListAt(spec, "sources") {
 		add(content, "spec", "sources", fmt.Sprint(i))
 	}
 	if dry := tree.MapAt(spec, "sourceHydrator", "drySource"); dry != nil {

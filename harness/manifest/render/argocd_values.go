@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/wildcard"
 )
 
@@ -262,9 +263,7 @@ func nulledKey(overrides, defaults map[string]any) string {
 		if overrides[key] == nil && defaults[key] != nil {
 			return key
 		}
-		above, _ := overrides[key].(map[string]any)
-		below, _ := defaults[key].(map[string]any)
-		if rest := nulledKey(above, below); rest != "" {
+		if rest := nulledKey(tree.MapAt(overrides, key), tree.MapAt(defaults, key)); rest != "" {
 			return key + "." + rest
 		}
 	}

@@ -30,7 +30,7 @@ func (s *Result) overlayPatch(edits []Edit) (fileChange, bool) {
 	// Patches apply before the kustomization's own prefix and suffix.
 	target := strings.TrimPrefix(o.GetName(), tree.StringAt(kustomization, "namePrefix"))
 	target = strings.TrimSuffix(target, tree.StringAt(kustomization, "nameSuffix"))
-	patches, _ := kustomization["patches"].([]any)
+	patches := tree.ListAt(kustomization, "patches")
 	_, _, line := yamledit.DocumentBounds(text, math.MaxInt)
 	return fileChange{file: built.root.file, shared: built.root.readers > 1, Change: yamledit.Change{
 		Line: line, Op: yamledit.Insert, Path: []string{"patches", strconv.Itoa(len(patches))},

@@ -89,8 +89,7 @@ func unsubstitutedKey(value any) string {
 		if text, _ := fields[name].(string); strings.HasPrefix(text, "${") && isDecisiveKey(name) {
 			return name
 		}
-		items, _ := fields[name].([]any)
-		for _, below := range append(slices.Clip(items), fields[name]) {
+		for _, below := range append(slices.Clip(tree.ListAt(fields, name)), fields[name]) {
 			if found := unsubstitutedKey(below); found != "" {
 				return found
 			}

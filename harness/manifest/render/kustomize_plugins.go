@@ -89,8 +89,7 @@ func (l *kustomizeLoader) readFilesOfPluginDir(k, dir *kustomization) {
 func (l *kustomizeLoader) readPluginFiles(k *kustomization, config map[string]any) {
 	refs := []any{config["path"], config["targetFilePath"]}
 	for _, list := range []string{"paths", "files", "envs"} {
-		items, _ := config[list].([]any)
-		refs = slices.Concat(refs, items)
+		refs = slices.Concat(refs, tree.ListAt(config, list))
 	}
 	for _, replacement := range tree.MapsAt(config, "replacements") {
 		refs = append(refs, replacement["path"])

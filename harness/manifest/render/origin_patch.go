@@ -36,7 +36,7 @@ func newFieldPath(object map[string]any, names []string) fieldPath {
 	for i, name := range names {
 		step := fieldStep{name: name}
 		_, step.isItem = parent.([]any)
-		step.value, _ = tree.At(parent, []string{name})
+		step.value = tree.Get(parent, name)
 		if item, ok := step.value.(map[string]any); ok && step.isItem {
 			if at := slices.IndexFunc(mergeKeys[names[i-1]], func(key string) bool { return item[key] != nil }); at >= 0 {
 				step.mergeKey = mergeKeys[names[i-1]][at]
@@ -72,8 +72,7 @@ func (s fieldStep) isSameItem(item any) bool {
 	if s.mergeKey == "" {
 		return equal(s.value, item)
 	}
-	key, _ := tree.At(item, []string{s.mergeKey})
-	own, _ := tree.At(s.value, []string{s.mergeKey})
+	key, own := tree.Get(item, s.mergeKey), tree.Get(s.value, s.mergeKey)
 	return equal(own, key)
 }
 

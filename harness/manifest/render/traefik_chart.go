@@ -29,8 +29,7 @@ var fixedMajor = regexp.MustCompile(`^[~^]?v?(\d+)(\.[\w.*+-]*)?$`)
 // noteTraefikChart records what a release of Traefik's chart shows about allowEmptyServices. If some
 // values could not be read, the chart's default shows nothing.
 func (p *planner) noteTraefikChart(version string, values map[string]any, hasAllValues bool, location string) {
-	arguments, _ := values["additionalArguments"].([]any)
-	allows, known := manifest.TraefikFlagValue(lists.Map(arguments, scalarText))
+	allows, known := manifest.TraefikFlagValue(lists.Map(tree.ListAt(values, "additionalArguments"), scalarText))
 	if !known {
 		allows, known = tree.MapAt(values, "providers", "kubernetesCRD")["allowEmptyServices"].(bool)
 	}

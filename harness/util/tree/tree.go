@@ -4,6 +4,7 @@ package tree
 
 import (
 	"iter"
+	"maps"
 	"strconv"
 )
 
@@ -89,6 +90,20 @@ func ReplaceAt(value any, path []string, change func(any) any) any {
 		}
 	}
 	return value
+}
+
+// Merge returns base with the entries of over, merging nested maps. It modifies neither.
+func Merge(base, over map[string]any) map[string]any {
+	out := make(map[string]any, len(base)+len(over))
+	maps.Copy(out, base)
+	for key, value := range over {
+		below, isMap := out[key].(map[string]any)
+		if above, ok := value.(map[string]any); ok && isMap {
+			value = Merge(below, above)
+		}
+		out[key] = value
+	}
+	return out
 }
 
 // LeafCount returns the number of leaves in a value, at least 1.

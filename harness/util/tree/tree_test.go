@@ -79,3 +79,17 @@ func TestAllYieldsParentsFirstAndStopsOnRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestMergeDoesNotModifyInputs(t *testing.T) {
+	t.Parallel()
+	base := map[string]any{"a": map[string]any{"b": 1, "c": 2}, "d": []any{1}}
+	over := map[string]any{"a": map[string]any{"b": 3}, "d": []any{2}, "e": nil}
+	got := Merge(base, over)
+	a := got["a"].(map[string]any)
+	if a["b"] != 3 || a["c"] != 2 || got["d"].([]any)[0] != 2 {
+		t.Errorf("%v", got)
+	}
+	if base["a"].(map[string]any)["b"] != 1 {
+		t.Error("merging changed what it merged")
+	}
+}

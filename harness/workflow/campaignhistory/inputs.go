@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/history"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/chaos"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -157,9 +158,7 @@ func digestParams(c plan.Cell) (params string, settings map[string]string) {
 	}
 	content, settings := map[string]any{}, map[string]string{}
 	for _, key := range []string{"subject", "origin"} {
-		source, _ := fields[key].(map[string]any)
-		read, _ := source["fields"].(map[string]any)
-		for name := range read {
+		for name := range tree.MapAt(fields, key, "fields") {
 			if value, ok := fields[name]; ok {
 				text, _ := json.Marshal(value) // the value came from JSON
 				settings[name] = strings.ReplaceAll(string(text), `"`, "")

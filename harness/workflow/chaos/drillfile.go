@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/judge/chaos"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/search"
@@ -60,7 +61,7 @@ func marshalDrill(m *campaign.Manifest, failed chaos.Case, summary, dir string) 
 			return nil, err
 		}
 	}
-	script, _ := params["script"].([]any)
+	script := tree.ListAt(params, "script")
 	for i, move := range script {
 		text, _ := move.(string)
 		if path, ok := strings.CutPrefix(text, moves.Apply+" "); ok && !strings.HasPrefix(text, moves.ApplyAgain) {

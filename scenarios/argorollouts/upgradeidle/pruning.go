@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // storedSpecs returns the recorded spec of each Rollout by "namespace/name".
@@ -12,8 +14,7 @@ func (s *upgradeScript) storedSpecs() map[string]map[string]any {
 	for _, o := range s.st.Recorder.Objects(rolloutResource, "") {
 		var body map[string]any
 		if json.Unmarshal(o.Body, &body) == nil {
-			spec, _ := body["spec"].(map[string]any)
-			out[o.Namespace+"/"+o.Name] = spec
+			out[o.Namespace+"/"+o.Name] = tree.MapAt(body, "spec")
 		}
 	}
 	return out

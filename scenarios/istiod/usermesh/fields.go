@@ -3,7 +3,6 @@ package usermesh
 import (
 	"fmt"
 	"maps"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -24,16 +23,11 @@ func specOf(o *unstructured.Unstructured) fields { return tree.MapAt(o.Object, "
 
 // walk calls visit for each map in a value, outer ones first.
 func walk(value any, visit func(fields)) {
-	switch value := value.(type) {
-	case []any:
-		for _, item := range value {
-			walk(item, visit)
-		}
-	case fields:
-		visit(value)
-		for _, key := range slices.Sorted(maps.Keys(value)) {
-			walk(value[key], visit)
-		}
+	if m, isMap := value.(fields); isMap {
+		visit(m)
+	}
+	for _, child := range (tree.Node{Value: value}).Children() {
+		walk(child.Value, visit)
 	}
 }
 

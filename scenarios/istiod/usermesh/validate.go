@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -64,7 +62,7 @@ func (s Settings) Validate() error {
 	}
 	for _, field := range meshFieldTypes {
 		for _, config := range []fields{s.MeshConfig, tree.MapAt(s.Values, "meshConfig")} {
-			value, _, _ := unstructured.NestedFieldNoCopy(config, strings.Split(field.path, ".")...)
+			value := tree.Field(config, strings.Split(field.path, ".")...)
 			if value == nil {
 				continue
 			}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // InstallOption changes what InstallCRDs does.
@@ -64,7 +65,7 @@ func loadCRDs(assets string, istio bool) ([]*unstructured.Unstructured, error) {
 // isNeededCRD reports whether the Argo Rollouts controller uses a CRD. Of Istio's resources, it
 // lists only VirtualServices and DestinationRules (utils/istio/istio.go, v1.8.2).
 func isNeededCRD(crd *unstructured.Unstructured) bool {
-	group, _, _ := unstructured.NestedString(crd.Object, "spec", "group")
-	plural, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "plural")
+	group := tree.StringAt(crd.Object, "spec", "group")
+	plural := tree.StringAt(crd.Object, "spec", "names", "plural")
 	return group == "argoproj.io" || plural == "virtualservices" || plural == "destinationrules"
 }

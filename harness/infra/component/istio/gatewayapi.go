@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // InstallGatewayCRDs installs the user's own Gateway API CRDs, and from assets those of the other kinds
@@ -30,7 +31,7 @@ func InstallGatewayCRDs(ctx context.Context, config *rest.Config, assets string,
 			return err
 		}
 		for _, crd := range objects {
-			kind, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "kind")
+			kind := tree.StringAt(crd.Object, "spec", "names", "kind")
 			isOwn := slices.ContainsFunc(own, func(o *unstructured.Unstructured) bool { return o.GetName() == crd.GetName() })
 			if !isOwn && (slices.Contains(kinds, kind) || kind == "Gateway" || kind == "GatewayClass") {
 				incluster.StripDescriptions(crd.Object["spec"])

@@ -192,20 +192,6 @@ func TestUpstreamDefaultsAreKept(t *testing.T) {
 	}
 }
 
-func TestMergeDoesNotModifyInputs(t *testing.T) {
-	t.Parallel()
-	base := map[string]any{"a": map[string]any{"b": 1, "c": 2}, "d": []any{1}}
-	over := map[string]any{"a": map[string]any{"b": 3}, "d": []any{2}, "e": nil}
-	got := merge(base, over)
-	a := got["a"].(map[string]any)
-	if a["b"] != 3 || a["c"] != 2 || got["d"].([]any)[0] != 2 {
-		t.Errorf("%v", got)
-	}
-	if base["a"].(map[string]any)["b"] != 1 {
-		t.Error("merging changed what it merged")
-	}
-}
-
 func TestAssetsWithoutChartsAreNamed(t *testing.T) {
 	t.Parallel()
 	_, err := Install(t.Context(), Config{REST: &rest.Config{Host: "http://127.0.0.1:1"}, ChartsDir: t.TempDir(), Image: "a/b:c"})

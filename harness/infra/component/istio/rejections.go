@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // RecordRejections records the Istio resources among objects that istiod's webhook refuses, and what
@@ -142,12 +143,8 @@ func rejectionsInMetrics(samples []recording.Sample, objects []*unstructured.Uns
 		}
 	}
 	for _, o := range objects {
-		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "configPatches")
-		patches, _ := value.([]any)
-		for _, patch := range patches {
-			fields, _ := patch.(map[string]any)
-			applyTo, _, _ := unstructured.NestedString(fields, "applyTo")
-			operation, _, _ := unstructured.NestedString(fields, "patch", "operation")
+		for _, fields := range tree.MapsAt(o.Object, "spec", "configPatches") {
+			applyTo, operation := tree.StringAt(fields, "applyTo"), tree.StringAt(fields, "patch", "operation")
 			label := patchLabels[applyTo]
 			isCounted := label != "" && (applyTo != "CLUSTER" || operation == "MERGE") && !insertsAtAnEnd(fields, applyTo, operation)
 			if isCounted && !applied[[2]string{o.GetNamespace() + "/" + o.GetName(), label}] {

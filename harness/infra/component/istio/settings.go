@@ -24,6 +24,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/helm"
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // settings is a user's configuration of istiod, in the form that an istiod process takes.
@@ -43,8 +44,8 @@ func resolveSettings(ctx context.Context, assets string, user component.IstiodSe
 	if err := s.readChart(ctx, assets, user.HelmValues); err != nil {
 		return nil, fmt.Errorf("rendering the istiod chart with your Helm values: %w", err)
 	}
-	s.network, _, _ = unstructured.NestedString(user.HelmValues, "global", "network")
-	s.mesh, s.networks = merge(s.mesh, user.MeshConfig), merge(s.networks, user.MeshNetworks)
+	s.network = tree.StringAt(user.HelmValues, "global", "network")
+	s.mesh, s.networks = tree.Merge(s.mesh, user.MeshConfig), tree.Merge(s.networks, user.MeshNetworks)
 	maps.Copy(s.env, user.Env)
 	s.isolateMesh()
 	s.isolateEnv(user)
@@ -57,7 +58,7 @@ func (s *settings) readChart(ctx context.Context, assets string, values map[stri
 		return err
 	}
 	r := &release.Release{Name: releaseIstiod, Namespace: Namespace, Version: 1, Chart: charts.istiod, Info: &release.Info{},
-		Config: merge(map[string]any{}, values)}
+		Config: tree.Merge(map[string]any{}, values)}
 	if err := helm.Render(ctx, engine.Engine{}, common.DefaultCapabilities, r); err != nil {
 		return err
 	}
@@ -94,8 +95,7 @@ func (s *settings) readChart(ctx context.Context, assets string, values map[stri
 		}
 	}
 	for _, path := range [][]string{{"extraContainerArgs"}, {"pilot", "extraContainerArgs"}} {
-		value, _, _ := unstructured.NestedFieldNoCopy(values, path...)
-		if args, _ := value.([]any); len(args) > 0 {
+		if len(tree.ListAt(values, path...)) > 0 {
 			s.substitute("istiod's extraContainerArgs were left out")
 		}
 	}

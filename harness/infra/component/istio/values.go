@@ -1,10 +1,10 @@
 package istio
 
 import (
-	"maps"
-
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // baseValues returns the base chart's values. They disable the default revision's validating
@@ -47,7 +47,7 @@ func (c Config) values() map[string]any {
 	if c.MaxConnectionAge > 0 {
 		values["keepaliveMaxServerConnectionAge"] = c.MaxConnectionAge.String()
 	}
-	return merge(values, c.HelmValues)
+	return tree.Merge(values, c.HelmValues)
 }
 
 // resources converts r to chart values. The default requests are small, because a machine that runs
@@ -76,21 +76,6 @@ func anySlice(in []string) []any {
 	out := make([]any, len(in))
 	for i, s := range in {
 		out[i] = s
-	}
-	return out
-}
-
-// merge returns base overridden by over. Nested maps are merged recursively; all other values are
-// replaced.
-func merge(base, over map[string]any) map[string]any {
-	out := maps.Clone(base)
-	for key, value := range over {
-		below, isMap := out[key].(map[string]any)
-		above, alsoMap := value.(map[string]any)
-		if isMap && alsoMap {
-			value = merge(below, above)
-		}
-		out[key] = value
 	}
 	return out
 }

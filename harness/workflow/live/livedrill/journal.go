@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/filelock"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Journal is the undo log for a Rollout's spec: the original value of each changed field and the
@@ -143,8 +144,7 @@ func (j *Journal) template(hash string) any {
 // who: the original spec, Reckon or another client.
 func (j *Journal) fieldsOwnedBy(who owner, o *unstructured.Unstructured) []JournalField {
 	return slices.DeleteFunc(slices.Clone(j.ChangedFields), func(f JournalField) bool {
-		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, f.Path...)
-		return f.ownerOf(now) != who
+		return f.ownerOf(tree.Field(o.Object, f.Path...)) != who
 	})
 }
 

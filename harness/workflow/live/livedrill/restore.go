@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
@@ -117,7 +118,7 @@ func describeRestore(j *Journal, original, final *unstructured.Unstructured) str
 	default:
 		text = fmt.Sprintf("Restored %s: every field that the drill changed has its original value.", name)
 	}
-	if phase, _, _ := unstructured.NestedString(final.Object, "status", "phase"); phase != "" {
+	if phase := tree.StringAt(final.Object, "status", "phase"); phase != "" {
 		text += " The Rollout is " + phase + "."
 	}
 	return text
@@ -128,9 +129,7 @@ func specDifferences(a, b *unstructured.Unstructured) []string {
 	a, b = a.DeepCopy(), b.DeepCopy()
 	var out []string
 	for _, path := range [][]string{templateField, stepsField, replicasField, {"spec"}} {
-		x, _, _ := unstructured.NestedFieldNoCopy(a.Object, path...)
-		y, _, _ := unstructured.NestedFieldNoCopy(b.Object, path...)
-		if !reflect.DeepEqual(x, y) {
+		if !reflect.DeepEqual(tree.Field(a.Object, path...), tree.Field(b.Object, path...)) {
 			out = append(out, strings.Join(path, "."))
 		}
 		unstructured.RemoveNestedField(a.Object, path...)

@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
@@ -208,7 +209,7 @@ func (t *target) change(ctx context.Context, field []string, value func(*unstruc
 		if rejection != nil && o.GetGeneration() == testedGeneration {
 			return rejection
 		}
-		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, field...)
+		now := tree.Field(o.Object, field...)
 		if i := t.journal.field(field); i >= 0 && t.journal.ChangedFields[i].ownerOf(now) == ownerOther {
 			return fmt.Errorf("%s was changed by another client", pointer(field))
 		}
