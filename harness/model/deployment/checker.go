@@ -87,10 +87,6 @@ func (c *Checker) ObserveSpecChange(spec Spec) error {
 	return nil
 }
 
-// ObserveControllerRestart records that another controller process took over. Its first list may be older than the
-// previous process's cache.
-func (c *Checker) ObserveControllerRestart() { c.low, c.specLow, c.cut = 0, 0, c.cut || c.dropped }
-
 // ObservePods tells the checker that the named ReplicaSet now has n pods, counting terminating pods
 // but not failed or succeeded ones. Without it, a Recreate rollout is checked against
 // status.replicas alone. Pods arrive through a third watch, so the checker uses the minimum since

@@ -160,7 +160,7 @@ func judge(stored []any) error {
 		case ReplicaSetEvent:
 			err = c.Observe(x)
 		case restart:
-			c.ObserveControllerRestart()
+			c.observeControllerRestart()
 		}
 		if err != nil {
 			return err
@@ -376,3 +376,7 @@ func TestCheckerKeepsABoundedHistory(t *testing.T) {
 		t.Error("a negative size is accepted")
 	}
 }
+
+// observeControllerRestart records that another controller process took over. Its first list may be older than the
+// previous process's cache.
+func (c *Checker) observeControllerRestart() { c.low, c.specLow, c.cut = 0, 0, c.cut || c.dropped }

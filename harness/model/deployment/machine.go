@@ -82,19 +82,10 @@ func (m *Machine) Scale(replicas int) {
 func (m *Machine) Pause()  { m.change("pause", func(s *Spec) { s.Paused = true }) }
 func (m *Machine) Resume() { m.change("resume", func(s *Spec) { s.Paused = false }) }
 
-// SetSurgeAndUnavailable edits maxSurge and maxUnavailable.
-func (m *Machine) SetSurgeAndUnavailable(surge, unavailable IntOrPercent) {
-	m.change(fmt.Sprintf("surge %s unavailable %s", surge, unavailable),
-		func(s *Spec) { s.Surge, s.Unavailable = surge, unavailable })
-}
-
 func (m *Machine) change(event string, edit func(*Spec)) {
 	edit(&m.spec)
 	m.record(event, nil)
 }
-
-// HoldPodsInTerminating keeps deleted pods in the terminating state until FinishTermination.
-func (m *Machine) HoldPodsInTerminating() { m.slow = true }
 
 // FinishTermination removes all terminating pods.
 func (m *Machine) FinishTermination() {

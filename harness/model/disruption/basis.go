@@ -2,8 +2,6 @@ package disruption
 
 import (
 	_ "embed"
-	"maps"
-	"slices"
 
 	"reckon.dev/reckon/harness/model/sourceref"
 )
@@ -38,9 +36,6 @@ var sourcesTSV string
 // ruleSources holds each rule's upstream file, and its line number in each range of Kubernetes
 // releases, oldest first.
 var ruleSources = sourceref.MustParse[Rule](sourcesTSV)
-
-// AllRules lists the rules.
-func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r ReleaseRules) Basis(rule Rule) string {

@@ -232,15 +232,6 @@ func (t Trace) HTTPStatusCodes() []int {
 	return out
 }
 
-// DisruptionsAllowedSequence returns the PDB's disruptionsAllowed at the start and after each eviction.
-func (t Trace) DisruptionsAllowedSequence() []int {
-	out := []int{t.InitialStatus.DisruptionsAllowed}
-	for _, r := range t.Rows {
-		out = append(out, r.Status.DisruptionsAllowed)
-	}
-	return out
-}
-
 // ValueSequence returns the successive values of one number of the snapshots, such as the ready
 // pods, without consecutive repeats.
 func (t Trace) ValueSequence(number func(Snapshot) int) []int {

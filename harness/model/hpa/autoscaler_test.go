@@ -2,6 +2,7 @@ package hpa
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -270,7 +271,7 @@ func TestBasis(t *testing.T) {
 		if rules.ReleaseTag() != want.tag || known != want.known {
 			t.Errorf("%s: %s, %v", version, rules.ReleaseTag(), known)
 		}
-		for _, rule := range AllRules() {
+		for _, rule := range slices.Sorted(maps.Keys(ruleSources)) {
 			if b := rules.Basis(rule); b == "" || strings.Contains(b, ":0 ") {
 				t.Errorf("%s: %s cites %q", version, rule, b)
 			}

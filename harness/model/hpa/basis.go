@@ -2,8 +2,6 @@ package hpa
 
 import (
 	_ "embed"
-	"maps"
-	"slices"
 
 	"reckon.dev/reckon/harness/model/k8sversion"
 	"reckon.dev/reckon/harness/model/sourceref"
@@ -53,9 +51,6 @@ var sourcesTSV string
 
 // ruleSources holds each rule's upstream file, and its line number in each release in tags.
 var ruleSources = sourceref.MustParse[Rule](sourcesTSV)
-
-// AllRules lists the rules.
-func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
 
 // ReleaseRules selects the behaviour of the HPA controller in one Kubernetes release.
 type ReleaseRules struct{ at int }

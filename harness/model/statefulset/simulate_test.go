@@ -49,7 +49,7 @@ func SetTemplate(revision string) UserMove {
 func SetControllerVersion(version string) UserMove {
 	return UserMove{"release " + version, func(w *World) error {
 		rules, _ := RulesFor(version)
-		w.UpgradeController(rules)
+		w.upgradeController(rules)
 		return nil
 	}}
 }
@@ -87,3 +87,12 @@ func Simulate(rules ReleaseRules, d UpdateScript) (Trace, error) {
 }
 
 func never(int, string) bool { return false }
+
+// upgradeController replaces the controller with one that has the given rules. That can create a new revision
+// for the same template.
+func (w *World) upgradeController(rules ReleaseRules) {
+	w.rules = rules
+	if rules.RestartsPodsAfterUpgrade(w.written) {
+		w.Deploy(w.set.Template + "'")
+	}
+}

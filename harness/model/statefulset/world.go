@@ -90,15 +90,6 @@ func (w *World) Deploy(revision string) {
 	w.setTo(set)
 }
 
-// UpgradeController replaces the controller with one that has the given rules. That can create a new revision
-// for the same template.
-func (w *World) UpgradeController(rules ReleaseRules) {
-	w.rules = rules
-	if rules.RestartsPodsAfterUpgrade(w.written) {
-		w.Deploy(w.set.Template + "'")
-	}
-}
-
 // ApplyPodEvent changes a pod's state to PodReady, PodUnready, PodFailed, PodTerminating (a manual
 // delete) or PodGone.
 func (w *World) ApplyPodEvent(kind EventKind, ordinal int) error {

@@ -25,17 +25,6 @@ type SampleNeed struct {
 	LongestInterval time.Duration
 }
 
-// LongestScrapeInterval returns the longest interval at which every selector of the query always finds
-// enough samples, such as 30 s for rate(x[1m]). It is 0 if the query has no selector.
-func (q Query) LongestScrapeInterval() (out time.Duration) {
-	for _, need := range q.Needs {
-		if out == 0 || need.LongestInterval < out {
-			out = need.LongestInterval
-		}
-	}
-	return out
-}
-
 // sampleNeeds returns the need of each selector. A subquery evaluates its own selectors at each step, so
 // its range does not count.
 func sampleNeeds(root metricsql.Expr) (out []SampleNeed) {

@@ -20,8 +20,19 @@ func TestLongestScrapeInterval(t *testing.T) {
 		`vector(1)`:                                             0,
 	} {
 		q, err := Parse(query)
-		if got := q.LongestScrapeInterval(); err != nil || got != want {
+		if got := longestScrapeInterval(q); err != nil || got != want {
 			t.Errorf("%s: got %s (error: %v), expected %s", query, got, err, want)
 		}
 	}
+}
+
+// longestScrapeInterval returns the longest interval at which every selector of the query always finds
+// enough samples, such as 30 s for rate(x[1m]). It is 0 if the query has no selector.
+func longestScrapeInterval(q Query) (out time.Duration) {
+	for _, need := range q.Needs {
+		if out == 0 || need.LongestInterval < out {
+			out = need.LongestInterval
+		}
+	}
+	return out
 }

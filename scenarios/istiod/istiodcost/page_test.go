@@ -70,7 +70,7 @@ func load(t *testing.T, file string) baseline {
 		t.Fatal(err)
 	}
 	var ok bool
-	if b.Measurement, ok = MeasureMemoryAndCPU("istiod-cost/"+filepath.Base(filepath.Dir(file)), b.params.load(), set); !ok {
+	if b.Measurement, ok = measureMemoryAndCPU("istiod-cost/"+filepath.Base(filepath.Dir(file)), b.params.load(), set); !ok {
 		t.Fatalf("%s is missing a phase", file)
 	}
 	return b

@@ -100,24 +100,6 @@ func valueAt(set *series.Set, name string, t time.Duration) (float64, bool) {
 	return point.Value.Num, ok
 }
 
-// MeasureMemoryAndCPU extracts istiod's memory and CPU use under a load from a recording. ok is false if data
-// is missing. set must have been read with this scenario's definitions.
-func MeasureMemoryAndCPU(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measurement, ok bool) {
-	all := measure(set)
-	for _, p := range all {
-		if !p.complete {
-			return memmodel.Measurement{}, false
-		}
-	}
-	return memmodel.Measurement{
-		RecordingDir: run, Load: load, IdlePeakRSS: all[idle].peak, IdleLiveHeap: all[idle].live,
-		RampLiveHeap: all[ramp].live, BurstLiveHeap: all[burst].live,
-		RampPeakRSS: all[ramp].peak, PushPeakRSS: all[push].peak, BurstPeakRSS: all[burst].peak,
-		RampCPUSeconds: all[ramp].cpu, PushCPUSeconds: all[push].cpu, BurstCPUSeconds: all[burst].cpu,
-		ConfigBytesPerConnection: all[burst].sent / float64(load.Connections),
-	}, true
-}
-
 // pushCountCheck checks that each proxy got one CDS response on connecting, one for the full push,
 // and one from the second istiod. Its finding includes each phase's resource use.
 type pushCountCheck struct{ proxies int }

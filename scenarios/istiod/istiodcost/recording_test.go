@@ -276,7 +276,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 			if v.Outcome != judge.OutcomeInconclusive {
 				t.Errorf("%s: %q", v.Outcome, v.Reasons)
 			}
-			if _, ok := MeasureMemoryAndCPU("run", memmodel.Load{Connections: proxies}, r.read(t)); ok && name != "no services" &&
+			if _, ok := measureMemoryAndCPU("run", memmodel.Load{Connections: proxies}, r.read(t)); ok && name != "no services" &&
 				name != "a cut script" {
 				t.Error("it is a measurement all the same")
 			}
@@ -287,7 +287,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 func TestMeasure(t *testing.T) {
 	t.Parallel()
 	load := memmodel.Load{Connections: proxies, Endpoints: 2000, EndpointsPerProxy: 2000}
-	got, ok := MeasureMemoryAndCPU("run", load, typical().read(t))
+	got, ok := measureMemoryAndCPU("run", load, typical().read(t))
 	want := memmodel.Measurement{
 		RecordingDir: "run", Load: load, IdlePeakRSS: 120 * mega, IdleLiveHeap: 17 * mega, RampLiveHeap: 22 * mega,
 		BurstLiveHeap: 22 * mega,
@@ -312,4 +312,22 @@ func TestPhaseTableShowsCostPerProxy(t *testing.T) {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
+}
+
+// measureMemoryAndCPU extracts istiod's memory and CPU use under a load from a recording. ok is false if data
+// is missing. set must have been read with this scenario's definitions.
+func measureMemoryAndCPU(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measurement, ok bool) {
+	all := measure(set)
+	for _, p := range all {
+		if !p.complete {
+			return memmodel.Measurement{}, false
+		}
+	}
+	return memmodel.Measurement{
+		RecordingDir: run, Load: load, IdlePeakRSS: all[idle].peak, IdleLiveHeap: all[idle].live,
+		RampLiveHeap: all[ramp].live, BurstLiveHeap: all[burst].live,
+		RampPeakRSS: all[ramp].peak, PushPeakRSS: all[push].peak, BurstPeakRSS: all[burst].peak,
+		RampCPUSeconds: all[ramp].cpu, PushCPUSeconds: all[push].cpu, BurstCPUSeconds: all[burst].cpu,
+		ConfigBytesPerConnection: all[burst].sent / float64(load.Connections),
+	}, true
 }
