@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/model/intorpercent"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -228,10 +229,4 @@ func listOf(items *jsonschema.Schema) *jsonschema.Schema {
 // falseSchema returns a schema that matches nothing. It is used to forbid additional properties.
 func falseSchema() *jsonschema.Schema { return &jsonschema.Schema{Not: &jsonschema.Schema{}} }
 
-func anys(names []string) []any {
-	out := make([]any, len(names))
-	for i, n := range names {
-		out[i] = n
-	}
-	return out
-}
+func anys(names []string) []any { return lists.Map(names, func(name string) any { return name }) }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -171,10 +172,5 @@ func nearestObject(n int, object func(i int) Object, ro Object) int {
 
 // commonPrefixLength returns how many leading elements two paths share.
 func commonPrefixLength(a, b string) int {
-	x, y := strings.Split(a, "/"), strings.Split(b, "/")
-	n := 0
-	for n < min(len(x), len(y)) && x[n] == y[n] {
-		n++
-	}
-	return n
+	return lists.CommonPrefixLength(strings.Split(a, "/"), strings.Split(b, "/"))
 }

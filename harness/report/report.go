@@ -73,18 +73,7 @@ func groupThousands(n int64) string {
 	return s
 }
 
-// versions lists the components as "argo-rollouts v1.8.2". A build from a directory also shows the
-// release that it is based on.
-func versions(v judge.Verdict) []string {
-	out := make([]string, len(v.Components))
-	for i, c := range v.Components {
-		out[i] = c.Name + " " + c.Version
-		if c.BaseRelease != "" {
-			out[i] += " (based on " + c.BaseRelease + ")"
-		}
-	}
-	return out
-}
+func versions(v judge.Verdict) []string { return recording.DescribeComponents(v.Components) }
 
 // sourceEdits lists the source changes made before building, so that the reader knows that the
 // verdict is not about the released binary.

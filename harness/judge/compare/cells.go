@@ -100,13 +100,7 @@ func unversionedName(h recording.Header) string {
 func versions(h recording.Header) string { return strings.Join(versionsOf(h), ", ") }
 
 func versionsOf(h recording.Header) []string {
-	out := make([]string, len(h.Components))
-	for i, c := range h.Components {
-		out[i] = c.Name + " " + c.Version
-		if c.BaseRelease != "" {
-			out[i] += " (based on " + c.BaseRelease + ")"
-		}
-	}
+	out := recording.DescribeComponents(h.Components)
 	slices.Sort(out)
 	return out
 }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -239,7 +240,7 @@ func (p *planner) fluxLookup(from manifest.Object, ref fluxReference) *manifest.
 
 // sharedElements returns how many leading elements two paths share.
 func sharedElements(a, b string) int {
-	return commonPrefixLength(strings.Split(a, "/"), strings.Split(b, "/"))
+	return lists.CommonPrefixLength(strings.Split(a, "/"), strings.Split(b, "/"))
 }
 
 // fluxData returns a ConfigMap or a Secret with its entries. The entries are nil if it is missing or

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // maxTests limits how often one search renders a chart.
@@ -57,12 +59,12 @@ func (s *inputSearch) enclosingPath(paths [][]string) []string {
 	at := slices.IndexFunc(ordered, func(path []string) bool { return slices.Equal(path, first) })
 	var siblings [][]string
 	for _, one := range slices.Backward(inputs[at+1:]) {
-		if one.layer == inputs[at].layer && commonPrefixLength(one.path, first) > len(s.subchartPath) {
+		if one.layer == inputs[at].layer && lists.CommonPrefixLength(one.path, first) > len(s.subchartPath) {
 			siblings = append(siblings, one.path)
 		}
 	}
 	if last := s.first(siblings); last != nil {
-		return first[:commonPrefixLength(first, last)]
+		return first[:lists.CommonPrefixLength(first, last)]
 	}
 	return first
 }

@@ -101,15 +101,6 @@ func scalarText(value any) string {
 	return fmt.Sprint(value)
 }
 
-// commonPrefixLength returns how many leading elements two paths share.
-func commonPrefixLength(a, b []string) int {
-	n := 0
-	for n < min(len(a), len(b)) && a[n] == b[n] {
-		n++
-	}
-	return n
-}
-
 // commonSuffixLength returns how many trailing elements two paths share.
 func commonSuffixLength(a, b []string) int {
 	n := 0

@@ -45,6 +45,15 @@ func Unique[T comparable](s []T) []T {
 	})
 }
 
+// CommonPrefixLength returns how many leading elements two slices share.
+func CommonPrefixLength[T comparable](a, b []T) int {
+	n := 0
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return n
+}
+
 // GroupBy returns the elements with equal keys together, in the order in which they first occur.
 func GroupBy[T any, K comparable](s []T, key func(T) K) [][]T {
 	index := map[K]int{}

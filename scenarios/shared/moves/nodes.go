@@ -201,11 +201,7 @@ func (t *Target) restoreNodes(ctx context.Context, m Move, faults nodeFaults, re
 // applicationPods returns the pods of the run's namespace, including terminating ones, without
 // Reckon's helper pods.
 func (t *Target) applicationPods(ctx context.Context) ([]corev1.Pod, error) {
-	pods := &corev1.PodList{}
-	if err := t.Driver.Client.List(ctx, pods, client.InNamespace(t.Driver.Namespace)); err != nil {
-		return nil, fmt.Errorf("listing pods: %w", err)
-	}
-	return lists.Filter(pods.Items, func(p corev1.Pod) bool { return p.Labels[driver.HelperPodLabel] == "" }), nil
+	return t.listPods(ctx, func(p corev1.Pod) bool { return p.Labels[driver.HelperPodLabel] == "" })
 }
 
 // mergeInto sends a merge patch to o, which needs only a name and a namespace.

@@ -137,11 +137,15 @@ func (t *Target) owns(p corev1.Pod) bool {
 }
 
 func (t *Target) livePods(ctx context.Context) ([]corev1.Pod, error) {
+	return t.listPods(ctx, func(p corev1.Pod) bool { return p.DeletionTimestamp == nil })
+}
+
+func (t *Target) listPods(ctx context.Context, keep func(corev1.Pod) bool) ([]corev1.Pod, error) {
 	pods := &corev1.PodList{}
 	if err := t.Driver.Client.List(ctx, pods, client.InNamespace(t.Driver.Namespace)); err != nil {
 		return nil, fmt.Errorf("listing pods: %w", err)
 	}
-	return lists.Filter(pods.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp == nil }), nil
+	return lists.Filter(pods.Items, keep), nil
 }
 
 func ownerName(p corev1.Pod) string {
