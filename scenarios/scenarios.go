@@ -87,11 +87,7 @@ func inGroup(g Group) []scenario.Scenario {
 
 // Names returns the names of all scenarios.
 func Names() []string {
-	var out []string
-	for _, s := range All() {
-		out = append(out, s.Name)
-	}
-	return out
+	return lists.Map(All(), func(s scenario.Scenario) string { return s.Name })
 }
 
 var registered = sync.OnceValue(All)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // ElapsedTimeCheck checks that the time from when StartCondition first holds until EndCondition next holds is
@@ -56,10 +57,5 @@ func (c ElapsedTimeCheck) Eval(set *series.Set) (Finding, error) {
 }
 
 func firstHolding(s *series.Series, c Cond, in series.Interval) (series.Point, bool) {
-	for _, p := range s.Changes(in) {
-		if c.Holds(p.Value) {
-			return p, true
-		}
-	}
-	return series.Point{}, false
+	return lists.Find(s.Changes(in), func(p series.Point) bool { return c.Holds(p.Value) })
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -79,11 +80,7 @@ func (p Problem) File() string { return lineSuffix.ReplaceAllString(p.Location, 
 
 // Remarks returns the locations and messages of problems.
 func Remarks(problems []Problem) []Remark {
-	var out []Remark
-	for _, p := range problems {
-		out = append(out, p.Remark)
-	}
-	return out
+	return lists.Map(problems, func(p Problem) Remark { return p.Remark })
 }
 
 // A documentError is a parse error whose ProblemKind does not depend on the document's text.

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
@@ -80,11 +81,7 @@ func DeclaredParams(params any) []Param {
 
 // ParamNames lists the parameter names of a defaults struct.
 func ParamNames(defaults any) []string {
-	var out []string
-	for _, p := range DescribeParams(defaults) {
-		out = append(out, p.Name)
-	}
-	return out
+	return lists.Map(DescribeParams(defaults), func(p Param) string { return p.Name })
 }
 
 // ChangedParams returns NAME=VALUE for each parameter that differs from its default, in field order
@@ -307,13 +304,7 @@ func typeOf(params reflect.Value) *paramType {
 }
 
 func fields(t reflect.Type) []reflect.StructField {
-	var out []reflect.StructField
-	for _, f := range reflect.VisibleFields(t) {
-		if !f.Anonymous && f.IsExported() {
-			out = append(out, f)
-		}
-	}
-	return out
+	return lists.Filter(reflect.VisibleFields(t), func(f reflect.StructField) bool { return !f.Anonymous && f.IsExported() })
 }
 
 func fieldName(f reflect.StructField) string {

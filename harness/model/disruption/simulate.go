@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // ReplacementReadiness specifies when the replacement of an evicted pod becomes ready.
@@ -225,11 +227,7 @@ func (p *simulator) getReady() bool {
 
 // HTTPStatusCodes returns the HTTP status codes in order.
 func (t Trace) HTTPStatusCodes() []int {
-	var out []int
-	for _, r := range t.Rows {
-		out = append(out, r.Response.Code)
-	}
-	return out
+	return lists.Map(t.Rows, func(r EvictionResult) int { return r.Response.Code })
 }
 
 // ValueSequence returns the successive values of one number of the snapshots, such as the ready

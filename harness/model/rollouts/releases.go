@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"golang.org/x/mod/semver"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // ReleaseGroup is a range of Argo Rollouts releases that behave the same, apart from the exceptions in
@@ -88,11 +90,8 @@ var releaseLines = []releaseLine{{
 }}
 
 // Groups returns all groups of Argo Rollouts releases with the same behaviour, oldest first.
-func Groups() (out []ReleaseGroup) {
-	for _, l := range releaseLines {
-		out = append(out, l.group)
-	}
-	return out
+func Groups() []ReleaseGroup {
+	return lists.Map(releaseLines, func(l releaseLine) ReleaseGroup { return l.group })
 }
 
 // ReleasesWithChangesAfter returns the releases after version that behave differently from their

@@ -1,6 +1,6 @@
 package rollouts
 
-import "slices"
+import "reckon.dev/reckon/harness/util/lists"
 
 // MoveResult is the steady state that the controller reaches after a move.
 type MoveResult struct {
@@ -72,8 +72,5 @@ func (p *Simulation) Phases() []ScriptPhase {
 // PhaseByTitle returns the first phase with the given title.
 func (p *Simulation) PhaseByTitle(title string) (ScriptPhase, bool) {
 	legs := p.Phases()
-	if i := slices.IndexFunc(legs, func(l ScriptPhase) bool { return l.Title == title }); i >= 0 {
-		return legs[i], true
-	}
-	return ScriptPhase{}, false
+	return lists.Find(legs, func(l ScriptPhase) bool { return l.Title == title })
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // ObjectState is one recorded version of a Kubernetes object. Callers must not modify its body.
@@ -146,13 +147,7 @@ func (r *Recorder) WatchRestartWaiter(resource string) (func(context.Context) er
 }
 
 func (r *Recorder) find(resource string) []*watch {
-	var out []*watch
-	for _, w := range r.watches {
-		if w.name == resource {
-			out = append(out, w)
-		}
-	}
-	return out
+	return lists.Filter(r.watches, func(w *watch) bool { return w.name == resource })
 }
 
 // syncWithRetry waits until the watch has caught up with the API server. It retries while the

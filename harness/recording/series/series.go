@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // ErrUnknownSeries is returned for an undefined series. It indicates a programming error, so each
@@ -266,13 +267,9 @@ func (s *Set) Step(name string) *ScriptStep {
 
 // GapsOf returns the gaps of the resources that overlap the interval.
 func (s *Set) GapsOf(resources []string, in Interval) []Gap {
-	var out []Gap
-	for _, g := range s.Gaps {
-		if slices.Contains(resources, g.Resource) && g.From <= in.To && in.From <= g.To {
-			out = append(out, g)
-		}
-	}
-	return out
+	return lists.Filter(s.Gaps, func(g Gap) bool {
+		return slices.Contains(resources, g.Resource) && g.From <= in.To && in.From <= g.To
+	})
 }
 
 // SamplerDelay is the interval by which a sampler tick was delayed. Timestamps within it are
@@ -287,13 +284,9 @@ func (l SamplerDelay) Duration() time.Duration { return l.To - l.From }
 
 // SamplerDelaysIn returns the sampler's delays that overlap the interval.
 func (s *Set) SamplerDelaysIn(sampler string, in Interval) []SamplerDelay {
-	var out []SamplerDelay
-	for _, l := range s.lateness {
-		if l.Sampler == sampler && l.From <= in.To && in.From <= l.To {
-			out = append(out, l)
-		}
-	}
-	return out
+	return lists.Filter(s.lateness, func(l SamplerDelay) bool {
+		return l.Sampler == sampler && l.From <= in.To && in.From <= l.To
+	})
 }
 
 // At returns the last point received at or before the given time. It returns false if there is

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/stats"
 )
 
@@ -191,13 +192,7 @@ func (s *Set) OverlappingBins(client string, in Interval) []TrafficBin {
 func (i Interval) overlaps(in Interval) bool { return min(i.To, in.To) > max(i.From, in.From) }
 
 func (s *Set) bins(client string, keep func(Interval) bool) []TrafficBin {
-	var out []TrafficBin
-	for _, b := range s.Traffic[client] {
-		if keep(b.Span()) {
-			out = append(out, b)
-		}
-	}
-	return out
+	return lists.Filter(s.Traffic[client], func(b TrafficBin) bool { return keep(b.Span()) })
 }
 
 // traffic stores the request results of one reporting interval. Intervals may arrive out of order,

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/job"
@@ -72,11 +73,7 @@ func (in *collector) store(r *expectedRun, f job.Frame) {
 
 // results returns one result for each expected run.
 func (in *collector) results() []scheduler.Result {
-	var out []scheduler.Result
-	for _, r := range in.expected {
-		out = append(out, r.Result)
-	}
-	return out
+	return lists.Map(in.expected, func(r *expectedRun) scheduler.Result { return r.Result })
 }
 
 // missing returns the expected runs that have no result yet.

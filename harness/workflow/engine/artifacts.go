@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/istiod/istioconfig"
 )
@@ -29,11 +30,7 @@ const (
 // BuildRequests lists the components that a cell needs, in build order. Kubernetes is omitted for
 // container clusters, whose provider supplies a node image.
 func BuildRequests(cell plan.Cell) []toolchain.Request {
-	var out []toolchain.Request
-	for _, w := range buildTargets(cell) {
-		out = append(out, w.Request)
-	}
-	return out
+	return lists.Map(buildTargets(cell), func(w buildTarget) toolchain.Request { return w.Request })
 }
 
 // buildTarget is a component to build and its key in Artifacts.

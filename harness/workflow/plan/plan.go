@@ -103,11 +103,7 @@ func InterleavePlans(plans ...*Plan) (joined *Plan, of []int) {
 
 // CellNames returns the names of the cells, in order.
 func CellNames(cells []Cell) []string {
-	var out []string
-	for _, c := range cells {
-		out = append(out, c.Name)
-	}
-	return out
+	return lists.Map(cells, func(c Cell) string { return c.Name })
 }
 
 // CellsNamed returns the plan's cells that have one of the given names, in plan order.

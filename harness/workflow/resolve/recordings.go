@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -171,11 +172,7 @@ func campaignRunDirs(m *campaign.Manifest, results string) ([]engine.RunDir, err
 // EmbeddedRecordings returns the recordings that are compiled into the binary. They replace results/baselines
 // outside a checkout.
 func EmbeddedRecordings() []engine.RunDir {
-	var out []engine.RunDir
-	for _, dir := range results.EmbeddedRunDirs() {
-		out = append(out, engine.RunDir(dir))
-	}
-	return out
+	return lists.Map(results.EmbeddedRunDirs(), func(dir string) engine.RunDir { return engine.RunDir(dir) })
 }
 
 // judgeAll judges the recordings with the current models.

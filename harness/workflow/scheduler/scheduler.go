@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -78,11 +79,7 @@ func (r *Scheduler) choose(preview ginkgo.Report) error {
 
 // chosen returns the queued cells.
 func (r *Scheduler) chosen() []plan.Cell {
-	var out []plan.Cell
-	for _, t := range r.order {
-		out = append(out, t.cell)
-	}
-	return out
+	return lists.Map(r.order, func(t *task) plan.Cell { return t.cell })
 }
 
 // startWorkers runs the queued cells in the background.

@@ -218,12 +218,7 @@ func standInFor(query string, conditions v1alpha1.Metric) string {
 
 // standIn returns the entry of a metric whose query the run replaces.
 func (p *Params) standIn(m metricField) (UnmeasuredMetric, bool) {
-	for _, u := range p.Inferred.Unmeasured {
-		if u.StandIn != "" && u.is(m) {
-			return u, true
-		}
-	}
-	return UnmeasuredMetric{}, false
+	return lists.Find(p.Inferred.Unmeasured, func(u UnmeasuredMetric) bool { return u.StandIn != "" && u.is(m) })
 }
 
 func (p *Params) replacedMetrics() []UnmeasuredMetric {

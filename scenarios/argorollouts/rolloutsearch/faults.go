@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/sourceref"
 	"reckon.dev/reckon/harness/scenario/explore"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
@@ -70,11 +71,7 @@ func (r *SearchTarget) Search(ctx context.Context, moves int) SearchResult {
 }
 
 func (r *SearchTarget) basis(rules []rollouts.Rule) []sourceref.Basis {
-	var out []sourceref.Basis
-	for _, rule := range rules {
-		out = append(out, r.Rules.Basis(rule))
-	}
-	return out
+	return lists.Map(rules, r.Rules.Basis)
 }
 
 // buildResult minimizes each script that the search found and merges violations with the same

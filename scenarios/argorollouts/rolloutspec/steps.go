@@ -254,11 +254,7 @@ func (s Steps) WithPausesOfAtLeast(minimum time.Duration) Steps {
 
 // ModelSteps converts the steps to model steps.
 func (s Steps) ModelSteps() []rollouts.CanaryStep {
-	var out []rollouts.CanaryStep
-	for _, step := range s.withPlaceholders() {
-		out = append(out, step.model())
-	}
-	return out
+	return lists.Map(s.withPlaceholders(), Step.model)
 }
 
 func (s Step) model() (out rollouts.CanaryStep) {

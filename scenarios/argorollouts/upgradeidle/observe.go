@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // observation holds what happened to one Rollout within a time window.
@@ -97,12 +98,7 @@ func createdIn(s *series.Series, in series.Interval) (series.Point, bool) {
 }
 
 func deletedIn(s *series.Series, in series.Interval) (series.Point, bool) {
-	for _, p := range s.Points {
-		if p.Value.Text == "" && in.From < p.Time && p.Time <= in.To {
-			return p, true
-		}
-	}
-	return series.Point{}, false
+	return lists.Find(s.Points, func(p series.Point) bool { return p.Value.Text == "" && in.From < p.Time && p.Time <= in.To })
 }
 
 // changesIn returns the changes within the interval, excluding the initial value.

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/disruption"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -77,11 +78,7 @@ func (k claimBuilder) countBasis(rules ...disruption.Rule) []string {
 }
 
 func basis(of disruption.ReleaseRules, rules []disruption.Rule) []string {
-	var out []string
-	for _, r := range rules {
-		out = append(out, of.Basis(r))
-	}
-	return out
+	return lists.Map(rules, of.Basis)
 }
 
 // responseClaims claims the status codes of the evictions and the reasons for refusals.

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/deployment"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -90,11 +91,8 @@ func (k claimBuilder) revisionClaims(h history) (out []judge.Claim) {
 	return out
 }
 
-func toStrings(numbers []int) (out []string) {
-	for _, n := range numbers {
-		out = append(out, strconv.Itoa(n))
-	}
-	return out
+func toStrings(numbers []int) []string {
+	return lists.Map(numbers, strconv.Itoa)
 }
 
 // cleanupClaims claims which ReplicaSets remain, how many exist at once, and that the current one

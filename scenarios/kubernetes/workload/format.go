@@ -6,6 +6,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // FormattedCheck wraps a check and formats its values for display, such as "yes" for 1. The
@@ -83,11 +84,8 @@ func ExpectAlways(cond judge.Cond, in series.Window, held, brokenFormat string) 
 }
 
 // ToFloats converts integers to the floating-point values that charts plot.
-func ToFloats(values []int) (out []float64) {
-	for _, n := range values {
-		out = append(out, float64(n))
-	}
-	return out
+func ToFloats(values []int) []float64 {
+	return lists.Map(values, func(n int) float64 { return float64(n) })
 }
 
 // FormatSequence formats numbers as in "4 → 3 → 2".

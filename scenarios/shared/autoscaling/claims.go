@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -15,11 +16,7 @@ type ClaimBuilder struct{ Rules hpa.ReleaseRules }
 
 // SourceRefs returns the Kubernetes source locations of the rules.
 func (k ClaimBuilder) SourceRefs(rules ...hpa.Rule) []string {
-	var out []string
-	for _, r := range rules {
-		out = append(out, k.Rules.Basis(r))
-	}
-	return out
+	return lists.Map(rules, k.Rules.Basis)
 }
 
 // ScalingActiveClaim claims that the HPA computes a replica count throughout the window. Without

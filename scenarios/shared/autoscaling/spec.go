@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -107,11 +108,8 @@ func (h *HPA) Notes() []string {
 }
 
 // MetricNames describes each metric, such as "External metric waiting_requests".
-func (h *HPA) MetricNames() (out []string) {
-	for _, m := range h.metrics() {
-		out = append(out, m.String())
-	}
-	return out
+func (h *HPA) MetricNames() []string {
+	return lists.Map(h.metrics(), metric.String)
 }
 
 // HasPerPodTarget reports whether a metric's target is an amount for each pod.

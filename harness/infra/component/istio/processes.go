@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 const (
@@ -234,11 +235,8 @@ func (p *ProcessSet) find(names []string) ([]*replica, error) {
 	return out, nil
 }
 
-func namesOf(replicas []*replica) (names []string) {
-	for _, r := range replicas {
-		names = append(names, r.name)
-	}
-	return names
+func namesOf(replicas []*replica) []string {
+	return lists.Map(replicas, func(r *replica) string { return r.name })
 }
 
 // replaceAfter starts a replacement replica after d, if one is still needed.

@@ -23,6 +23,7 @@ import (
 	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/infra/selfsigned"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // These names identify the processes and their logs in recordings.
@@ -125,13 +126,8 @@ func Start(ctx context.Context, sup *process.Supervisor, c Config) (_ *KEDA, err
 	return k, nil
 }
 
-func (k *KEDA) started() (out []*process.Process) {
-	for _, p := range []*process.Process{k.Operator, k.Adapter} {
-		if p != nil {
-			out = append(out, p)
-		}
-	}
-	return out
+func (k *KEDA) started() []*process.Process {
+	return lists.Filter([]*process.Process{k.Operator, k.Adapter}, func(p *process.Process) bool { return p != nil })
 }
 
 // await waits until isReady returns true or a process has exited.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/model/sourceref"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Rule identifies one formula of the model.
@@ -186,10 +187,5 @@ func Formulas() []Formula {
 
 // FormulaFor returns the formula of a rule and whether it exists.
 func FormulaFor(rule Rule) (Formula, bool) {
-	for _, l := range Formulas() {
-		if l.Rule == rule {
-			return l, true
-		}
-	}
-	return Formula{}, false
+	return lists.Find(Formulas(), func(l Formula) bool { return l.Rule == rule })
 }

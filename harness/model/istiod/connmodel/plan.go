@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Size limits that keep replicas * connections² within an int64.
@@ -115,11 +117,7 @@ func ReplicaLeaveEvents(at time.Duration, how ReplicaDeparture, replicas ...int)
 
 // ReplicaReadyEvents returns events in which one new replica becomes Ready at each given time.
 func ReplicaReadyEvents(at ...time.Duration) []Event {
-	var out []Event
-	for _, t := range at {
-		out = append(out, Event{At: t, Kind: ReplicaReady})
-	}
-	return out
+	return lists.Map(at, func(t time.Duration) Event { return Event{At: t, Kind: ReplicaReady} })
 }
 
 // ConnectionArrivalEvents returns events in which new connections arrive, evenly spaced between from and to.

@@ -17,6 +17,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
@@ -75,11 +76,7 @@ func (n watchedResource) permission() trust.Permission {
 func (s Site) WatchPermissions() []trust.Permission { return permissionsFor(s.resources()) }
 
 func permissionsFor(resources []watchedResource) []trust.Permission {
-	var out []trust.Permission
-	for _, n := range resources {
-		out = append(out, n.permission())
-	}
-	return out
+	return lists.Map(resources, watchedResource.permission)
 }
 
 // optional returns the resources that are recorded only if RBAC allows it. They make results more
