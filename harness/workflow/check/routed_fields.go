@@ -288,11 +288,12 @@ func controllerField(o manifest.Object, path ...string) liveField {
 func ignoring(o manifest.Object, content map[string]any, path []string, router string) manifest.Ignoring {
 	rules := manifest.IgnoreRulesOf(o)
 	byPath := rules.IgnoresPath(content, path)
+	isPlugin := routelayout.IsPlugin(router)
 	switch {
-	case !routelayout.IsPlugin(router) && slices.Contains(rules.Managers, "rollouts-controller"),
-		routelayout.IsPlugin(router) && slices.Contains(rules.Managers, router[strings.IndexByte(router, '/')+1:]):
+	case !isPlugin && slices.Contains(rules.Managers, "rollouts-controller"),
+		isPlugin && slices.Contains(rules.Managers, router[strings.IndexByte(router, '/')+1:]):
 		return manifest.Ignored
-	case routelayout.IsPlugin(router) && slices.ContainsFunc(rules.Managers, func(name string) bool { return name != "kube-controller-manager" }):
+	case isPlugin && slices.ContainsFunc(rules.Managers, func(name string) bool { return name != "kube-controller-manager" }):
 		return max(byPath, manifest.MaybeIgnored)
 	}
 	return byPath

@@ -20,7 +20,8 @@ const istioAPIVersion = "networking.istio.io/v1alpha3"
 func GenerateMissingObjects(s *userobjects.Set) {
 	g := generator{s, s.Workload()}
 	ro := manifest.Object{Unstructured: g.ro}
-	for _, ref := range append(manifest.RolloutReferences(ro), manifest.RoutesOf(ro, routelayout.KindTraefikService, routelayout.KindHTTPRoute)...) {
+	weighted := manifest.RoutesOf(ro, routelayout.KindTraefikService, routelayout.KindHTTPRoute)
+	for _, ref := range append(manifest.RolloutReferences(ro), weighted...) {
 		if s.Find(ref.Kind, ref.Name) != nil {
 			continue
 		}
