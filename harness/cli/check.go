@@ -21,6 +21,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/check"
@@ -93,7 +94,7 @@ defaults to the current directory.
 	flags.StringVar((*string)(&f.FailOn), "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
 	flags.StringVar(&f.explain, "explain", "", "describe the rule with this ID, or all rules, and exit")
 	complete(cmd, "fail-on", failingSeverities)
-	complete(cmd, "explain", append(findings.RuleIDs(), allRules))
+	complete(cmd, "explain", append(lists.Strings(findings.RuleIDs()), allRules))
 	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two time-limited searches may reach different depths
 	cmd.MarkFlagsMutuallyExclusive("to", "deep")
 	return cmd
@@ -204,11 +205,11 @@ func checkExitCode(r *findings.Report) int {
 // explainRule prints the documentation of one rule, or of all.
 func (a *app) explainRule(id string) error {
 	rules := findings.Rules
-	if rule, known := findings.RuleByID(id); known {
+	if rule, known := findings.RuleByID(findings.RuleID(id)); known {
 		rules = []findings.Rule{rule}
 	} else if id != allRules {
 		return exit.UsageError(fmt.Errorf("unknown rule %q%s; see: reckon check --explain %s", id,
-			suggest.DidYouMean(id, findings.RuleIDs()), allRules))
+			suggest.DidYouMean(id, lists.Strings(findings.RuleIDs())), allRules))
 	}
 	return report.WriteRules(a.Out, rules, a.textOptions())
 }

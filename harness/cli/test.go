@@ -110,14 +110,14 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 
 // questionsHelp lists the questions with their IDs.
 func questionsHelp() (text string) {
-	for _, q := range scorecard.Questions {
-		text += fmt.Sprintf("  %-13s %s\n", q, q.Text())
+	for _, q := range testplan.SelectableColumns() {
+		text += fmt.Sprintf("  %-13s %s\n", q.Question, q.Text)
 	}
 	return text
 }
 
 func questionIDs() []string {
-	return lists.Map(scorecard.Questions, func(q scorecard.Question) string { return string(q) })
+	return lists.Map(testplan.SelectableColumns(), func(c scorecard.Column) string { return string(c.Question) })
 }
 
 // checkRunFlags validates the flags that the test does not share with check.

@@ -116,7 +116,7 @@ func (p *checkPage) writeGroup(t *textWriter, g findings.Group, label string, fu
 	if label == "" {
 		label = severityOf(first.Finding)
 	}
-	t.print("%s  %s  %s\n", t.colored(label, label), Sanitize(first.Rule), Sanitize(groupSubject(g)))
+	t.print("%s  %s  %s\n", t.colored(label, label), Sanitize(string(first.Rule)), Sanitize(groupSubject(g)))
 	t.paragraph(indent, p.clip(statementOf(first.Finding)))
 	t.print("%s%s\n", indent, Sanitize(first.FixLocation.String()))
 	others := p.otherWarnings
@@ -306,7 +306,7 @@ func WriteRules(w io.Writer, rules []findings.Rule, o TextOptions) error {
 		if i > 0 {
 			t.print("\n")
 		}
-		t.paragraph(r.ID+": ", r.Title)
+		t.paragraph(string(r.ID)+": ", r.Title)
 		t.separateParagraph(indent, r.Explanation)
 		t.separateParagraph(indent, "How to fix it: "+r.Remedy)
 	}

@@ -53,7 +53,7 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 	}
 	if r.NothingChecked() {
 		suite.addCase(junitCase{Name: "coverage", Class: "reckon check",
-			Error: &junitMessage{Message: nothingCheckedText, Type: findings.RuleIDUnchecked}})
+			Error: &junitMessage{Message: nothingCheckedText, Type: string(findings.RuleIDUnchecked)}})
 	}
 	return writeJUnit(w, suite.Name, suite)
 }
@@ -75,7 +75,7 @@ func checkCase(name, class string, failing, warnings []findings.Problem) junitCa
 		return xmlLines(lines...)
 	}
 	message := func(p findings.Problem) *junitMessage {
-		return &junitMessage{Message: xmlLines(statementOf(p.Finding)), Type: p.Rule, Text: describe(failing)}
+		return &junitMessage{Message: xmlLines(statementOf(p.Finding)), Type: string(p.Rule), Text: describe(failing)}
 	}
 	c := junitCase{Name: xmlLines(name), Class: xmlLines(class)}
 	if i := slices.IndexFunc(failing, func(p findings.Problem) bool { return p.Rule == findings.RuleIDUnchecked }); i >= 0 {
@@ -120,7 +120,7 @@ func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 	annotateProblems := func(level string, problems []findings.Problem) {
 		for _, g := range findings.GroupProblems(problems) {
 			for _, same := range g.ByLine() {
-				annotate(level, same[0].FixLocation, "reckon "+same[0].Rule, groupLines(same)...)
+				annotate(level, same[0].FixLocation, "reckon "+string(same[0].Rule), groupLines(same)...)
 			}
 		}
 	}

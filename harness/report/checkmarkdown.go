@@ -36,7 +36,7 @@ func WriteCheckMarkdown(w io.Writer, r *findings.Report) error {
 }
 
 func (m *markdownWriter) problemGroup(g findings.Group, rulesURL string) {
-	first, rule := g[0], md(g[0].Rule)
+	first, rule := g[0], md(string(g[0].Rule))
 	if rulesURL != "" {
 		rule = fmt.Sprintf("[%s](<%s#%s>)", rule, rulesURL, first.Rule)
 	}

@@ -397,7 +397,7 @@ func asSentence(phrase string) string {
 // remarksOn returns the sentences that follow a problem's location.
 func remarksOn(p findings.Problem) (out []string) {
 	if len(p.OtherRules) > 0 {
-		out = append(out, "Other rules with this cause: "+strings.Join(p.OtherRules, ", ")+".")
+		out = append(out, "Other rules with this cause: "+strings.Join(lists.Strings(p.OtherRules), ", ")+".")
 	}
 	if p.Source != nil && p.Source.Remedy != "" {
 		out = append(out, asSentence(p.Source.Remedy))

@@ -83,14 +83,14 @@ func WriteCheckSARIF(w io.Writer, r *findings.Report) error {
 	results := []sarifResult{}
 	all := slices.Concat(r.Findings, r.Advisories, upgradeFindings(r))
 	for _, a := range findings.GroupByLine(lists.Filter(all, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })) {
-		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == a.RuleID })
+		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == string(a.RuleID) })
 		if rule < 0 {
-			rule, driver.Rules = len(driver.Rules), append(driver.Rules, newSARIFRule(a.RuleID, r.RulesURL))
+			rule, driver.Rules = len(driver.Rules), append(driver.Rules, newSARIFRule(string(a.RuleID), r.RulesURL))
 		}
 		lines := groupLines(lists.Map(a.Findings, func(f findings.Finding) findings.Problem { return findings.Problem{Finding: f} }))
 		uri, line := url.URL{Path: filepath.ToSlash(repositoryPath(r, a.FixLocation.File))}, max(1, a.FixLocation.Line)
 		results = append(results, sarifResult{
-			RuleID: a.RuleID, RuleIndex: rule, Level: severityOf(a.Findings[0]), Message: sarifMessage(lines...),
+			RuleID: string(a.RuleID), RuleIndex: rule, Level: severityOf(a.Findings[0]), Message: sarifMessage(lines...),
 			Locations:    []sarifLocation{{sarifPhysical{sarifArtifact{uri.String()}, sarifRegion{line, 1, line}}}},
 			Fingerprints: map[string]string{"reckon/v1": a.Fingerprint()},
 		})
@@ -109,7 +109,7 @@ func sarifMessage(lines ...string) sarifText {
 }
 
 func newSARIFRule(id, rulesURL string) sarifRule {
-	rule, _ := findings.RuleByID(id)
+	rule, _ := findings.RuleByID(findings.RuleID(id))
 	out := sarifRule{ID: id, ShortDescription: sarifText{rule.Title}, FullDescription: sarifText{rule.Explanation}}
 	page := "docs/rules.md#" + id + " in Reckon's repository"
 	if rulesURL != "" {

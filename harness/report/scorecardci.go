@@ -128,7 +128,7 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error
 		for _, r := range row.Results {
 			if r.Answer != scorecard.NotApplicable {
 				c := v.junitCase(r)
-				c.Name, c.Class = string(r.Question)+": "+r.Question.Text(), suite.Name
+				c.Name, c.Class = string(r.Question)+": "+v.ColumnOf(r.Question).Text, suite.Name
 				suite.addCase(c)
 			}
 		}

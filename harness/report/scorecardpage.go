@@ -63,7 +63,7 @@ func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 		Lead: v.lead(), Failures: lists.Map(v.failures(), v.failureCard),
 		Notes:  lists.GroupBy(v.notes(), func(n scoreNote) string { return n.Label }),
 		Unread: lists.Map(v.Unread, unreadText), GeneralNotes: v.Notes,
-		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), q.Text()} }),
+		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), v.ColumnOf(q).Text} }),
 	}
 	p.Lead.Details = []string{v.scope(), v.exit.Line(v.totals())}
 	if v.HasAnswer() {
@@ -117,6 +117,5 @@ func newDiffLine(line string) diffLine {
 
 // Heading returns the title of the page's section for the note's label.
 func (n scoreNote) Heading() string {
-	headings := map[string]string{labelStar: "* What a safe answer does not cover", string(scorecard.QuestionZone): "What a lost zone costs"}
-	return cmp.Or(headings[n.Label], strings.TrimSuffix(asSentence(n.Label), "."))
+	return cmp.Or(n.heading, strings.TrimSuffix(asSentence(n.Label), "."))
 }

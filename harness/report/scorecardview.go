@@ -235,6 +235,8 @@ const scorecardFidelity = "The controllers were real and the pods were simulated
 // A scoreNote qualifies the same kind of result in several places.
 type scoreNote struct {
 	Label, Text string
+	// heading replaces Label as the title of the page's section, unless it is empty.
+	heading string
 	// Places has one item for each workload, with its questions.
 	Places []string
 }
@@ -248,40 +250,43 @@ const (
 // notes returns why results have no answer, and then what the answers do not cover. Each text appears once.
 func (v scorecardView) notes() []scoreNote {
 	type item struct {
-		label, text string
-		workload    findings.WorkloadRef
-		result      scorecard.Result
+		scoreNote
+		workload findings.WorkloadRef
+		result   scorecard.Result
 	}
 	var all []item
 	for _, row := range v.Rows {
 		for _, r := range row.Results {
-			for _, n := range notesOn(r) {
-				all = append(all, item{n.Label, n.Text, row.WorkloadRef, r})
+			for _, n := range v.notesOn(r) {
+				all = append(all, item{n, row.WorkloadRef, r})
 			}
 		}
 	}
-	order := []string{answerWords(scorecard.Invalid), answerWords(scorecard.Inconclusive), answerWords(scorecard.NotReproduced),
-		answerWords(scorecard.NotTested), string(scorecard.QuestionZone), labelStar, labelRepeated}
-	slices.SortStableFunc(all, func(a, b item) int { return cmp.Compare(slices.Index(order, a.label), slices.Index(order, b.label)) })
-	return lists.Map(lists.GroupBy(all, func(i item) [2]string { return [2]string{i.label, i.text} }), func(same []item) scoreNote {
+	order := slices.Concat(
+		lists.Map([]scorecard.Answer{scorecard.Invalid, scorecard.Inconclusive, scorecard.NotReproduced, scorecard.NotTested}, answerWords),
+		lists.Strings(v.Questions), []string{labelStar, labelRepeated})
+	slices.SortStableFunc(all, func(a, b item) int { return cmp.Compare(slices.Index(order, a.Label), slices.Index(order, b.Label)) })
+	return lists.Map(lists.GroupBy(all, func(i item) [2]string { return [2]string{i.Label, i.Text} }), func(same []item) scoreNote {
 		places := lists.Map(lists.GroupBy(same, func(i item) findings.WorkloadRef { return i.workload }), func(row []item) string {
 			return v.place(row[0].workload, lists.Map(row, func(i item) scorecard.Question { return i.result.Question }))
 		})
-		return scoreNote{Label: same[0].label, Text: same[0].text, Places: places}
+		return scoreNote{Label: same[0].Label, Text: same[0].Text, heading: same[0].heading, Places: places}
 	})
 }
 
 // notesOn returns the label and text of each note that one result needs.
-func notesOn(r scorecard.Result) (out []scoreNote) {
+func (v scorecardView) notesOn(r scorecard.Result) (out []scoreNote) {
+	costHeading := v.ColumnOf(r.Question).CostHeading
+	headings := map[string]string{labelStar: "* What a safe answer does not cover", string(r.Question): costHeading}
 	add := func(label string, texts ...string) {
 		for _, t := range texts {
-			out = append(out, scoreNote{Label: label, Text: strings.TrimSuffix(t, ".") + "."})
+			out = append(out, scoreNote{Label: label, Text: strings.TrimSuffix(t, ".") + ".", heading: headings[label]})
 		}
 	}
 	switch {
 	case r.Answer == scorecard.Invalid, r.Answer == scorecard.Inconclusive, r.Answer == scorecard.NotReproduced:
 		add(answerWords(r.Answer), r.Detail)
-	case r.Answer == scorecard.Safe && r.Question == scorecard.QuestionZone: // it asks for a cost
+	case r.Answer == scorecard.Safe && costHeading != "":
 		add(string(r.Question), r.Detail)
 	}
 	add(answerWords(scorecard.NotTested), r.Untested...)
@@ -296,7 +301,7 @@ func notesOn(r scorecard.Result) (out []scoreNote) {
 
 // place names a workload and some of its questions: "shop/cart (update, abort)".
 func (v scorecardView) place(w findings.WorkloadRef, questions []scorecard.Question) string {
-	return fmt.Sprintf("%s (%s)", v.names[w], strings.Join(lists.Map(questions, func(q scorecard.Question) string { return string(q) }), ", "))
+	return fmt.Sprintf("%s (%s)", v.names[w], strings.Join(lists.Strings(questions), ", "))
 }
 
 // sentence returns the note without its label. Of more than limit places, it names only the first.

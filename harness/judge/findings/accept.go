@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/suggest"
 )
@@ -22,15 +23,15 @@ var acceptComment = regexp.MustCompile(`(?m)#[ \t]*` + regexp.QuoteMeta(AcceptAn
 // AcceptAnnotated accepts the findings that AcceptAnnotation names, either on the object or in a
 // comment in its manifest or in the file to fix. text returns a file's content, and is called
 // concurrently. An unknown rule or a missing reason accepts nothing and adds a note.
-func (r *Report) AcceptAnnotated(rules []string, text func(file string) string) {
-	s := acceptanceParser{report: r, known: rules, bySource: map[string]map[string]string{}}
+func (r *Report) AcceptAnnotated(text func(file string) string) {
+	s := acceptanceParser{report: r, known: lists.Strings(RuleIDs()), bySource: map[string]map[string]string{}}
 	comments := r.acceptComments(text)
 	accepted := func(f Finding) string {
-		if reason := s.parse("annotation of "+f.WorkloadName, f.AcceptAnnotation)[f.Rule]; reason != "" {
+		if reason := s.parse("annotation of "+f.WorkloadName, f.AcceptAnnotation)[string(f.Rule)]; reason != "" {
 			return reason
 		}
 		for _, file := range []string{f.Manifest.File, f.FixLocation.File} {
-			if reason := s.parse(file, comments[file])[f.Rule]; reason != "" {
+			if reason := s.parse(file, comments[file])[string(f.Rule)]; reason != "" {
 				return reason
 			}
 		}

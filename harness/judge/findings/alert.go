@@ -13,7 +13,7 @@ import (
 // Alert groups the findings of one rule that point to the same line, so that a code review shows
 // one comment per line.
 type Alert struct {
-	RuleID      string
+	RuleID      RuleID
 	FixLocation Location
 	// Findings has one entry per workload, worst first.
 	Findings []Finding
@@ -22,9 +22,10 @@ type Alert struct {
 // GroupByLine groups findings into alerts, worst first.
 func GroupByLine(findings []Finding) []Alert {
 	type key struct {
-		rule, field string
-		severity    Severity
-		at          Location
+		rule     RuleID
+		field    string
+		severity Severity
+		at       Location
 	}
 	findings = slices.Clone(findings)
 	slices.SortStableFunc(findings, func(a, b Finding) int {
@@ -43,7 +44,7 @@ func GroupByLine(findings []Finding) []Alert {
 // Fingerprint returns an ID that does not change when lines move or more Rollouts inherit the line.
 func (a Alert) Fingerprint() string {
 	worst := a.Findings[0]
-	parts := []string{a.RuleID, a.FixLocation.File}
+	parts := []string{string(a.RuleID), a.FixLocation.File}
 	if worst.SuggestedEdit != nil {
 		parts = append(parts, worst.SuggestedEdit.Field)
 	}

@@ -12,13 +12,14 @@ type Problem struct {
 	// Finding is the most severe finding with this cause, and among those the first.
 	Finding
 	// OtherRules lists the further rules that report the same cause with the same severity.
-	OtherRules []string
+	OtherRules []RuleID
 }
 
 // causeID identifies a cause within one workload.
 type causeID struct {
-	workload  WorkloadRef
-	key, rule string
+	workload WorkloadRef
+	key      string
+	rule     RuleID
 }
 
 func (f Finding) causeID() causeID {
@@ -66,11 +67,12 @@ type Group []Problem
 // not be checked comes after what is known to be wrong.
 func GroupProblems(problems []Problem) []Group {
 	type key struct {
-		severity    Severity
-		rule, cause string
+		severity Severity
+		rule     RuleID
+		cause    string
 	}
 	problems = slices.Clone(problems)
-	rank := func(p Problem) int { return slices.Index([]string{RuleIDUnchecked}, p.Rule) }
+	rank := func(p Problem) int { return slices.Index([]RuleID{RuleIDUnchecked}, p.Rule) }
 	slices.SortStableFunc(problems, func(a, b Problem) int {
 		return cmp.Or(a.Severity.Compare(b.Severity), cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Magnitude(), a.Magnitude()))
 	})

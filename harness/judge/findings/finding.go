@@ -21,7 +21,7 @@ func (p Location) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) 
 // Finding reports that one workload violates one rule.
 type Finding struct {
 	// Rule is the rule's ID, and TriggerEvent describes the event that the rule simulates.
-	Rule         string `json:"situation"`
+	Rule         RuleID `json:"situation"`
 	TriggerEvent string `json:"when"`
 	// Severity decides whether the finding fails the check. Reports of older releases have none.
 	Severity Severity `json:"severity,omitempty"`
@@ -56,8 +56,10 @@ type Finding struct {
 	// FixLineIsShared reports that other releases inherit the same line.
 	FixLocation     Location `json:"decided"`
 	FixLineIsShared bool     `json:"shared,omitempty"`
-	// ReproduceArgs holds the reckon arguments that reproduce the finding on the real controller.
-	ReproduceArgs []string `json:"run,omitempty"`
+	// Reproduction is nil if no run shows the finding. Stored findings have only ReproduceArgs, which are
+	// printed from it.
+	Reproduction  *Reproduction `json:"-"`
+	ReproduceArgs []string      `json:"run,omitempty"`
 	// Precondition is a manifest change that the finding depends on. If it is set, the workload is
 	// not affected yet.
 	Precondition string `json:"behind,omitempty"`

@@ -144,7 +144,7 @@ func (k *knownFindings) hasAsWritten(f Finding) bool {
 // messages, because those change between releases.
 func (k *knownFindings) covers(known, f Finding) bool {
 	switch {
-	case known.Rule == RuleIDUnchecked && known.Severity == "" && f.Rule == ruleIDRejected:
+	case known.Rule == RuleIDUnchecked && known.Severity == "" && f.Rule == RuleIDInvalidSpec:
 		return true // baselines without severities list a rejected spec as unchecked
 	case known.Rule != f.Rule || differ(known.subject(), f.subject()):
 		return false
@@ -155,9 +155,6 @@ func (k *knownFindings) covers(known, f Finding) bool {
 	}
 	return f.Magnitude() < known.Magnitude() // a warning became an error
 }
-
-// ruleIDRejected is the ID of the rule for specs that the controller or the API server rejects.
-const ruleIDRejected = "invalid-spec"
 
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 

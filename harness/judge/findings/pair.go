@@ -90,7 +90,7 @@ func (r *Report) workloadsByName() map[string][]WorkloadRef {
 func (r *Report) resultsByWorkload() map[WorkloadRef]string {
 	lines := map[WorkloadRef][]string{}
 	for _, f := range r.all() {
-		line := f.Rule
+		line := string(f.Rule)
 		for _, v := range f.Violations {
 			line += " " + v.String()
 		}

@@ -69,15 +69,12 @@ type WorkloadRef struct {
 
 // SkippedRule is a rule that could not be evaluated for some Rollouts.
 type SkippedRule struct {
-	Rule         string `json:"situation"`
+	Rule         RuleID `json:"situation"`
 	TriggerEvent string `json:"when"`
 	NumRollouts  int    `json:"rollouts"`
 	// Reason gives the reason for one of those Rollouts.
 	Reason string `json:"why"`
 }
-
-// RuleIDUnchecked is the rule ID of a finding about an object that could not be checked.
-const RuleIDUnchecked = "unchecked"
 
 // UncheckedEvent is the TriggerEvent of such a finding.
 const UncheckedEvent = "it cannot be checked"

@@ -28,10 +28,24 @@ func (s Severity) Compare(other Severity) int {
 	return cmp.Compare(slices.Index(milder, s), slices.Index(milder, other))
 }
 
+// A RuleID names a rule in reports, baselines and annotations, so it never changes.
+type RuleID string
+
+// IDs of the rules that this package and reports treat specially.
+const (
+	// RuleIDUnchecked is the rule of a finding about an object that could not be checked.
+	RuleIDUnchecked RuleID = "unchecked"
+	// RuleIDUpgrade is the rule under which reports show an UpgradeEffect.
+	RuleIDUpgrade RuleID = "upgrade"
+	// RuleIDEarlyStop is the rule of a finding about pods that stop before the proxy has caught up.
+	RuleIDEarlyStop RuleID = "early-stop"
+	// RuleIDInvalidSpec is the rule for specs that the controller or the API server rejects.
+	RuleIDInvalidSpec RuleID = "invalid-spec"
+)
+
 // A Rule documents one kind of finding.
 type Rule struct {
-	// ID is stable. It names the rule in reports, baselines and annotations.
-	ID    string
+	ID    RuleID
 	Title string
 	// Explanation says what the rule finds and why it matters. Remedy says how owners usually fix it.
 	Explanation, Remedy string
@@ -42,12 +56,6 @@ var rulesMarkdown string
 
 // Rules lists every rule of "reckon check".
 var Rules = mustParseRules(rulesMarkdown)
-
-// RuleIDUpgrade is the rule ID under which reports show an UpgradeEffect.
-const RuleIDUpgrade = "upgrade"
-
-// RuleIDEarlyStop is the rule ID of a finding about pods that stop before the proxy has caught up.
-const RuleIDEarlyStop = "early-stop"
 
 // mustParseRules reads the format that rules.md describes. It panics if a rule is malformed, because the
 // text is part of the program.
@@ -62,17 +70,17 @@ func mustParseRules(markdown string) []Rule {
 		if len(paragraphs) != 3 || !hasTitle || !hasRemedy {
 			panic(fmt.Sprintf(`rules.md, %q: expected "## ID: TITLE", an explanation and "Remedy: TEXT", one paragraph each`, id))
 		}
-		return Rule{ID: id, Title: title, Explanation: paragraphs[1], Remedy: remedy}
+		return Rule{ID: RuleID(id), Title: title, Explanation: paragraphs[1], Remedy: remedy}
 	})
 }
 
 // RuleIDs returns the IDs of all rules.
-func RuleIDs() []string { return lists.Map(Rules, func(r Rule) string { return r.ID }) }
+func RuleIDs() []RuleID { return lists.Map(Rules, func(r Rule) RuleID { return r.ID }) }
 
 // RuleByID returns the rule with the given ID.
-func RuleByID(id string) (Rule, bool) {
+func RuleByID(id RuleID) (Rule, bool) {
 	if i := slices.IndexFunc(Rules, func(r Rule) bool { return r.ID == id }); i >= 0 {
 		return Rules[i], true
 	}
-	return Rule{ID: id, Title: id}, false
+	return Rule{ID: id, Title: string(id)}, false
 }

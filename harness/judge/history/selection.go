@@ -3,8 +3,6 @@ package history
 import (
 	"slices"
 	"strings"
-
-	"reckon.dev/reckon/harness/judge/scorecard"
 )
 
 // A selection is a Record.Drill, split into what was tested and the flags that chose among its workloads
@@ -53,12 +51,8 @@ func (s selection) withFlags() string {
 	return " with" + s.flags
 }
 
-func (s selection) asks(question string) bool {
-	if s.questions == nil {
-		return question != string(scorecard.QuestionZone)
-	}
-	return slices.Contains(s.questions, question)
-}
+// isDefault reports whether a campaign asked the default questions.
+func isDefault(r *Record) bool { return r != nil && selectionOf(r.Drill).questions == nil }
 
 // isCoveredBy reports whether the campaign would have the cell if that still existed: the same command had
 // it on some night, or the campaign asks the cell's question and has results for its workload.
@@ -74,7 +68,9 @@ func (c *Cell) isCoveredBy(r *Record) bool {
 		return true
 	}
 	workload, question := c.Points[previousPoint(c.Points, len(c.Points))].splitName()
-	return s.asks(question) && slices.ContainsFunc(r.Cells, func(other CellRecord) bool {
+	isAsked := slices.Contains(s.questions, question) ||
+		isDefault(r) && slices.ContainsFunc(c.Points, func(p Point) bool { return isDefault(p.Campaign) })
+	return isAsked && slices.ContainsFunc(r.Cells, func(other CellRecord) bool {
 		otherWorkload, _ := other.splitName()
 		return otherWorkload == workload
 	})

@@ -10,17 +10,18 @@ import (
 )
 
 // Fill answers the questions of a sheet from the runs of its cells.
-func Fill(sheet Sheet, runs []Run) Scorecard {
+func Fill(sheet Sheet, columns []Column, runs []Run) Scorecard {
 	f := filler{runsByCell: map[string][]Run{}}
 	for _, r := range runs {
 		f.runsByCell[r.Cell] = append(f.runsByCell[r.Cell], r)
 	}
-	card := Scorecard{Scope: sheet.Scope, Questions: columnsOf(sheet), Rows: make([]Scores, len(sheet.Rows))}
+	card := Scorecard{Scope: sheet.Scope, Questions: applicable(columns, sheet), Columns: columns,
+		Rows: make([]Scores, len(sheet.Rows))}
 	var harms []harm
 	for i, row := range sheet.Rows {
 		results := make([]Result, len(row.Entries))
 		for k, e := range row.Entries {
-			harms = append(harms, f.answer(&results[k], row.WorkloadRef, e)...)
+			harms = append(harms, f.answer(&results[k], row.WorkloadRef, e, card.ColumnOf(e.Question).Event)...)
 		}
 		card.Rows[i] = Scores{Workload: row.Workload, Results: results}
 	}
@@ -28,15 +29,15 @@ func Fill(sheet Sheet, runs []Run) Scorecard {
 	return card
 }
 
-// columnsOf returns the questions that apply to at least one row.
-func columnsOf(sheet Sheet) []Question {
+// applicable returns the questions that apply to at least one row.
+func applicable(columns []Column, sheet Sheet) []Question {
 	applies := map[Question]bool{}
 	for _, row := range sheet.Rows {
 		for _, e := range row.Entries {
 			applies[e.Question] = applies[e.Question] || !e.isNotApplicable()
 		}
 	}
-	return slices.DeleteFunc(slices.Concat(Questions, []Question{QuestionUpgrade}), func(q Question) bool { return !applies[q] })
+	return slices.DeleteFunc(lists.Map(columns, func(c Column) Question { return c.Question }), func(q Question) bool { return !applies[q] })
 }
 
 func (e Entry) isNotApplicable() bool {
@@ -52,12 +53,12 @@ type outcome struct {
 }
 
 // answer fills in the result of an entry from the worst of its outcomes, and returns the harm in all of them.
-func (f filler) answer(result *Result, workload findings.WorkloadRef, e Entry) (harms []harm) {
+func (f filler) answer(result *Result, workload findings.WorkloadRef, e Entry, event string) (harms []harm) {
 	if e.isNotApplicable() {
 		*result = Result{Question: e.Question, Answer: NotApplicable, Detail: e.NotApplicable}
 		return nil
 	}
-	outcomes := f.outcomesOf(workload, e)
+	outcomes := f.outcomesOf(workload, e, event)
 	*result = slices.MinFunc(outcomes, func(a, b outcome) int { return cmp.Compare(a.Answer.rank(), b.Answer.rank()) }).Result
 	var caveats, untested []string
 	for _, o := range outcomes {
@@ -78,7 +79,7 @@ func (f filler) answer(result *Result, workload findings.WorkloadRef, e Entry) (
 }
 
 // outcomesOf returns at least one outcome.
-func (f filler) outcomesOf(workload findings.WorkloadRef, e Entry) (out []outcome) {
+func (f filler) outcomesOf(workload findings.WorkloadRef, e Entry, event string) (out []outcome) {
 	for _, d := range e.Defects {
 		h := harm{finding: &d, cause: causeOf(d), magnitude: d.Magnitude(), Occurrence: Occurrence{Sentence: d.Sentence(), Args: d.ReproduceArgs}}
 		h.answer = answerFor(&d, e.KnownDefects)
@@ -90,7 +91,7 @@ func (f filler) outcomesOf(workload findings.WorkloadRef, e Entry) (out []outcom
 			runs = []Run{{}}
 		}
 		for _, r := range runs {
-			out = append(out, trialRun{Trial: t, Run: r, question: e.Question, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
+			out = append(out, trialRun{Trial: t, Run: r, event: event, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
 		}
 	}
 	if e.NotTested != "" || len(out) == 0 {

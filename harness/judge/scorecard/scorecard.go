@@ -54,6 +54,16 @@ type Scorecard struct {
 	Rows      []Scores   `json:"workloads"`
 	// Failures lists each cause of harm once, those that fail the test first.
 	Failures []Failure `json:"failures"`
+	// Columns describes all questions, in order.
+	Columns []Column `json:"-"`
+}
+
+// ColumnOf returns the column of a question.
+func (s Scorecard) ColumnOf(q Question) Column {
+	if i := slices.IndexFunc(s.Columns, func(c Column) bool { return c.Question == q }); i >= 0 {
+		return s.Columns[i]
+	}
+	return Column{Question: q}
 }
 
 // Scores holds the results of one workload.
@@ -99,7 +109,7 @@ type Failure struct {
 	// Answer is Unsafe, Known or Accepted.
 	Answer Answer `json:"answer"`
 	// Rule is the rule of check that explains the harm, if any.
-	Rule string `json:"rule,omitempty"`
+	Rule findings.RuleID `json:"rule,omitempty"`
 	// Location is the line that causes the harm, or else the start of the manifest.
 	Location findings.Location `json:"location"`
 	// Assumption holds the sentences that say what the harm depends on, and what prevents it.

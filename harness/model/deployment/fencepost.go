@@ -71,11 +71,7 @@ func (v *IntOrPercent) UnmarshalJSON(text []byte) error {
 // maxUnavailable down. If both results are 0, maxUnavailable becomes 1 for any replica count.
 // util/deployment_util.go:883 (v1.37.2), :887 (v1.34.2)
 func ResolveSurgeAndUnavailable(replicas int, surge, unavailable IntOrPercent) (s, u int) {
-	s, u = surge.amount.Resolve(replicas, true), unavailable.amount.Resolve(replicas, false)
-	if s == 0 && u == 0 {
-		u = 1
-	}
-	return s, u
+	return intorpercent.ResolveRollingUpdate(surge.amount, unavailable.amount, replicas)
 }
 
 // ValidateSurgeAndUnavailable rejects the same values as the API server: both set to 0, or maxUnavailable above 100 %.

@@ -27,6 +27,16 @@ func (s IntOrPercent) Resolve(total int, roundUp bool) int {
 	return s.Value * total / 100
 }
 
+// ResolveRollingUpdate converts maxSurge and maxUnavailable to pod counts, as the controllers of Deployments
+// and Rollouts do. It rounds the first up and the second down. If both are 0, one pod may be unavailable.
+func ResolveRollingUpdate(maxSurge, maxUnavailable IntOrPercent, replicas int) (surge, unavailable int) {
+	surge, unavailable = maxSurge.Resolve(replicas, true), maxUnavailable.Resolve(replicas, false)
+	if surge == 0 && unavailable == 0 {
+		unavailable = 1
+	}
+	return surge, unavailable
+}
+
 // String formats the value as in a manifest.
 func (s IntOrPercent) String() string {
 	if s.Percent {

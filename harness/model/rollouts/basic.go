@@ -1,9 +1,12 @@
 package rollouts
 
 import (
+	"cmp"
 	"math"
 
 	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
 // basic reports whether the canary has no traffic routing, so that pod counts set the weights.
@@ -13,17 +16,11 @@ func (s *Spec) basic() bool { return s.Routing == RoutingNone }
 // default to 25 %. If both are 0, one pod may be unavailable. utils/replicaset/replicaset.go:407
 // (v1.8.2)
 func (s *Spec) surgeAndUnavailable() (surge, unavailable int) {
-	surge = (s.Replicas*ptr.Deref(s.MaxSurgePercent, 25) + 99) / 100
-	unavailable = s.Replicas * ptr.Deref(s.MaxUnavailablePercent, 25) / 100
-	if s.MaxSurge != nil {
-		surge = *s.MaxSurge
+	limit := func(pods, percent *int) intorpercent.IntOrPercent {
+		return intorpercent.IntOrPercent{Value: ptr.Deref(cmp.Or(pods, percent), 25), Percent: pods == nil}
 	}
-	if s.MaxUnavailable != nil {
-		unavailable = *s.MaxUnavailable
-	}
-	if surge == 0 && unavailable == 0 {
-		unavailable = 1
-	}
+	surge, unavailable = intorpercent.ResolveRollingUpdate(limit(s.MaxSurge, s.MaxSurgePercent),
+		limit(s.MaxUnavailable, s.MaxUnavailablePercent), s.Replicas)
 	return surge, min(unavailable, s.Replicas)
 }
 

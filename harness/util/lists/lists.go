@@ -78,3 +78,6 @@ func IndexBy[T any, K comparable](s []T, key func(T) K) map[K][]T {
 	}
 	return out
 }
+
+// Strings converts values of a string type, such as IDs, to plain strings.
+func Strings[T ~string](s []T) []string { return Map(s, func(v T) string { return string(v) }) }

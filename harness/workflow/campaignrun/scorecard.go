@@ -21,6 +21,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/scheduler"
+	"reckon.dev/reckon/harness/workflow/testplan"
 )
 
 // ScorecardFormats lists the formats of a scorecard.
@@ -90,7 +91,7 @@ func (t *TestResult) Scorecard(dir string) scorecard.Scorecard {
 		runs = append(runs, run)
 	}
 	sheet := t.manifest.Test.Sheet
-	card := scorecard.Fill(sheet, runs)
+	card := scorecard.Fill(sheet, testplan.Columns(), runs)
 	t.addVersionDifferences(&card, sheet)
 	return card
 }
@@ -217,7 +218,7 @@ func labelForRun(sheet scorecard.Sheet, cell string, v judge.Verdict) string {
 		}
 	}
 	sheet.Rows = []scorecard.Row{row}
-	card := scorecard.Fill(sheet, []scorecard.Run{{Cell: cell, Verdict: &v}})
+	card := scorecard.Fill(sheet, testplan.Columns(), []scorecard.Run{{Cell: cell, Verdict: &v}})
 	for _, a := range scorecard.Answers {
 		if card.Count(a) > 0 {
 			return strings.ToUpper(strings.ReplaceAll(string(a), "-", " "))

@@ -3,101 +3,108 @@ package check
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/utils/ptr"
 
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/util/yamledit"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
-// Placeholders for the moves that take an update to an analysis. A rule does not apply to a Rollout that
-// has no such analysis.
-const (
-	failedAnalysisPlaceholder = "{failed analysis}"     // an update whose background or first analysis fails
-	backgroundPlaceholder     = "{background analysis}" // an update up to a pause during its background analysis
-	postPromotionPlaceholder  = "{post-promotion}"      // an update up to its post-promotion analysis
-)
-
-var analysisPlaceholders = []string{failedAnalysisPlaceholder, backgroundPlaceholder, postPromotionPlaceholder}
-
-const inconclusiveRuleID = "analysis-inconclusive"
+const inconclusiveRuleID findings.RuleID = "analysis-inconclusive"
 
 // analysisRules lists the rules for Rollouts with analyses. The load during an abort is left to the rule
 // "abort".
-var analysisRules = []rule{
+var analysisRules = []simulatedRule{
 	{
-		ID: "analysis-retry", Subject: "a retry after a failed analysis",
+		Rule: Rule{ID: "analysis-retry"}, Subject: "a retry after a failed analysis",
 		TriggerEvent: "an update is retried after a failed analysis", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{failed analysis}, retry]"}, IgnoredGuards: defaultGuards, HasNoEdit: true,
+		Script: func(u Updates, _ int) script {
+			return continued(u.failedAnalysis, rolloutscript.ScriptMove{Keyword: rolloutscript.MoveRetry})
+		},
+		IgnoredGuards: defaultGuards, HasNoEdit: true,
 		FinalValues: []finalValue{{ClaimID: "abort", Value: "0", FailureText: "the old failure aborts it again, and no new analysis runs"}},
 	},
 	{
-		ID: inconclusiveRuleID, Subject: "an inconclusive background analysis",
+		Rule: Rule{ID: inconclusiveRuleID}, Subject: "an inconclusive background analysis",
 		TriggerEvent: "its background analysis is inconclusive during a pause", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{background analysis}, background analysis inconclusive]"},
-		IgnoredGuards:  defaultGuards, HasNoEdit: true,
+		Script: func(u Updates, _ int) script {
+			return continued(u.duringBackground,
+				rolloutscript.ScriptMove{Keyword: rolloutscript.MoveAnalysisInconclusive, AnalysisPosition: rollouts.PositionBackground})
+		},
+		IgnoredGuards: defaultGuards, HasNoEdit: true,
 		FinalValues: []finalValue{{ClaimID: "stable", Value: "1", FailureText: "the new version is promoted without a user's decision"}},
 	},
 	{
-		ID: "post-promotion", Subject: "a failed post-promotion analysis",
+		Rule: Rule{ID: "post-promotion"}, Subject: "a failed post-promotion analysis",
 		TriggerEvent: "its post-promotion analysis fails", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{post-promotion}, post-promotion analysis fails]"}, HasNoEdit: true,
+		Script: func(u Updates, _ int) script {
+			return continued(u.postPromotion, failAnalysis(rollouts.PositionPostPromotion))
+		},
+		HasNoEdit:   true,
 		FinalValues: []finalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service keeps selecting the failed version"}},
 	},
 	{
-		ID: "post-promotion-unready", Subject: "an unready pod during the post-promotion analysis",
+		Rule: Rule{ID: "post-promotion-unready"}, Subject: "an unready pod during the post-promotion analysis",
 		TriggerEvent: "a new pod becomes unready during a post-promotion analysis that would fail", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{post-promotion}, lose 1 canary, post-promotion analysis fails]"},
-		IgnoredGuards:  defaultGuards, HasNoEdit: true,
+		Script: func(u Updates, _ int) script {
+			lose := rolloutscript.MoveWith(moves.Arguments{MakeUnready: &moves.PodSelection{Count: 1, Role: moves.RoleCanary}})
+			return continued(u.postPromotion, lose, failAnalysis(rollouts.PositionPostPromotion))
+		},
+		IgnoredGuards: defaultGuards, HasNoEdit: true,
 		FinalValues: []finalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service never returns to the previous version"}},
 	},
 }
 
-// analysisExpansions returns the analysis placeholders that apply to the Rollout, each followed by its moves.
-func (of *normalizedSpec) analysisExpansions(fullUpdate string) (pairs []string) {
-	if b := of.spec.Strategy.BlueGreen; b != nil {
-		if b.PostPromotionAnalysis != nil { // of two pairs for a placeholder, the first applies
-			pairs = []string{postPromotionPlaceholder, fullUpdate, failedAnalysisPlaceholder, fullUpdate + ", analysis fails"}
-		}
-		if b.PrePromotionAnalysis != nil {
-			pairs = append([]string{failedAnalysisPlaceholder, "update, analysis fails"}, pairs...)
-		}
-		return pairs
-	}
-	steps := of.steps()
-	updateTo := func(step int) string { return "update" + strings.Repeat(", promote", manualPauses(steps[:step])) }
-	if step, until := of.pauseDuringBackgroundAnalysis(); step >= 0 {
-		moves := updateTo(step) + until
-		return []string{backgroundPlaceholder, moves, failedAnalysisPlaceholder, moves + ", background analysis fails"}
-	}
-	if i := slices.IndexFunc(steps, func(s v1alpha1.CanaryStep) bool { return s.Analysis != nil && s.SetCanaryScale == nil }); i >= 0 {
-		return []string{failedAnalysisPlaceholder, updateTo(i) + ", step analysis fails"}
-	}
-	return nil
+// failAnalysis returns the move that fails the analysis at a position. The position may be empty.
+func failAnalysis(at rollouts.AnalysisPosition) rolloutscript.ScriptMove {
+	return rolloutscript.ScriptMove{Keyword: rolloutscript.MoveAnalysisFails, AnalysisPosition: at}
 }
 
-// pauseDuringBackgroundAnalysis returns the first pause step at which a script can stop while the
-// background analysis runs, or -1. For a timed pause, it also returns the move that stops there.
-func (of *normalizedSpec) pauseDuringBackgroundAnalysis() (step int, until string) {
+// addAnalysisUpdates sets the scripts that take an update to the Rollout's analyses.
+func (of *normalizedSpec) addAnalysisUpdates(u *Updates) {
+	if b := of.spec.Strategy.BlueGreen; b != nil {
+		if b.PostPromotionAnalysis != nil {
+			u.postPromotion, u.failedAnalysis = u.Full, continued(u.Full, failAnalysis(""))
+		}
+		if b.PrePromotionAnalysis != nil {
+			u.failedAnalysis = append(updateThrough(nil), failAnalysis(""))
+		}
+		return
+	}
+	steps := of.steps()
+	u.duringBackground = of.updateToBackgroundAnalysis()
+	u.failedAnalysis = continued(u.duringBackground, failAnalysis(rollouts.PositionBackground))
+	i := slices.IndexFunc(steps, func(s v1alpha1.CanaryStep) bool { return s.Analysis != nil && s.SetCanaryScale == nil })
+	if u.failedAnalysis == nil && i >= 0 {
+		u.failedAnalysis = append(updateThrough(steps[:i]), failAnalysis(rollouts.PositionStep))
+	}
+}
+
+// updateToBackgroundAnalysis returns an update that stops at the first pause step at which it can while
+// the background analysis runs, or nil.
+func (of *normalizedSpec) updateToBackgroundAnalysis() script {
 	c := of.spec.Strategy.Canary
 	if c == nil || c.Analysis == nil {
-		return -1, ""
+		return nil
 	}
 	highest, raised := int32(0), false
 	for i, s := range c.Steps {
 		switch {
 		case s.Pause == nil || i < int(ptr.Deref(c.Analysis.StartingStep, 0)):
 		case s.Pause.Duration == nil:
-			return i, ""
+			return updateThrough(c.Steps[:i])
 		case raised:
-			return i, fmt.Sprintf(", until %d", highest)
+			return append(updateThrough(c.Steps[:i]), rolloutscript.UntilWeight(int(highest)))
 		}
 		weight := ptr.Deref(s.SetWeight, 0)
 		highest, raised = max(highest, weight), weight > highest
 	}
-	return -1, ""
+	return nil
 }
 
 // normalizeAnalysis keeps only the presence of an analysis.

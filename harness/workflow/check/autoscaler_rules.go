@@ -16,6 +16,10 @@ import (
 	"reckon.dev/reckon/harness/util/yamledit"
 )
 
+const autoscalerTargetRuleID findings.RuleID = "autoscaler-target"
+
+func init() { register(Rule{ID: autoscalerTargetRuleID}) }
+
 const (
 	targetField     = "spec.scaleTargetRef"
 	loadChangeEvent = "its load changes"

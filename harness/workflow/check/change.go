@@ -34,30 +34,33 @@ const changeAppliedEvent = "this change is applied"
 type workloadChange struct {
 	was, now                 manifest.Object
 	wasRevision, nowRevision *revision
+	// version is that of Argo Rollouts.
+	version string
+}
+
+// locate sets the line of a finding about a field of the changed workload.
+func (c workloadChange) locate(f *ruleFinding, field string) {
+	setOrigin(&f.Finding, c.nowRevision.source.FieldOrigin(c.now, field))
 }
 
 // addChangeFindings adds the findings to after that come from the step between two revisions, and not
 // from either of them. before and after are the reports of the revisions.
 func addChangeFindings(old, now *revision, before, after *findings.Report, strict bool) {
 	pairs, previous := after.PairWorkloads(before), byReference(workloadsOf(old.objects))
-	add := func(f ruleFinding, field string) {
-		if at := now.source.FieldOrigin(f.workload, field); at.File != "" {
-			f.FixLocation, f.FixLineIsShared = findings.Location{File: at.File, Line: max(at.Line, 1)}, at.SharedByReleases
-		}
-		f.identify()
-		addFinding(after, f, strict)
-	}
 	for _, o := range workloadsOf(now.objects) {
 		was, existed := previous[pairs[rolloutOf(o)]]
 		if !existed {
 			continue
 		}
-		c := workloadChange{was: was, now: o, wasRevision: old, nowRevision: now}
-		if f, violated := changedSelectorFinding(c, after.ArgoRolloutsVersion); violated {
-			add(f, changedSelectorField(was, o))
-		}
-		if f, violated := removedReplicasFinding(c); violated {
-			add(f, "spec.replicas")
+		c := workloadChange{was: was, now: o, wasRevision: old, nowRevision: now, version: after.ArgoRolloutsVersion}
+		for _, r := range rules {
+			if r.checkChange == nil || !r.appliesTo(o) {
+				continue
+			}
+			for _, f := range r.checkChange(c) {
+				f.identify()
+				addFinding(after, f, strict)
+			}
 		}
 	}
 }

@@ -86,7 +86,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 	}
 	for i := range found {
 		found[i].identify()
-		found[i].ReproduceArgs = failingIfUnsafe(found[i].ReproduceArgs)
+		found[i].ReproduceArgs = found[i].Reproduction.Args()
 	}
 	w.qualifyFlaggerTargets(f, found)
 	return found

@@ -25,15 +25,15 @@ import (
 
 // IDs of the rules about the conditions of analysis metrics.
 const (
-	invalidConditionRuleID = "analysis-condition"
-	emptyResultRuleID      = "analysis-empty"
-	nanResultRuleID        = "analysis-nan"
+	invalidConditionRuleID findings.RuleID = "analysis-condition"
+	RuleEmptyResult        findings.RuleID = "analysis-empty"
+	RuleNaNResult          findings.RuleID = "analysis-nan"
 )
 
 // reproducingCase holds the case that shows each rule's finding. NaN needs series that earlier updates
 // have left behind, so the case without traffic must follow the others.
-var reproducingCase = map[string]analysis.Case{
-	invalidConditionRuleID: analysis.CaseHealthy, emptyResultRuleID: analysis.CaseNoTraffic, nanResultRuleID: analysis.CaseAll,
+var reproducingCase = map[findings.RuleID]analysis.Case{
+	invalidConditionRuleID: analysis.CaseHealthy, RuleEmptyResult: analysis.CaseNoTraffic, RuleNaNResult: analysis.CaseAll,
 }
 
 const successField, failureField = "successCondition", "failureCondition"
@@ -107,12 +107,12 @@ func (w *reportBuilder) checkConditions(ro manifest.Object, m metricCheck) (out 
 		return []ruleFinding{f}
 	}
 	if c, fails := m.failsOnEmptyResult(); fails && !m.mayWorkIn(scenario.ModelVersion(w.version), c.text, []float64{}) {
-		out = append(out, w.conditionFinding(ro, m, c, emptyResultRuleID, "its analysis query returns no series",
+		out = append(out, w.conditionFinding(ro, m, c, RuleEmptyResult, "its analysis query returns no series",
 			"cannot be evaluated when the query returns no series, as before the first matching request. "+
 				"The measurement is an error, and "+aborts+", even if the new version is healthy"))
 	}
 	if c, fails := m.failsOnNaN(); fails {
-		out = append(out, w.conditionFinding(ro, m, c, nanResultRuleID, "its analysis runs without traffic",
+		out = append(out, w.conditionFinding(ro, m, c, RuleNaNResult, "its analysis runs without traffic",
 			"counts NaN as a failure, and the query returns NaN while there are no requests. "+
 				"Once failureLimit is exceeded, the controller aborts the update, even if the new version is healthy"))
 	}
@@ -181,7 +181,7 @@ func (m metricCheck) failsOnNaN() (condition, bool) {
 }
 
 // conditionFinding returns a warning about a condition. outcome continues a sentence about it.
-func (w *reportBuilder) conditionFinding(ro manifest.Object, m metricCheck, c condition, rule, event, outcome string) ruleFinding {
+func (w *reportBuilder) conditionFinding(ro manifest.Object, m metricCheck, c condition, rule findings.RuleID, event, outcome string) ruleFinding {
 	subject := metricSubject(m.Metric)
 	out := ruleFinding{workload: ro, proposed: m.fixes(), Finding: findings.Finding{
 		Rule: rule, TriggerEvent: event, Severity: findings.SeverityWarning, CauseKey: subject,
@@ -194,9 +194,8 @@ func (w *reportBuilder) conditionFinding(ro manifest.Object, m metricCheck, c co
 	if len(out.proposed) > 0 {
 		out.SuggestedEdit.Instruction = out.proposed[0].description
 	}
-	if m.Provider.Prometheus != nil && w.ReferenceTo != nil {
-		out.ReproduceArgs = []string{"run", analysis.Scenario.Name, "--version", scenario.ArgoRollouts + "=" + w.version,
-			"--rollout", w.ReferenceTo(ro).String(), "--set", "case=" + string(reproducingCase[rule])}
+	if m.Provider.Prometheus != nil {
+		out.Reproduction = w.rolloutRun(analysis.Scenario.Name, ro, setting("case", string(reproducingCase[rule])))
 	}
 	w.locateFix(&out.Finding, m.Template)
 	return out

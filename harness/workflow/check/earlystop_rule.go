@@ -15,6 +15,10 @@ import (
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
+func init() {
+	register(Rule{ID: findings.RuleIDEarlyStop, Kinds: onlyRollouts, checkWorkload: (*reportBuilder).checkEarlyStop})
+}
+
 // scaleDown is a setting of a Rollout's strategy that decides how soon pods go after they lose traffic.
 type scaleDown struct {
 	field, event string
@@ -50,20 +54,20 @@ func scaleDownsOf(ro manifest.Object) (out []scaleDown) {
 // checkEarlyStop reports a Rollout whose pods can stop before the proxy has seen that they lost their
 // traffic. A preStop hook that does more than sleep is assumed to wait for long enough, and an info
 // finding states that assumption.
-func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) (out ruleFinding, violated bool) {
+func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) []ruleFinding {
 	causes := scaleDownsOf(o.Object)
 	serving, known := prestop.Delay(&o.PodSpec)
 	if len(causes) == 0 || len(o.PodSpec.Containers) == 0 {
-		return out, false
+		return nil
 	}
 	stop := routing.EarlyStop{Router: rolloutspec.RouterOf(f, o.Object), Serving: serving}
 	causes = slices.DeleteFunc(causes, func(c scaleDown) bool { return c.gap+serving >= stop.Router.Delay })
 	if len(causes) == 0 {
-		return out, false
+		return nil
 	}
 	first := causes[0]
 	stop.Gap = first.gap
-	out = ruleFinding{workload: o.Object, Finding: findings.Finding{
+	out := ruleFinding{workload: o.Object, Finding: findings.Finding{
 		Rule: findings.RuleIDEarlyStop, TriggerEvent: "traffic shifts away from pods that are then deleted", Severity: findings.SeverityWarning,
 		Summary:    fmt.Sprintf("Requests can fail during %s, because %s. %s", first.event, stop.Cause(), stop.Assumption()),
 		Violations: []findings.Violation{{BadOutcome: "pods can stop before the proxy has stopped sending them requests"}},
@@ -71,14 +75,14 @@ func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) (out ruleFin
 	w.locate(&out.Finding, o.Object, first.field)
 	if !known { // no fix is proposed, because a sleep would replace the hook
 		out.Severity, out.Summary = findings.SeverityInfo, stop.HookAssumption()
-		return out, true
+		return []ruleFinding{out}
 	}
 	seconds := int64(stop.SafeDelay() / time.Second)
 	if first.isDelay {
 		out.proposed = append(out.proposed, longerDelayFix(o, causes, seconds))
 	}
 	out.proposed = append(out.proposed, preStopFix(o, seconds))
-	return out, true
+	return []ruleFinding{out}
 }
 
 func longerDelayFix(o podOwner, causes []scaleDown, seconds int64) proposedFix {

@@ -4,11 +4,16 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
-// emptyServiceRuleID names the warning about an update that is safe only if Traefik has allowEmptyServices.
-const emptyServiceRuleID = "empty-service"
+// RuleEmptyService names the warning about an update that is safe only if Traefik has allowEmptyServices.
+const RuleEmptyService findings.RuleID = "empty-service"
+
+func init() {
+	register(Rule{ID: RuleEmptyService, Kinds: onlyRollouts, Explains: append(updateAndRollback, scorecard.QuestionAbort)})
+}
 
 // qualifyDroppedRoute adds to the finding of an outage why Traefik's option counts as off. If that is
 // only assumed, the finding is at most a warning.
@@ -35,7 +40,7 @@ func (w *reportBuilder) emptyServiceFindings(groups []*specGroup) []ruleFinding 
 }
 
 func (w *reportBuilder) withoutEmptyServices(k *specGroup) (out []ruleFinding) {
-	update := &rolloutRules[slices.IndexFunc(rolloutRules, func(r rule) bool { return r.ID == updateRuleID })]
+	update := &rolloutRules[slices.IndexFunc(rolloutRules, func(r simulatedRule) bool { return r.ID == RuleUpdate })]
 	without := newNormalizedSpec(k.spec, new(k.router.WithoutEmptyServices()))
 	candidates := candidateFixes(without, 1)
 	for _, m := range k.members {
@@ -46,10 +51,10 @@ func (w *reportBuilder) withoutEmptyServices(k *specGroup) (out []ruleFinding) {
 		}
 		m.normalizedSpec = without
 		f := ruleFinding{Finding: m.finding(update), workload: m.Object}
-		f.Rule, f.Severity, f.Violations, f.Replicas = emptyServiceRuleID, findings.SeverityWarning, result.violations, result.replicas
+		f.Rule, f.Severity, f.Violations, f.Replicas = RuleEmptyService, findings.SeverityWarning, result.violations, result.replicas
 		f.Summary = update.summary(result.violations, result.impacts) + " The manifests do not show whether your Traefik has that option; " +
 			"its Helm chart sets it since v31."
-		f.ReproduceArgs = w.reproduceArgs(update, m, n)
+		f.Reproduction = w.reproduction(update, m, n)
 		for i := range candidates {
 			if fix := &candidates[i]; w.safe(update, fix.normalizedSpec, n) && !w.worsens(without, fix.normalizedSpec, n, m.replicaRange) {
 				f.SuggestedEdit, f.proposed = new(fix.Edit), []proposedFix{fix.proposedFor(m.Object)}

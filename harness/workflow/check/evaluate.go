@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"k8s.io/utils/ptr"
@@ -18,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/scenarios"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
@@ -55,7 +55,7 @@ type specResults struct {
 }
 
 type specResult struct {
-	ruleID   string
+	ruleID   findings.RuleID
 	replicas int
 	// result is nil for the most common case: safe at the requested replica count.
 	result *evaluation
@@ -70,7 +70,7 @@ func once[T any](m *sync.Map, key string, do func() T) T {
 	return first.(func() T)()
 }
 
-func (a *evaluator) evaluate(s *rule, of *normalizedSpec, replicas int) evaluation {
+func (a *evaluator) evaluate(s *simulatedRule, of *normalizedSpec, replicas int) evaluation {
 	entry, ok := a.bySpec.Load(of.keyFor(s))
 	if !ok {
 		entry, _ = a.bySpec.LoadOrStore(of.keyFor(s), &specResults{})
@@ -97,12 +97,12 @@ var errNotApplicable = errors.New("the rule does not apply to this Rollout")
 // query holds the scenario parameters for evaluating one rule against one Rollout spec, except for
 // the replica count.
 type query struct {
-	*rule
+	*simulatedRule
 	scenario scenario.Scenario
 	params   any
-	// sets are the rule's parameters as NAME=VALUE. Those that depend on the replica count are not
-	// yet applied to params.
-	sets []string
+	updates  Updates
+	// sets holds the rule's settings apart from its script, which may depend on the replica count.
+	sets settings
 	// maxReplicas is the highest replica count that the scenario supports.
 	maxReplicas int
 	err         error
@@ -110,10 +110,10 @@ type query struct {
 
 // queryFor returns the scenario parameters for evaluating a rule against a Rollout spec. The spec
 // supplies the parameters that the rule does not set.
-func (a *evaluator) queryFor(s *rule, of *normalizedSpec) query {
+func (a *evaluator) queryFor(s *simulatedRule, of *normalizedSpec) query {
 	parsed := of.parse()
-	return once(&parsed.queries, s.ID, func() query {
-		out := query{rule: s}
+	return once(&parsed.queries, string(s.ID), func() query {
+		out := query{simulatedRule: s, updates: parsed.updates}
 		out.err = out.init(parsed)
 		return out
 	})
@@ -137,20 +137,25 @@ func (q *query) init(of *parsedSpec) (err error) {
 		q.maxReplicas = int(*p.Max)
 	}
 	given := []string{"replicas"}
-	sets, applies := of.settingsFor(q.rule)
-	if !applies {
-		return errNotApplicable
-	}
-	for _, set := range sets {
-		name, _, _ := strings.Cut(set, "=")
-		if q.Precondition != "" && of.rollout.SetsParam(name) {
+	q.sets = q.ParamOverrides
+	if q.Script != nil {
+		sample := q.Script(q.updates, 1)
+		if sample == nil {
 			return errNotApplicable
 		}
-		q.sets, given = append(q.sets, set), append(given, name)
-		if !strings.Contains(set, "{") {
-			if err = setParam(q.params, set); err != nil {
-				return err
-			}
+		given = append(given, scriptParam)
+		scenario.AssignParam(q.params, scriptParam, sample)
+		if q.updates.HasShortPause && slices.ContainsFunc(sample, func(m rolloutscript.ScriptMove) bool { return m.UntilWeight != nil }) {
+			q.sets = append(slices.Clip(q.sets), setting("minPauseSeconds", rolloutscript.MinStateSeconds))
+		}
+	}
+	for _, set := range q.sets {
+		if q.Precondition != "" && of.rollout.SetsParam(set.Name) {
+			return errNotApplicable
+		}
+		given = append(given, set.Name)
+		if err = setParam(q.params, set); err != nil {
+			return err
 		}
 	}
 	err = of.rollout.FillUnsetParams(q.params, func(param string) bool { return slices.Contains(given, param) })
@@ -160,36 +165,31 @@ func (q *query) init(of *parsedSpec) (err error) {
 	return err
 }
 
-// paramsFor returns the scenario's parameters and the rule's settings for a replica count.
-func (q query) paramsFor(replicas int) (params any, sets []string, err error) {
+// paramsFor returns the scenario's parameters for a replica count.
+func (q query) paramsFor(replicas int) (params any, err error) {
 	if q.err != nil {
-		return nil, nil, q.err
+		return nil, q.err
 	}
 	params = scenario.CopyParams(q.params)
 	if !scenario.AssignParam(params, "replicas", replicas) {
-		err = setParam(params, "replicas="+strconv.Itoa(replicas))
+		err = setParam(params, setting("replicas", replicas))
 	}
-	for _, set := range q.sets {
-		whole := expandSizes(set, replicas)
-		sets = append(sets, whole)
-		if err == nil && whole != set {
-			err = setParam(params, whole)
-		}
+	if q.Resize != nil {
+		scenario.AssignParam(params, scriptParam, q.Script(q.updates, replicas))
 	}
-	return params, sets, err
+	return params, err
 }
 
-// parsedSettings caches the value of each NAME=VALUE setting, by settingKey.
+// parsedSettings caches the value of each setting, by settingKey.
 var parsedSettings sync.Map
 
 type settingKey struct {
 	params reflect.Type
-	set    string
+	set    findings.Setting
 }
 
-// setParam applies one NAME=VALUE setting to params.
-func setParam(params any, set string) error {
-	name, _, _ := strings.Cut(set, "=")
+// setParam applies one setting to params.
+func setParam(params any, set findings.Setting) error {
 	key := settingKey{reflect.TypeOf(params), set}
 	value, ok := parsedSettings.Load(key)
 	if !ok {
@@ -197,31 +197,30 @@ func setParam(params any, set string) error {
 		if err != nil {
 			return err
 		}
-		value = scenario.ParamValue(changed, name)
+		value = scenario.ParamValue(changed, set.Name)
 		parsedSettings.Store(key, value)
 	}
-	scenario.AssignParam(params, name, value)
+	scenario.AssignParam(params, set.Name, value)
 	return nil
 }
 
-// withParam returns params with one NAME=VALUE setting applied.
-func withParam(params any, set string) (any, error) {
-	name, value, _ := strings.Cut(set, "=")
-	doc, err := strictyaml.ParseValue(set, name, value)
+// withParam returns params with one setting applied.
+func withParam(params any, set findings.Setting) (any, error) {
+	doc, err := strictyaml.ParseValue(set.String(), set.Name, set.Value)
 	if err != nil {
 		return nil, err
 	}
-	raw, err := doc.Root().Find(name).JSON()
+	raw, err := doc.Root().Find(set.Name).JSON()
 	if err != nil {
 		return nil, err
 	}
-	return scenario.WithParam(params, name, raw)
+	return scenario.WithParam(params, set.Name, raw)
 }
 
 // evaluate runs the scenario's prediction for a replica count.
 func (q query) evaluate(version string, replicas int) evaluation {
 	replicas = min(replicas, q.maxReplicas)
-	params, _, err := q.paramsFor(replicas)
+	params, err := q.paramsFor(replicas)
 	if err != nil {
 		return evaluation{unsupported: err}
 	}
@@ -236,7 +235,7 @@ func (q query) evaluate(version string, replicas int) evaluation {
 }
 
 // claimIDs returns the claims that the rule reads. The list is never nil.
-func (s *rule) claimIDs() []string {
+func (s *simulatedRule) claimIDs() []string {
 	out := make([]string, len(s.FinalValues))
 	for i, end := range s.FinalValues {
 		out[i] = end.ClaimID
@@ -256,7 +255,7 @@ func input(version string) scenario.PredictionInput {
 
 // violations returns the safety limits that a prediction exceeds and the expected final values that
 // it misses.
-func (s *rule) violations(p judge.Prediction, replicas int) []findings.Violation {
+func (s *simulatedRule) violations(p judge.Prediction, replicas int) []findings.Violation {
 	var out []findings.Violation
 	for _, g := range p.Guards {
 		if g.IsPredictedUnsafe() && s.checks(g.ID) {
@@ -268,7 +267,10 @@ func (s *rule) violations(p judge.Prediction, replicas int) []findings.Violation
 		if i < 0 {
 			continue
 		}
-		if last := predictedFinalValue(p.Claims[i].Check); last != expandSizes(end.Value, replicas) {
+		if end.IsReplicas {
+			end.Value = strconv.Itoa(replicas)
+		}
+		if last := predictedFinalValue(p.Claims[i].Check); last != end.Value {
 			out = append(out, findings.Violation{BadOutcome: end.FailureText, OutcomeClaim: fmt.Sprintf("%s is %s", end.ClaimID, last)})
 		}
 	}

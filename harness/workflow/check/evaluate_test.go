@@ -18,6 +18,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -40,7 +41,7 @@ var uncoveredScenarios = map[string]string{
 func TestEveryRolloutScenarioHasARule(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
-		hasRule := slices.ContainsFunc(rolloutRules, func(one rule) bool { return one.Scenario == s.Name })
+		hasRule := slices.ContainsFunc(rolloutRules, func(one simulatedRule) bool { return one.Scenario == s.Name })
 		if _, about := s.Defaults().(rolloutspec.ManifestHolder); about && hasRule == (uncoveredScenarios[s.Name] != "") {
 			t.Errorf("%s: has a rule: %t; reason for having none: %q", s.Name, hasRule, uncoveredScenarios[s.Name])
 		}
@@ -187,7 +188,7 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 				continue
 			}
 			proven++
-			args := a.reproduceArgs(s.rule, m, 12)
+			args := a.reproduction(s.rule, m, 12).Args()
 			o := plan.Overrides{}
 			for j := 2; j < len(args); j += 2 {
 				switch args[j] {
@@ -221,11 +222,10 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 	}
 }
 
-func TestEveryRuleIsDocumented(t *testing.T) {
+func TestEveryRuleIsRegisteredAndDocumentedOnce(t *testing.T) {
 	t.Parallel()
-	for _, s := range allRules() {
-		if r, _ := findings.RuleByID(s.ID); r.Explanation == "" || r.Remedy == "" {
-			t.Errorf("findings.Rules does not explain %s", s.ID)
-		}
+	registered := lists.Map(rules, func(r Rule) findings.RuleID { return r.ID })
+	if documented := findings.RuleIDs(); !slices.Equal(registered, documented) {
+		t.Errorf("registered:\n%q\ndocumented in rules.md:\n%q", registered, documented)
 	}
 }

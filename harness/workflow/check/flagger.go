@@ -1,8 +1,6 @@
 package check
 
 import (
-	"slices"
-
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 )
@@ -17,7 +15,7 @@ func (w *reportBuilder) qualifyFlaggerTargets(f *manifest.Set, found []ruleFindi
 		}
 	}
 	for i, one := range found {
-		if one.Severity == findings.SeverityError && slices.Contains([]string{"apply", "drain"}, one.Rule) && f.IsManagedByFlagger(one.workload) {
+		if one.Severity == findings.SeverityError && (one.Rule == applyRuleID || one.Rule == drainRuleID) && f.IsManagedByFlagger(one.workload) {
 			found[i].Severity = findings.SeverityWarning
 			found[i].Summary += " This may not apply to the copy from which Flagger serves."
 		}

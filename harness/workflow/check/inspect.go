@@ -31,11 +31,7 @@ type Workload struct {
 	MinReplicas, MaxReplicas int
 	// PDBPods counts the pods that its PodDisruptionBudget selects, including those of other workloads.
 	PDBPods int
-	// FullUpdate holds the moves that update it to the end, separated by commas. PartialUpdate holds those
-	// that take a Rollout to its last weight below 100, and is empty if it has no such step.
-	FullUpdate, PartialUpdate string
-	// HasShortPause is set if a pause could end before a script has made its next move.
-	HasShortPause bool
+	Updates Updates
 }
 
 // Workloads returns all workloads, Rollouts first.
@@ -56,7 +52,8 @@ func (in *Inspection) Workloads() (out []Workload) {
 			w.Problem = owner.err.Error()
 		default:
 			sizes := replicaRangeOf(f, o, owner.intParam("replicas"))
-			w.MinReplicas, w.MaxReplicas, w.PDBPods, w.FullUpdate = sizes.minReplicas, sizes.maxReplicas, owner.pdbPods, "update"
+			w.MinReplicas, w.MaxReplicas, w.PDBPods = sizes.minReplicas, sizes.maxReplicas, owner.pdbPods
+			w.Updates.Full = updateThrough(nil)
 		}
 		out = append(out, w)
 	}
@@ -68,10 +65,5 @@ func (w *Workload) readRollout(ro rolloutEntry) {
 		w.Problem = ro.problem
 		return
 	}
-	moves := ro.movesReplacer()
-	w.MinReplicas, w.MaxReplicas = ro.minReplicas, ro.maxReplicas
-	w.FullUpdate, w.HasShortPause = moves.Replace(fullUpdatePlaceholder), slices.ContainsFunc(ro.steps(), isShortPause)
-	if partial := moves.Replace(midUpdatePlaceholder); partial != midUpdatePlaceholder {
-		w.PartialUpdate = partial
-	}
+	w.MinReplicas, w.MaxReplicas, w.Updates = ro.minReplicas, ro.maxReplicas, ro.updates()
 }

@@ -12,9 +12,15 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
-const lostLabelRuleID = "lost-label"
+const lostLabelRuleID findings.RuleID = "lost-label"
+
+func init() {
+	register(Rule{ID: lostLabelRuleID, Kinds: onlyRollouts, Explains: updateAndRollback, checkRollout: (*reportBuilder).checkLostLabel})
+}
 
 // checkLostLabel reports the Services that select a label which a promotion removes from a Rollout's pods.
 // It is a warning if another Service still leads to the pods.
@@ -46,8 +52,9 @@ func (w *reportBuilder) checkLostLabel(f *manifest.Set, ro manifest.Object) []ru
 			return findings.Violation{BadOutcome: service + " selects no pod of the Rollout"}
 		}),
 	}}
-	if w.ReferenceTo != nil && severity == findings.SeverityError {
-		out.ReproduceArgs = []string{"run", "rollout", "--rollout", w.ReferenceTo(ro).String(), "--set", "script=[update, promote full]"}
+	if severity == findings.SeverityError {
+		out.Reproduction = w.runOf(rolloutscript.Scenario.Name, RolloutParam, ro,
+			scriptSetting(rolloutscript.ScriptOf(moves.Update, rolloutscript.MovePromoteFull)))
 	}
 	w.locate(&out.Finding, ro, labelField(labels.CanaryPath, lost[0]))
 	return []ruleFinding{out}

@@ -11,6 +11,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
@@ -22,11 +23,26 @@ import (
 
 // IDs of the rules about the queries and limits of analysis metrics.
 const (
-	invalidQueryRuleID    = "analysis-query"
-	neverFailsRuleID      = "analysis-never-fails"
-	dilutedRuleID         = "analysis-diluted"
-	shortExperimentRuleID = "experiment-duration"
+	invalidQueryRuleID    findings.RuleID = "analysis-query"
+	neverFailsRuleID      findings.RuleID = "analysis-never-fails"
+	dilutedRuleID         findings.RuleID = "analysis-diluted"
+	shortExperimentRuleID findings.RuleID = "experiment-duration"
 )
+
+// analysisFindings evaluates all rules about analyses, because they share the parsed metrics.
+func init() {
+	bad := []scorecard.Question{scorecard.QuestionBadRelease}
+	both := append(bad, scorecard.QuestionGoodRelease)
+	for _, r := range []Rule{
+		{ID: invalidQueryRuleID, Explains: both, checkRollout: (*reportBuilder).analysisFindings},
+		{ID: invalidConditionRuleID, Explains: both}, {ID: shortWindowRuleID, Explains: both},
+		{ID: neverFailsRuleID, Explains: bad}, {ID: dilutedRuleID, Explains: bad}, {ID: shortExperimentRuleID, Explains: bad},
+		{ID: RuleEmptyResult}, {ID: RuleNaNResult},
+	} {
+		r.Kinds = onlyRollouts
+		register(r)
+	}
+}
 
 const queryField = ".provider.prometheus.query"
 
@@ -59,7 +75,7 @@ func (w *reportBuilder) analysisFindings(f *manifest.Set, ro manifest.Object) (o
 
 // metricFinding returns an error about a field of a metric's template. shownBy is the case of the
 // scenario "analysis" that reproduces it.
-func (w *reportBuilder) metricFinding(m metricUse, rule string, shownBy analysis.Case, field, summary string) ruleFinding {
+func (w *reportBuilder) metricFinding(m metricUse, rule findings.RuleID, shownBy analysis.Case, field, summary string) ruleFinding {
 	subject := metricSubject(m.Metric)
 	event, harm := "a bad version is deployed", subject+" does not stop a bad version"
 	if shownBy != analysis.CaseErrors {
@@ -68,16 +84,13 @@ func (w *reportBuilder) metricFinding(m metricUse, rule string, shownBy analysis
 		shownBy = analysis.CaseFailedMeasurements
 	}
 	out := ruleFinding{workload: m.rollout, related: []manifest.Object{m.Template}, Finding: findings.Finding{
-		Rule: rule, TriggerEvent: event, Severity: findings.SeverityError, CauseKey: rule + " of " + subject, Summary: summary,
+		Rule: rule, TriggerEvent: event, Severity: findings.SeverityError, CauseKey: string(rule) + " of " + subject, Summary: summary,
 		Violations:       []findings.Violation{{BadOutcome: harm}},
 		AcceptAnnotation: m.Template.GetAnnotations()[findings.AcceptAnnotation] + ";" + m.rollout.GetAnnotations()[findings.AcceptAnnotation],
 	}}
-	if w.ReferenceTo != nil {
-		out.ReproduceArgs = []string{"run", analysis.Scenario.Name, "--version", scenario.ArgoRollouts + "=" + w.version,
-			"--rollout", w.ReferenceTo(m.rollout).String(), "--set", "case=" + string(shownBy)}
-		if w.PrometheusVersion != "" {
-			out.ReproduceArgs = append(out.ReproduceArgs, "--version", scenario.Prometheus+"="+w.PrometheusVersion)
-		}
+	out.Reproduction = w.rolloutRun(analysis.Scenario.Name, m.rollout, setting("case", string(shownBy)))
+	if out.Reproduction != nil && w.PrometheusVersion != "" {
+		out.Reproduction.Versions = append(out.Reproduction.Versions, setting(scenario.Prometheus, w.PrometheusVersion))
 	}
 	w.locate(&out.Finding, m.Template, m.Field+field)
 	return out
@@ -164,7 +177,7 @@ func (w *reportBuilder) checkCanFail(m metricUse) []ruleFinding {
 			"Every result passes %s, because it has neither a successCondition nor a failureCondition. Add one, or list the metric under dryRun.",
 			subject))
 		if slices.ContainsFunc(m.analysis.Metrics, hasConditions) { // it may only be meant to record a value
-			out.Severity, out.ReproduceArgs = findings.SeverityWarning, nil
+			out.Severity, out.Reproduction = findings.SeverityWarning, nil
 		}
 		return []ruleFinding{out}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"weak"
 
@@ -47,7 +46,7 @@ const maxOrdinaryWindow = 10
 
 // keyFor returns a key that is equal for specs that have the same results for a rule. Most rules
 // have the same results with and without rollbackWindow, whose removal is a frequent fix.
-func (of *normalizedSpec) keyFor(s *rule) specKey {
+func (of *normalizedSpec) keyFor(s *simulatedRule) specKey {
 	if s.RollsBack {
 		return of.key
 	}
@@ -58,9 +57,7 @@ func (of *normalizedSpec) keyFor(s *rule) specKey {
 type parsedSpec struct {
 	rollout *rolloutspec.ParsedRollout
 	err     error
-	moves   *strings.Replacer
-	// hasWorkloadRef and hasShortPause decide how rules apply; see settingsFor.
-	hasWorkloadRef, hasShortPause bool
+	updates Updates
 	// queries holds a query for each rule ID.
 	queries sync.Map
 }
@@ -70,8 +67,7 @@ func (of *normalizedSpec) parse() *parsedSpec {
 	defer of.mu.Unlock()
 	out := of.parsed.Value()
 	if out == nil {
-		out = &parsedSpec{moves: of.movesReplacer(), hasWorkloadRef: of.spec.WorkloadRef != nil,
-			hasShortPause: slices.ContainsFunc(of.steps(), isShortPause)}
+		out = &parsedSpec{updates: of.updates()}
 		out.rollout, out.err = parseSpec(of.spec)
 		if out.rollout != nil {
 			out.rollout.UseRouter(*of.router)

@@ -27,7 +27,7 @@ func replicaRangeOf(f *manifest.Set, o manifest.Object, replicas int) replicaRan
 
 // allows reports whether a rule that starts at a replica count stays within the autoscaler's bounds.
 // Counts beyond what a scenario can scale to stand for all larger ones.
-func (r replicaRange) allows(s *rule, replicas int) bool {
+func (r replicaRange) allows(s *simulatedRule, replicas int) bool {
 	if !r.isBounded || s.Resize == nil || replicas >= maxScaleReplicas {
 		return true
 	}
@@ -37,7 +37,7 @@ func (r replicaRange) allows(s *rule, replicas int) bool {
 
 // sizesFor returns the replica counts at which to evaluate a rule: the lowest and the highest that the range
 // allows. It returns none if the range is too narrow for the rule's change of size.
-func (r replicaRange) sizesFor(s *rule) []int {
+func (r replicaRange) sizesFor(s *simulatedRule) []int {
 	lower, upper := r.minReplicas, r.maxReplicas
 	for lower < upper && !r.allows(s, lower) {
 		lower++
@@ -49,7 +49,7 @@ func (r replicaRange) sizesFor(s *rule) []int {
 }
 
 // sizesFor returns the replica counts at which a rule applies to any member, in ascending order.
-func (k *specGroup) sizesFor(s *rule) (sizes []int) {
+func (k *specGroup) sizesFor(s *simulatedRule) (sizes []int) {
 	for _, m := range k.members {
 		sizes = append(sizes, m.sizesFor(s)...)
 	}

@@ -9,14 +9,16 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-const replicasRemovedRuleID = "replicas-removed"
+const replicasRemovedRuleID findings.RuleID = "replicas-removed"
+
+func init() { register(Rule{ID: replicasRemovedRuleID, checkChange: removedReplicasFinding}) }
 
 // removedReplicasFinding reports a workload that falls to the default of one replica, because an apply
 // removes the spec.replicas that the previous apply set.
-func removedReplicasFinding(c workloadChange) (out ruleFinding, violated bool) {
+func removedReplicasFinding(c workloadChange) []ruleFinding {
 	pods := c.podsBeforeRemoval()
 	if pods <= 1 || manifest.SyncKeepsReplicas(c.now) || c.nowRevision.objects.IsManagedByFlagger(c.now) {
-		return out, false
+		return nil
 	}
 	o, policy := c.now, manifest.SyncPolicyOf(c.now)
 	from, until := fmt.Sprint(pods), "and it stays there, because it has no autoscaler"
@@ -28,14 +30,14 @@ func removedReplicasFinding(c workloadChange) (out ruleFinding, violated bool) {
 		until = "until the autoscaler reacts"
 	}
 	outcome := fmt.Sprintf("the %s falls from %s pods to 1", o.GetKind(), from)
-	out = ruleFinding{workload: o, Finding: findings.Finding{
+	out := ruleFinding{workload: o, Finding: findings.Finding{
 		Rule: replicasRemovedRuleID, TriggerEvent: changeAppliedEvent, Severity: findings.SeverityError,
 		Summary:    fmt.Sprintf("spec.replicas is removed, so %s (%dx the load per pod) %s.", outcome, pods, until),
 		Violations: []findings.Violation{{BadOutcome: outcome}},
 	}}
 	if !isAutoscaled {
 		out.Fixes = []findings.Fix{{Description: "keep spec.replicas, or set it to 1 if that is intended", Unverified: true}}
-		return out, true
+		return []ruleFinding{out}
 	}
 	// Server-side apply removes a field only if no other client has written it since.
 	isServerSide := policy.AppliesServerSide && !policy.Replaces && canIgnoreReplicas(o)
@@ -48,7 +50,8 @@ func removedReplicasFinding(c workloadChange) (out ruleFinding, violated bool) {
 	}
 	out.Summary += argoCDSettingsNote(o)
 	out.Fixes = c.safeRemovals(isServerSide)
-	return out, true
+	c.locate(&out, "spec.replicas")
+	return []ruleFinding{out}
 }
 
 // podsBeforeRemoval returns the most pods that a workload may have when its spec.replicas is removed. It

@@ -135,11 +135,11 @@ func describeGuards(known map[string]string, version string, f findings.Finding)
 	if !slices.ContainsFunc(f.Violations, func(h findings.Violation) bool { return h.Guard != "" && known[h.Guard] == "" }) {
 		return
 	}
-	i := slices.IndexFunc(allRules(), func(s rule) bool { return s.ID == f.Rule })
+	i := slices.IndexFunc(simulatedRules(), func(s simulatedRule) bool { return s.ID == f.Rule })
 	if i < 0 {
 		return
 	}
-	scene, err := scenarios.Get(allRules()[i].Scenario)
+	scene, err := scenarios.Get(simulatedRules()[i].Scenario)
 	if err != nil {
 		return
 	}

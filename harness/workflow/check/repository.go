@@ -119,7 +119,7 @@ func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, 
 		addChangeFindings(old, now, was, r, q.Strict)
 	}
 	setWrittenNames(r, now)
-	r.AcceptAnnotated(findings.RuleIDs(), now.fileContent)
+	r.AcceptAnnotated(now.fileContent)
 	if baseline != nil {
 		r.AcceptKnown(baseline, "it is in "+q.BaselineFile)
 	}

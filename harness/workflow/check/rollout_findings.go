@@ -96,7 +96,7 @@ func (w *reportBuilder) diagnosedFinding(m rolloutEntry, d *diagnosis) ruleFindi
 	out.Violations, out.Replicas, out.MaxSafeReplicas = d.violations[n], d.evaluated[n], d.maxSafeReplicas
 	out.Severity, out.Summary = d.severity(m.normalizedSpec), d.rule.summary(d.violations[n], d.impacts[n])
 	m.qualifyDroppedRoute(&out.Finding)
-	out.CauseKey, out.FixedInVersion, out.ReproduceArgs = d.causeKey, d.fixedIn, w.reproduceArgs(d.rule, m, n)
+	out.CauseKey, out.FixedInVersion, out.Reproduction = d.causeKey, d.fixedIn, w.reproduction(d.rule, m, n)
 	if d.smallestFix != nil {
 		out.SuggestedEdit = new(d.smallestFix.Edit) // a copy, so that the candidates can be freed
 		w.locateFix(&out.Finding, m.Object)
@@ -110,7 +110,7 @@ func (w *reportBuilder) diagnosedFinding(m rolloutEntry, d *diagnosis) ruleFindi
 func qualifyBlockedUpdates(simulated, invalid []ruleFinding) {
 	isBlocked := map[*unstructured.Unstructured]bool{}
 	for _, f := range invalid {
-		if f.Rule == brokenReferenceRuleID && f.Severity == findings.SeverityError {
+		if f.Rule == RuleBrokenReference && f.Severity == findings.SeverityError {
 			isBlocked[f.workload.Unstructured] = true
 		}
 	}
@@ -123,7 +123,7 @@ func qualifyBlockedUpdates(simulated, invalid []ruleFinding) {
 
 // finding returns a finding that identifies the Rollout and the rule. The caller fills in the
 // violations.
-func (m rolloutEntry) finding(s *rule) findings.Finding {
+func (m rolloutEntry) finding(s *simulatedRule) findings.Finding {
 	at := rolloutOf(m.Object)
 	return findings.Finding{
 		Rule: s.ID, TriggerEvent: s.TriggerEvent, Precondition: s.Precondition, WorkloadName: at.Name, Manifest: at.Manifest,

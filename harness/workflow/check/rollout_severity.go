@@ -64,7 +64,7 @@ func guardImpacts(p judge.Prediction, violations []findings.Violation) map[strin
 }
 
 // summary describes the worst of a rule's violations in one sentence.
-func (s *rule) summary(violations []findings.Violation, impacts map[string]judge.Impact) string {
+func (s *simulatedRule) summary(violations []findings.Violation, impacts map[string]judge.Impact) string {
 	worst := violations[max(0, slices.IndexFunc(violations, func(v findings.Violation) bool { return v.Guard == routing.GuardNoReadyPodTraffic }))]
 	impact, described := impacts[worst.Guard]
 	if !described {

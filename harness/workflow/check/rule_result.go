@@ -10,7 +10,7 @@ import (
 
 // ruleResult holds the results of one rule for one spec, by replica count.
 type ruleResult struct {
-	rule *rule
+	rule *simulatedRule
 	// violations and impacts are keyed by the replica counts that violate the rule.
 	violations map[int][]findings.Violation
 	impacts    map[int]map[string]judge.Impact
@@ -34,7 +34,7 @@ func (r *ruleResult) unsupportedIn(bounds replicaRange) error {
 }
 
 // evaluateSizes evaluates a rule for each replica count in ascending order.
-func (a *evaluator) evaluateSizes(s *rule, of *normalizedSpec, sizes []int) ruleResult {
+func (a *evaluator) evaluateSizes(s *simulatedRule, of *normalizedSpec, sizes []int) ruleResult {
 	out := ruleResult{rule: s, violations: map[int][]findings.Violation{}, evaluated: map[int]int{}, unsupported: map[int]error{},
 		impacts: map[int]map[string]judge.Impact{}}
 	var violated []int
@@ -64,14 +64,14 @@ func (a *evaluator) evaluateSizes(s *rule, of *normalizedSpec, sizes []int) rule
 }
 
 // safe reports whether the scenario supports the input and predicts no violation.
-func (a *evaluator) safe(s *rule, of *normalizedSpec, replicas int) bool {
+func (a *evaluator) safe(s *simulatedRule, of *normalizedSpec, replicas int) bool {
 	found := a.evaluate(s, of, replicas)
 	return found.unsupported == nil && len(found.violations) == 0
 }
 
 // worsens reports whether an edit makes the result of any rule worse.
 func (a *evaluator) worsens(of, then *normalizedSpec, replicas int, bounds replicaRange) bool {
-	return slices.ContainsFunc(rolloutRules, func(s rule) bool {
+	return slices.ContainsFunc(rolloutRules, func(s simulatedRule) bool {
 		return s.Precondition == "" && !s.HasNoEdit && bounds.allows(&s, replicas) &&
 			a.evaluate(&s, then, replicas).worseThan(a.evaluate(&s, of, replicas))
 	})

@@ -9,7 +9,6 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -17,6 +16,16 @@ import (
 
 // searchRulePrefix starts the rule IDs of findings from the search, such as "search-stuck".
 const searchRulePrefix = "search-"
+
+func searchRuleID(violation string) findings.RuleID {
+	return findings.RuleID(searchRulePrefix + violation)
+}
+
+func init() {
+	for violation := range rolloutsearch.DefaultLimits() {
+		register(Rule{ID: searchRuleID(violation), Kinds: onlyRollouts})
+	}
+}
 
 // maxSearchMoves is the maximum number of user actions, such as updates and aborts, in a sequence
 // that --deep simulates. Longer sequences are unrealistic.
@@ -95,16 +104,16 @@ func (r replicaRange) forSearch() replicaRange {
 }
 
 // scriptRule returns a rule that evaluates the given sequence of moves.
-func scriptRule(script rolloutscript.Script) *rule {
-	text := strings.Join(lists.Map(script, rolloutscript.ScriptMove.String), ", ")
-	return &rule{ID: searchRulePrefix + text, TriggerEvent: "these moves are made: " + text, Scenario: rolloutscript.Scenario.Name,
-		ParamOverrides: []string{"script=[" + text + "]"}}
+func scriptRule(s script) *simulatedRule {
+	text := strings.Join(s.Phrases(), ", ")
+	return &simulatedRule{Rule: Rule{ID: searchRuleID(text)}, TriggerEvent: "these moves are made: " + text,
+		Scenario: rolloutscript.Scenario.Name, Script: func(Updates, int) script { return s }}
 }
 
 // searchTarget converts a spec to the search's input. It returns nil if the scenario rejects it.
 func (a *evaluator) searchTarget(of *normalizedSpec, replicas int, bounds replicaRange) *rolloutsearch.SearchTarget {
 	s := scriptRule(rolloutscript.Script{{Keyword: moves.Update}})
-	params, _, err := a.queryFor(s, of).paramsFor(replicas)
+	params, err := a.queryFor(s, of).paramsFor(replicas)
 	if err != nil || a.evaluate(s, of, replicas).unsupported != nil {
 		return nil
 	}
@@ -148,8 +157,8 @@ func (w *reportBuilder) faultFindings(d *searchJob, f rolloutsearch.HarmfulScrip
 	})
 	for _, m := range d.members {
 		one := m.finding(s)
-		one.Rule, one.Violations = searchRulePrefix+f.Violations[0].ID, []findings.Violation{{BadOutcome: f.Violations[0].Description}}
-		one.Replicas, one.ReproduceArgs = d.replicas, w.reproduceArgs(s, m, d.replicas)
+		one.Rule, one.Violations = searchRuleID(f.Violations[0].ID), []findings.Violation{{BadOutcome: f.Violations[0].Description}}
+		one.Replicas, one.Reproduction = d.replicas, w.reproduction(s, m, d.replicas)
 		one.Severity, one.Summary = findings.SeverityWarning, s.summary(one.Violations, nil)
 		var proposed []proposedFix
 		if fixIndex >= 0 {

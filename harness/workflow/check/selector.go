@@ -15,19 +15,21 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-const selectorRuleID = "selector-changed"
+const selectorRuleID findings.RuleID = "selector-changed"
+
+func init() { register(Rule{ID: selectorRuleID, checkChange: changedSelectorFinding}) }
 
 // immutableSelectorSince is the first minor release whose Rollout CRD rejects a changed selector.
 const immutableSelectorSince = "v1.9"
 
 // changedSelectorFinding reports a workload whose spec.selector differs between two revisions.
-func changedSelectorFinding(c workloadChange, version string) (out ruleFinding, violated bool) {
+func changedSelectorFinding(c workloadChange) []ruleFinding {
 	from, to := selectorOf(c.was), selectorOf(c.now)
 	if from == "" || to == "" || from == to {
-		return out, false
+		return nil
 	}
-	severity, outcome := selectorOutcome(c.now, version)
-	return ruleFinding{workload: c.now, Finding: findings.Finding{
+	severity, outcome := selectorOutcome(c.now, c.version)
+	out := ruleFinding{workload: c.now, Finding: findings.Finding{
 		Rule: selectorRuleID, TriggerEvent: changeAppliedEvent, Severity: severity,
 		Summary:    fmt.Sprintf("spec.selector changes from %q to %q, so %s.", from, to, outcome),
 		Violations: []findings.Violation{{BadOutcome: outcome}},
@@ -36,7 +38,9 @@ func changedSelectorFinding(c workloadChange, version string) (out ruleFinding, 
 			{Description: "deploy it under a new name, and delete the old " + c.now.GetKind() + " afterwards",
 				Cost: "both run at full size for a while", Unverified: true},
 		},
-	}}, true
+	}}
+	c.locate(&out, changedSelectorField(c.was, c.now))
+	return []ruleFinding{out}
 }
 
 // selectorOutcome returns what happens when a workload is applied with another selector.

@@ -13,7 +13,9 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-const selfHealRuleID = "self-heal"
+const selfHealRuleID findings.RuleID = "self-heal"
+
+func init() { register(Rule{ID: selfHealRuleID, Kinds: onlyRollouts}) }
 
 // isHealed reports whether the deployer resets the field as soon as the controller has written it. A
 // field that only the live object has is no difference, unless server-side apply would remove it.

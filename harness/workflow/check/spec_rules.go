@@ -22,15 +22,19 @@ import (
 	"reckon.dev/reckon/harness/util/yamledit"
 )
 
-// IDs of the rules that need no simulation.
+// IDs of the rules that validateRollout evaluates together, because their errors stop the other rules.
 const (
-	invalidSpecRuleID       = "invalid-spec"
-	brokenReferenceRuleID   = "broken-reference"
-	controllerPanicRuleID   = "controller-panic"
-	droppedContainersRuleID = "dropped-containers"
-	autoscalerTargetRuleID  = "autoscaler-target"
-	stopRuleID              = "stop"
+	RuleBrokenReference     findings.RuleID = "broken-reference"
+	controllerPanicRuleID   findings.RuleID = "controller-panic"
+	droppedContainersRuleID findings.RuleID = "dropped-containers"
 )
+
+func init() {
+	register(Rule{ID: findings.RuleIDInvalidSpec, BlocksDeployment: true})
+	for _, id := range []findings.RuleID{RuleBrokenReference, controllerPanicRuleID, droppedContainersRuleID} {
+		register(Rule{ID: id, Kinds: onlyRollouts, BlocksDeployment: true})
+	}
+}
 
 const deployedEvent = "it is deployed"
 
@@ -80,14 +84,18 @@ func (w *reportBuilder) validateRollout(f *manifest.Set, ro manifest.Object) (ou
 		w.locate(&invalid.Finding, ro, "metadata.annotations["+manifest.AllowEmptyServicesAnnotation+"]")
 		return append(out, invalid), true
 	}
-	out = append(out, w.checkLostLabel(f, ro)...)
-	return slices.Concat(out, w.traefikGroupFindings(f, ro), w.analysisFindings(f, ro)), false
+	for _, r := range rules {
+		if r.checkRollout != nil {
+			out = append(out, r.checkRollout(w, f, ro)...)
+		}
+	}
+	return out, false
 }
 
 // problemFinding returns one finding for problems of one kind, and the problems that it reports. It
 // is an error about the certain ones, or else a warning.
 func (w *reportBuilder) problemFinding(
-	rule string, ro manifest.Object, problems []rolloutvalidation.Problem,
+	rule findings.RuleID, ro manifest.Object, problems []rolloutvalidation.Problem,
 ) (ruleFinding, []rolloutvalidation.Problem) {
 	out := ruleFinding{workload: ro, Finding: findings.Finding{Rule: rule, TriggerEvent: deployedEvent, Severity: findings.SeverityWarning}}
 	if certain := rolloutproblem.Certain(problems); len(certain) > 0 {
@@ -110,13 +118,17 @@ func (w *reportBuilder) problemFinding(
 
 // locate sets the line that decides a finding.
 func (w *reportBuilder) locate(f *findings.Finding, in manifest.Object, field string) {
-	if from := w.LocateField(in, field); from.File != "" {
+	setOrigin(f, w.LocateField(in, field))
+}
+
+func setOrigin(f *findings.Finding, from render.Origin) {
+	if from.File != "" {
 		f.FixLocation, f.FixLineIsShared = findings.Location{File: from.File, Line: max(from.Line, 1)}, from.SharedByReleases
 	}
 }
 
 func (w *reportBuilder) rejectionFinding(ro manifest.Object, problems []rolloutvalidation.Problem) ruleFinding {
-	out, problems := w.problemFinding(invalidSpecRuleID, ro, problems)
+	out, problems := w.problemFinding(findings.RuleIDInvalidSpec, ro, problems)
 	out.Summary = fmt.Sprintf("Argo Rollouts rejects this spec, so no update takes place: %s%s.", problems[0], text.AndMore(len(problems)))
 	if problems[0].Uncertain {
 		out.Summary = fmt.Sprintf("Argo Rollouts rejects this spec unless a pipeline sets the image: %s.", problems[0])
@@ -125,7 +137,7 @@ func (w *reportBuilder) rejectionFinding(ro manifest.Object, problems []rolloutv
 	if hasChartDefaults(ro) && !slices.ContainsFunc(problems, isInStrategy) {
 		return invalidDefaultsFinding(ro, problems, out.FixLocation)
 	}
-	out.proposed, out.ReproduceArgs = rejectionFixes(ro, problems), w.reproduceRejectionArgs(ro)
+	out.proposed, out.Reproduction = rejectionFixes(ro, problems), w.rejectionRun(ro)
 	return out
 }
 
@@ -146,7 +158,7 @@ func (w *reportBuilder) unreadableWorkloadFinding(o manifest.Object, err error) 
 	if len(problems) == 0 {
 		return uncheckedWorkload(o, err.Error())
 	}
-	out, problems := w.problemFinding(invalidSpecRuleID, o, problems)
+	out, problems := w.problemFinding(findings.RuleIDInvalidSpec, o, problems)
 	out.Summary = fmt.Sprintf("The API server rejects this %s: %s.", o.GetKind(), problems[0])
 	return out
 }
@@ -228,7 +240,7 @@ func (w *reportBuilder) referenceFinding(ro manifest.Object, problems []rolloutv
 	for i, p := range problems {
 		problems[i].Uncertain = p.Uncertain && (!p.IsNowhere || !w.IsWholeRepository)
 	}
-	out, problems := w.problemFinding(brokenReferenceRuleID, ro, problems)
+	out, problems := w.problemFinding(RuleBrokenReference, ro, problems)
 	messages := lists.Unique(lists.Map(problems, func(p rolloutvalidation.Problem) string { return p.Message }))
 	out.Summary = fmt.Sprintf("Updates of this Rollout cannot work: %s.", text.FirstAndMore(messages))
 	if problems[0].Uncertain {

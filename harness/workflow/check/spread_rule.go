@@ -11,14 +11,21 @@ import (
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
-const spreadRuleID = "drain-spread"
+const spreadRuleID findings.RuleID = "drain-spread"
+
+func init() {
+	register(Rule{ID: spreadRuleID, ConfirmedBy: scorecard.QuestionDrain, checkWorkload: (*reportBuilder).checkSpread})
+}
 
 // maxSpreadPods limits the pods of a simulated drain.
 const maxSpreadPods = 5000
@@ -26,10 +33,10 @@ const maxSpreadPods = 5000
 // checkSpread reports a strict spread over nodes that leaves the replacements of evicted pods Pending,
 // until the PodDisruptionBudget refuses further evictions. It is a warning, because that depends on the
 // number of nodes. A spread over zones is not reported: other nodes of the zone take the replacements.
-func (w *reportBuilder) checkSpread(o podOwner) (out ruleFinding, violated bool) {
+func (w *reportBuilder) checkSpread(_ *manifest.Set, o podOwner) []ruleFinding {
 	i := slices.IndexFunc(o.PodSpec.TopologySpreadConstraints, o.countsCordonedNodes)
 	if i < 0 || o.ValuesByParam["limit"] == nil {
-		return out, false
+		return nil
 	}
 	replicas := o.intParam("replicas")
 	if o.isAutoscaled {
@@ -41,22 +48,21 @@ func (w *reportBuilder) checkSpread(o podOwner) (out ruleFinding, violated bool)
 	allowed := allowedDisruptions(pdb, replicas+o.pdbPods-o.atMinimum().intParam("replicas"))
 	nodes := mostBlockedNodes(replicas, maxSkew, allowed)
 	if nodes == 0 {
-		return out, false
+		return nil
 	}
 	field := fmt.Sprintf("spec.template.spec.topologySpreadConstraints[%d]", i)
 	size := plural.Count(nodes, "node")
 	if nodes > 2 {
 		size = "up to " + size
 	}
-	out = ruleFinding{workload: o.Object, Finding: findings.Finding{
+	out := ruleFinding{workload: o.Object, Finding: findings.Finding{
 		Rule: spreadRuleID, TriggerEvent: "a node with its pods is drained", Severity: findings.SeverityWarning, Replicas: replicas,
 		Summary: fmt.Sprintf("If its %d pods run on %s and no node is added, a node drain never finishes: the cordoned node still counts for "+
 			"the topology spread, so replacements stay Pending and PodDisruptionBudget %s refuses further evictions.", replicas, size, pdb.GetName()),
 		Violations: []findings.Violation{{BadOutcome: "replacements of evicted pods stay Pending"}},
 	}}
-	if o.GetKind() == "Deployment" && !o.isAutoscaled && w.ReferenceTo != nil &&
-		isDrainBlocked(replicas, plan.DefaultSimulatedNodes, maxSkew, allowed) {
-		out.ReproduceArgs = []string{"run", "deployment", "--deployment", w.ReferenceTo(o.Object).String(), "--set", "script=[drain node]"}
+	if o.GetKind() == "Deployment" && !o.isAutoscaled && isDrainBlocked(replicas, plan.DefaultSimulatedNodes, maxSkew, allowed) {
+		out.Reproduction = w.runOf("deployment", DeploymentParam, o.Object, scriptSetting(rolloutscript.ScriptOf(moves.DrainNode)))
 	}
 	w.locate(&out.Finding, o.templateSource, field+".whenUnsatisfiable")
 	out.proposed = []proposedFix{
@@ -65,7 +71,7 @@ func (w *reportBuilder) checkSpread(o podOwner) (out ruleFinding, violated bool)
 		{description: "set whenUnsatisfiable to ScheduleAnyway", cost: "the spread is only a preference",
 			edits: []render.Edit{{Object: o.templateSource, Field: field + ".whenUnsatisfiable", Value: string(corev1.ScheduleAnyway)}}},
 	}
-	return out, true
+	return []ruleFinding{out}
 }
 
 // countsCordonedNodes reports whether a constraint strictly spreads the workload's own pods over nodes,

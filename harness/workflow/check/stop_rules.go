@@ -11,22 +11,27 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
+const stopRuleID findings.RuleID = "stop"
+
+func init() { register(Rule{ID: stopRuleID, checkWorkload: (*reportBuilder).checkStop}) }
+
 const stopEvent = "a pod is stopped"
 
 // checkStop returns the most severe finding about how a workload's pods stop.
-func (w *reportBuilder) checkStop(o podOwner) (out ruleFinding, violated bool) {
+func (w *reportBuilder) checkStop(_ *manifest.Set, o podOwner) []ruleFinding {
 	all := slices.Concat(checkGracePeriod(o), checkSidecars(o))
 	if len(all) == 0 {
-		return out, false
+		return nil
 	}
-	out = all[max(0, slices.IndexFunc(all, func(f ruleFinding) bool { return f.Severity == findings.SeverityError }))]
+	out := all[max(0, slices.IndexFunc(all, func(f ruleFinding) bool { return f.Severity == findings.SeverityError }))]
 	w.locateFix(&out.Finding, o.templateSource)
-	return out, true
+	return []ruleFinding{out}
 }
 
 // newStopFinding returns a warning about the preStop hook of a container.

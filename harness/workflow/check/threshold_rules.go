@@ -55,7 +55,7 @@ func (w *reportBuilder) checkThreshold(f *manifest.Set, m metricUse, c metricChe
 	out := w.metricFinding(m, dilutedRuleID, analysis.CaseErrors, "."+c.conditions[0].field, "")
 	outcome := fmt.Sprintf("Even if it fails every request, the query returns %.4g, which passes", ratio.At(share).Values[0])
 	if !passes(share * (1 + margin)) {
-		out.Severity, out.ReproduceArgs = findings.SeverityWarning, nil
+		out.Severity, out.Reproduction = findings.SeverityWarning, nil
 		outcome = "It only just reaches the threshold if it fails every request"
 	}
 	out.Summary = fmt.Sprintf("The query of %s does not single out the canary, which gets at most %.3g %% of the requests %s. %s. "+

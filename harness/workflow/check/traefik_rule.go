@@ -9,7 +9,11 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 )
 
-const traefikGroupRuleID = "traefik-api-group"
+const traefikGroupRuleID findings.RuleID = "traefik-api-group"
+
+func init() {
+	register(Rule{ID: traefikGroupRuleID, Kinds: onlyRollouts, checkRollout: (*reportBuilder).traefikGroupFindings})
+}
 
 // newTraefikGroupSince is the first release of Argo Rollouts whose --traefik-api-group defaults to traefik.io
 // (DefaultTraefikAPIGroup in utils/defaults/defaults.go).

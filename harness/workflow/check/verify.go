@@ -133,7 +133,7 @@ func sameRule(f ruleFinding, in []ruleFinding) []ruleFinding {
 // reproduces reports whether the trial can tell if a finding is gone. A trial does not repeat the
 // search for harmful moves, which has tried its own fixes already.
 func (t *fixTrial) reproduces(f ruleFinding) bool {
-	return strings.HasPrefix(f.Rule, searchRulePrefix) || len(sameRule(f, t.before)) > 0
+	return strings.HasPrefix(string(f.Rule), searchRulePrefix) || len(sameRule(f, t.before)) > 0
 }
 
 // removes reports whether the edits remove a finding. Other findings of its rule may remain, such as
@@ -161,7 +161,7 @@ func (t *fixTrial) newErrors() []string {
 	added := lists.Filter(t.after, func(f ruleFinding) bool {
 		return lists.Count(sameRule(f, t.after), isError) > lists.Count(sameRule(f, t.before), isError)
 	})
-	return lists.Unique(lists.Map(added, func(f ruleFinding) string { return f.Rule }))
+	return lists.Unique(lists.Map(added, func(f ruleFinding) string { return string(f.Rule) }))
 }
 
 // fixVerifier runs trials for one set of manifests.

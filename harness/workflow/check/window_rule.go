@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/analysis"
 )
 
-const shortWindowRuleID = "analysis-window"
+const shortWindowRuleID findings.RuleID = "analysis-window"
 
 // rangeWindow matches the range of a selector.
 var rangeWindow = regexp.MustCompile(`\[\s*(\d+[a-z]+)+\s*\]`)

@@ -12,7 +12,7 @@ import (
 // the user, and set holds the scenario parameters that simulate the edit.
 type remedy struct {
 	param, do string
-	set       []string
+	set       settings
 	// propose returns the same change as edits of the rendered objects.
 	propose func(podOwner) []proposedFix
 }
@@ -48,7 +48,7 @@ func (o podOwner) singleBudgetFixes() []proposedFix {
 }
 
 const deleteReplicasCost = "the first apply without spec.replicas scales to 1 pod, so do it when traffic is low, or as the rule " +
-	replicasRemovedRuleID + " describes"
+	string(replicasRemovedRuleID) + " describes"
 
 // keepReplicasFixes prefers the setting of Argo CD or Flux, which does not scale the workload down once.
 func (o podOwner) keepReplicasFixes() (out []proposedFix) {

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
@@ -11,10 +14,10 @@ import (
 // workloadRule is a rule about the built-in Kubernetes controllers. Its scenario also verifies
 // whether a remedy works.
 type workloadRule struct {
-	rule
+	simulatedRule
 	// applies reports whether the rule applies to a workload, and returns the settings that scale
 	// the workload to a size that the scenario supports.
-	applies func(podOwner) (sets []string, is bool)
+	applies func(podOwner) (sets settings, is bool)
 	// appliesAtMinimum is set if the worst case is the autoscaler's minimum, whatever spec.replicas says.
 	appliesAtMinimum bool
 	// summarize describes a violation in one sentence.
@@ -24,36 +27,50 @@ type workloadRule struct {
 	// doubt returns why the violation may not occur, or "". It may be nil. A doubt makes it a warning.
 	doubt    func(podOwner) string
 	remedies []remedy
-	// reproduceFlags returns the flags that replace ParamOverrides in a finding's command. It may be nil.
-	reproduceFlags func(podOwner) []string
+	// adaptReproduction, if set, adds what replaces ParamOverrides in a finding's run.
+	adaptReproduction func(podOwner, *findings.Reproduction)
+}
+
+const drainRuleID, applyRuleID findings.RuleID = "drain", "apply"
+
+func init() {
+	for _, h := range workloadRules {
+		h.checkWorkload = func(w *reportBuilder, _ *manifest.Set, o podOwner) []ruleFinding { return w.checkRule(h, o) }
+		register(h.Rule)
+	}
 }
 
 var workloadRules = []workloadRule{
 	{
-		rule: rule{ID: "restart", TriggerEvent: "it is restarted or updated", Scenario: "single-replica-restart",
-			ExtraGuards: []string{workload.OutageGuard}},
+		simulatedRule: simulatedRule{
+			Rule:         Rule{ID: "restart", Kinds: onlyDeployments, ConfirmedBy: scorecard.QuestionUpdate, Explains: updateAndRollback},
+			TriggerEvent: "it is restarted or updated", Scenario: "single-replica-restart", ExtraGuards: []string{workload.OutageGuard},
+		},
 		applies: podOwner.restartParams, summarize: podOwner.restartSummary, deliberateParam: podOwner.singletonParam,
 		remedies: []remedy{
-			{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}, podOwner.surgeFixes},
+			{"maxUnavailable", "make it 0, with a maxSurge of 1", settings{setting("maxUnavailable", 0), setting("maxSurge", 1)}, podOwner.surgeFixes},
 		},
 	},
 	{
-		rule: rule{
-			ID: "drain", TriggerEvent: "a node with its pods is drained", Scenario: "eviction", ParamOverrides: []string{"evictions=1"},
+		simulatedRule: simulatedRule{
+			Rule:         Rule{ID: drainRuleID, ConfirmedBy: scorecard.QuestionDrain},
+			TriggerEvent: "a node with its pods is drained", Scenario: "eviction", ParamOverrides: settings{setting("evictions", 1)},
 			FinalValues: []finalValue{{ClaimID: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
 		},
-		applies: podOwner.drainParams, appliesAtMinimum: true, summarize: podOwner.drainSummary, reproduceFlags: podOwner.drainFlags,
+		applies: podOwner.drainParams, appliesAtMinimum: true, summarize: podOwner.drainSummary, adaptReproduction: podOwner.drainWholeNode,
 		remedies: []remedy{
-			{"replicas", "make it 2", []string{"replicas=2"}, podOwner.secondReplicaFixes},
-			{"limit", "replace it with maxUnavailable: 1", []string{"budget=maxUnavailable", "limit=1"}, podOwner.allowEvictionFixes},
-			{"budgets", "select the pods with only one PodDisruptionBudget", []string{"budgets=1"}, podOwner.singleBudgetFixes},
+			{"replicas", "make it 2", settings{setting("replicas", 2)}, podOwner.secondReplicaFixes},
+			{"limit", "replace it with maxUnavailable: 1", settings{setting("budget", "maxUnavailable"), setting("limit", 1)},
+				podOwner.allowEvictionFixes},
+			{"budgets", "select the pods with only one PodDisruptionBudget", settings{setting("budgets", 1)}, podOwner.singleBudgetFixes},
 		},
 	},
 	{
-		rule:    rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at maxReplicas", Scenario: "autoscaled-apply"},
+		simulatedRule: simulatedRule{Rule: Rule{ID: applyRuleID}, TriggerEvent: "it is applied while its autoscaler is at maxReplicas",
+			Scenario: "autoscaled-apply"},
 		applies: podOwner.applyParams, summarize: podOwner.applySummary, doubt: podOwner.applyDoubt,
 		remedies: []remedy{
-			{"replicas", "delete it, when traffic is low: the first apply without it scales to 1 replica", []string{"field=absent"},
+			{"replicas", "delete it, when traffic is low: the first apply without it scales to 1 replica", settings{setting("field", "absent")},
 				podOwner.keepReplicasFixes},
 		},
 	},
@@ -62,46 +79,45 @@ var workloadRules = []workloadRule{
 // restartParams returns the scenario parameters for the restart rule, and whether the rule applies.
 // It applies to a Deployment that has one replica or allows all pods to be unavailable, which
 // behaves like a single replica.
-func (o podOwner) restartParams() ([]string, bool) {
-	if o.GetKind() != "Deployment" || o.intParam("replicas") == 1 {
-		return nil, o.GetKind() == "Deployment"
+func (o podOwner) restartParams() (settings, bool) {
+	if o.intParam("replicas") == 1 {
+		return nil, true
 	}
 	d := workload.DefaultDeployment(1)
 	_, err := o.FillParams(&d, func(string) bool { return false })
 	lower, _ := d.PodBounds()
-	return []string{"replicas=1", "maxUnavailable=1"}, err == nil && lower <= 0
+	return settings{setting("replicas", 1), setting("maxUnavailable", 1)}, err == nil && lower <= 0
 }
 
 // drainParams returns the scenario parameters for the node drain rule, and whether the workload has
 // a PodDisruptionBudget. The PDB's pod count is capped at 100, above which percentages round in the
 // same way.
-func (o podOwner) drainParams() ([]string, bool) {
+func (o podOwner) drainParams() (settings, bool) {
 	beyond := max(0, o.pdbPods-100)
-	sets := []string{fmt.Sprint("replicas=", o.pdbPods-beyond), fmt.Sprint("budgets=", min(2, o.intParam("budgets")))}
+	sets := settings{setting("replicas", o.pdbPods-beyond), setting("budgets", min(2, o.intParam("budgets")))}
 	if lower := o.intParam("limit"); lower > 0 && o.FormatValue("budget") == "minAvailable" {
-		sets = append(sets, fmt.Sprint("limit=", max(0, lower-beyond)))
+		sets = append(sets, setting("limit", max(0, lower-beyond)))
 	}
 	return sets, o.ValuesByParam["limit"] != nil
 }
 
-// drainFlags returns the flags that reproduce the drain rule. One eviction decides the rule, but only a
+// drainWholeNode completes the run that reproduces the drain rule. One eviction decides the rule, but only a
 // whole drain exceeds a safety limit. Any drain that finishes interrupts a workload with a single pod.
-func (o podOwner) drainFlags() []string {
-	out := []string{"--set", "how=drain"}
+func (o podOwner) drainWholeNode(r *findings.Reproduction) {
+	r.Params = append(r.Params, setting("how", "drain"))
 	if o.pdbPods == 1 {
-		out = append(out, guardFlag(workload.OutageGuard, 1)...)
+		r.Limits = []findings.Limit{{Guard: workload.OutageGuard, Value: 1}}
 	}
-	return out
 }
 
 // applyParams returns the scenario parameters for the kubectl apply rule, and whether the workload
 // has a working autoscaler and a spec.replicas that syncs apply. Only the fraction of pods that remains
 // matters, so large counts are scaled down.
-func (o podOwner) applyParams() (sets []string, is bool) {
+func (o podOwner) applyParams() (sets settings, is bool) {
 	const takes = 500
 	upper := max(takes, o.intParam("maxReplicas"), o.intParam("replicas"))
 	for _, param := range []string{"replicas", "minReplicas", "maxReplicas"} {
-		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.intParam(param)*takes/upper)))
+		sets = append(sets, setting(param, max(1, o.intParam(param)*takes/upper)))
 	}
 	return sets, o.isAutoscaled && o.ValuesByParam["field"] == nil
 }

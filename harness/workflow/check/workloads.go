@@ -75,7 +75,7 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	return all
 }
 
-// workloadFindings returns the findings of workloadRules and of the rules on how pods stop.
+// workloadFindings returns the findings of the rules that have checkWorkload.
 func (w *reportBuilder) workloadFindings(f *manifest.Set) []ruleFinding {
 	all := readPodOwners(f)
 	found := make([][]ruleFinding, len(all))
@@ -94,46 +94,37 @@ func (w *reportBuilder) workload(set *manifest.Set, o podOwner) []ruleFinding {
 		return nil
 	}
 	var out []ruleFinding
-	for _, h := range workloadRules {
-		if f, violated := w.checkRule(h, o); violated {
-			out = append(out, f)
+	for _, r := range rules {
+		if r.checkWorkload != nil && r.appliesTo(o.Object) {
+			out = append(out, r.checkWorkload(w, set, o)...)
 		}
-	}
-	if f, violated := w.checkSpread(o); violated {
-		out = append(out, f)
-	}
-	if f, violated := w.checkStop(o); violated {
-		out = append(out, f)
-	}
-	if f, violated := w.checkEarlyStop(set, o); violated {
-		out = append(out, f)
 	}
 	return out
 }
 
-func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, violated bool) {
+func (w *reportBuilder) checkRule(h workloadRule, m podOwner) []ruleFinding {
 	if h.appliesAtMinimum {
 		m = m.atMinimum()
 	}
 	s, err := scenarios.Get(h.Scenario)
 	sets, is := h.applies(m)
 	if err != nil || !is {
-		return out, false
+		return nil
 	}
 	h.ParamOverrides = slices.Concat(h.ParamOverrides, sets)
 	now := w.evaluateWorkload(h, s, m, h.ParamOverrides)
 	if now.unsupported != nil {
-		return uncheckedWorkload(m.Object, fmt.Sprintf("%s: %v", h.Scenario, now.unsupported)), true
+		return []ruleFinding{uncheckedWorkload(m.Object, fmt.Sprintf("%s: %v", h.Scenario, now.unsupported))}
 	}
 	if len(now.violations) == 0 {
-		return out, false
+		return nil
 	}
-	out = ruleFinding{workload: m.Object, Finding: findings.Finding{Rule: h.ID, TriggerEvent: h.TriggerEvent, Violations: now.violations,
-		Severity: findings.SeverityWarning, Summary: h.summarize(m), ReproduceArgs: w.reproduceWorkloadArgs(h, s, m, len(sets))}}
+	out := ruleFinding{workload: m.Object, Finding: findings.Finding{Rule: h.ID, TriggerEvent: h.TriggerEvent, Violations: now.violations,
+		Severity: findings.SeverityWarning, Summary: h.summarize(m), Reproduction: w.workloadReproduction(h, s, m, len(sets))}}
 	if h.deliberateParam != nil && h.deliberateParam(m) != "" {
 		out.Severity = findings.SeverityInfo
 		w.locate(&out.Finding, m.Object, m.FieldOf(h.deliberateParam(m)))
-		return out, true
+		return []ruleFinding{out}
 	}
 	for _, r := range h.remedies {
 		if then := w.evaluateWorkload(h, s, m, slices.Concat(h.ParamOverrides, r.set)); then.unsupported != nil || len(then.violations) > 0 {
@@ -151,11 +142,11 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out ruleFinding, 
 	if h.doubt != nil && h.doubt(m) != "" {
 		out.Severity, out.Summary = findings.SeverityWarning, out.Summary+" "+h.doubt(m)
 	}
-	return out, true
+	return []ruleFinding{out}
 }
 
 // evaluateWorkload evaluates a scenario for a manifest, with the overrides in sets.
-func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podOwner, sets []string) evaluation {
+func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podOwner, sets settings) evaluation {
 	return once(&a.results, fmt.Sprint(h.ID, m.ValuesByParam, sets), func() evaluation {
 		params := s.Defaults()
 		_, err := m.FillParams(params, func(string) bool { return false })

@@ -12,17 +12,12 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/check"
 )
-
-const brokenReferenceRule = "broken-reference"
-
-// rejectionRules are the rules whose errors mean that no version of a workload can be deployed. A run
-// would hide some of them, because it generates missing objects.
-var rejectionRules = []string{"invalid-spec", brokenReferenceRule, "controller-panic", "dropped-containers"}
 
 // findRejections sets s.rejections, or s.Problem if a run would be rejected although the workload may not be.
 func (s *subject) findRejections() {
-	s.rejections = lists.Filter(s.findingsOf(rejectionRules...), isError)
+	s.rejections = lists.Filter(s.findings, func(f findings.Finding) bool { return isError(f) && check.RuleOf(f).BlocksDeployment })
 	switch {
 	case len(s.rejections) > 0 || s.Problem != "":
 	case len(validation.IsDNS1123Subdomain(s.GetName())) > 0:
@@ -45,11 +40,11 @@ func (s *subject) validateCompanions() {
 				"pass only the paths that are deployed together", o.GetKind(), o.Location(), problem)
 			return
 		}
-		f := findings.Finding{Rule: brokenReferenceRule, Severity: findings.SeverityError, WorkloadName: s.Ref.Name,
+		f := findings.Finding{Rule: check.RuleBrokenReference, Severity: findings.SeverityError, WorkloadName: s.Ref.Name,
 			Manifest: s.Ref.Manifest, DeployedAs: s.Ref.DeployedAs, FixLocation: findings.Location{File: o.File, Line: o.Line},
 			Summary: fmt.Sprintf("Argo Rollouts rejects this Rollout if it is deployed with the %s at %s: %s.", o.GetKind(), o.Location(), problem)}
 		for rule, reason := range findings.Acceptances(s.GetAnnotations()[findings.AcceptAnnotation]) {
-			if rule == brokenReferenceRule {
+			if findings.RuleID(rule) == f.Rule {
 				f.AcceptReason = reason
 			}
 		}

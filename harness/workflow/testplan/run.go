@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
@@ -62,26 +62,19 @@ func (r *run) isSameAs(other *run) bool { return slices.Equal(r.args(), other.ar
 
 // args returns the reckon arguments that repeat the run.
 func (r *run) args() []string {
-	out := []string{"run", r.scenario}
+	out := findings.Reproduction{Scenario: r.scenario, WorkloadParam: r.workloadParam, Reference: r.reference}
 	if slices.Contains(drills.BuiltInNames(), r.scenario) {
-		out[1] = drills.ScenarioPrefix + r.scenario
+		out.Prefix = drills.ScenarioPrefix
 	}
-	if r.version != "" {
-		out = append(out, "--version", scenario.ArgoRollouts+"="+r.version)
-	}
-	if r.prometheus != "" {
-		out = append(out, "--version", scenario.Prometheus+"="+r.prometheus)
-	}
-	if r.workloadParam != "" {
-		out = append(out, "--"+r.workloadParam, r.reference)
-	}
+	out.Versions = lists.Filter([]findings.Setting{{Name: scenario.ArgoRollouts, Value: r.version}, {Name: scenario.Prometheus, Value: r.prometheus}},
+		func(version findings.Setting) bool { return version.Value != "" })
 	for _, param := range slices.Sorted(maps.Keys(r.params)) {
-		out = append(out, "--set", param+"="+r.params[param])
+		out.Params = append(out.Params, findings.Setting{Name: param, Value: r.params[param]})
 	}
 	for _, guard := range slices.Sorted(maps.Keys(r.limits)) {
-		out = append(out, "--guard", fmt.Sprintf("%s=%g", guard, r.limits[guard]))
+		out.Limits = append(out.Limits, findings.Limit{Guard: guard, Value: r.limits[guard]})
 	}
-	return slices.Concat(out, r.flags, []string{"--fail-on", string(judge.FailOnUnsafe)})
+	return out.Args(r.flags...)
 }
 
 // flagsFor returns the flags that apply a request's overrides to one cell.

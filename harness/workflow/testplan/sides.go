@@ -66,7 +66,7 @@ func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 		d.addOldRuns(c, row)
 		if c.changesVersion() {
 			d.scope.From = c.old.version
-			d.addUpgrade(c, row)
+			d.addUpgrades(c, row)
 		}
 	}
 	return d, nil
@@ -230,18 +230,30 @@ func (d *draft) addOldRuns(c change, row *draftRow) {
 	}
 }
 
-// addUpgrade adds the question whether replacing the controller disturbs the idle Rollout.
-func (d *draft) addUpgrade(c change, row *draftRow) {
-	s, e := c.now, entry{Entry: scorecard.Entry{Question: scorecard.QuestionUpgrade}}
+// addUpgrades adds the questions about the change of the controller's version, with their runs.
+func (d *draft) addUpgrades(c change, row *draftRow) {
+	for _, q := range questions {
+		if q.planUpgrade == nil {
+			continue
+		}
+		e := q.planUpgrade(c)
+		e.Question = q.Question
+		row.entries = append(row.entries, e)
+		d.runs = append(d.runs, lists.Map(e.trials, func(t trial) *run { return t.run })...)
+	}
+}
+
+// upgrade drafts the run that shows whether replacing the controller disturbs the idle Rollout.
+func (c change) upgrade() (e entry) {
+	s := c.now
 	outlook := upgradeidle.PredictOutlook(rolloutvalidation.Validator, s.manifests, s.Object, c.old.version, s.version)
 	e.NotTested = outlook.UntestableReason
 	if e.NotTested == "" {
 		r := &run{scenario: upgradeidle.Scenario.Name, label: s.label("upgrade"), params: map[string]string{
 			"from": yamlString(c.old.version), "to": yamlString(s.version), "fleet": strconv.Quote(s.Reference.String())}}
-		t := trial{run: r, Trial: scorecard.Trial{Findings: explainUpgrade(s.Object, outlook)}}
-		e.trials, d.runs = []trial{t}, append(d.runs, r)
+		e.trials = []trial{{run: r, Trial: scorecard.Trial{Findings: explainUpgrade(s.Object, outlook)}}}
 	}
-	row.entries = append(row.entries, e)
+	return e
 }
 
 // explainUpgrade returns the predicted cause and remedy of a disruption, if one is predicted.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
@@ -96,8 +97,16 @@ func (s *subject) spec(path ...string) map[string]any {
 }
 
 // findingsOf returns the findings of the given rules.
-func (s *subject) findingsOf(rules ...string) []findings.Finding {
+func (s *subject) findingsOf(rules ...findings.RuleID) []findings.Finding {
 	return lists.Filter(s.findings, func(f findings.Finding) bool { return slices.Contains(rules, f.Rule) })
+}
+
+// explanations returns the findings that can explain the harm in a question's run, apart from those of
+// the unrelated rules.
+func (s *subject) explanations(q scorecard.Question, unrelated ...findings.RuleID) []findings.Finding {
+	return lists.Filter(s.findings, func(f findings.Finding) bool {
+		return check.RuleOf(f).CanExplain(q) && !slices.Contains(unrelated, f.Rule)
+	})
 }
 
 func isError(f findings.Finding) bool { return f.Severity == findings.SeverityError }

@@ -23,7 +23,7 @@ type Request struct {
 	// Rollouts, and the other workloads that have an error or a warning.
 	Workloads []string
 	All       bool
-	// Questions defaults to all but the one about a lost zone.
+	// Questions defaults to those that are not optional.
 	Questions []scorecard.Question
 	Overrides plan.Overrides
 	// WhyNoProxy, if set, is called if a run would send real requests. It returns why none can, or "".
@@ -60,14 +60,6 @@ func Generate(ctx context.Context, q Request) (*Generated, error) {
 		out.Sheet.IsSelectedByName = len(q.Workloads) > 0
 		return out, nil
 	})
-}
-
-// asks reports whether the request selects a question.
-func (q Request) asks(question scorecard.Question) bool {
-	if len(q.Questions) == 0 {
-		return question != scorecard.QuestionZone
-	}
-	return slices.Contains(q.Questions, question)
 }
 
 // A draft is a sheet whose runs are not planned yet.
@@ -121,8 +113,8 @@ func (d *draft) addRow(q Request, checked *findings.Report, same []*subject) *dr
 	for _, other := range same[1:] {
 		row.Equivalent = append(row.Equivalent, other.Ref)
 	}
-	for _, question := range lists.Filter(scorecard.Questions, q.asks) {
-		row.entries = append(row.entries, s.ask(question))
+	for _, question := range lists.Filter(questions, q.asks) {
+		row.entries = append(row.entries, s.ask(question.Question))
 	}
 	for _, r := range s.runs {
 		r.label = s.label(r.topic)

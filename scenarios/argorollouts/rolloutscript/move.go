@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -41,6 +42,27 @@ type MoveArguments struct {
 func MoveWith(arguments moves.Arguments) ScriptMove {
 	return ScriptMove{MoveArguments: MoveArguments{Arguments: arguments}}
 }
+
+// UntilWeight returns the move that starts the next one at a canary weight.
+func UntilWeight(weight int) ScriptMove {
+	return ScriptMove{MoveArguments: MoveArguments{UntilWeight: &weight}}
+}
+
+// UntilLastWeight returns the move "until last weight".
+func UntilLastWeight() ScriptMove {
+	return ScriptMove{MoveArguments: MoveArguments{UntilWeight: new(0), UntilLastWeight: true}}
+}
+
+// ScriptOf returns the script of the moves with the given keywords.
+func ScriptOf(keywords ...string) Script {
+	return lists.Map(keywords, func(keyword string) ScriptMove { return ScriptMove{Keyword: keyword} })
+}
+
+// Then returns a copy of the script that ends with the moves with the given keywords.
+func (s Script) Then(keywords ...string) Script { return slices.Concat(s, ScriptOf(keywords...)) }
+
+// YAML returns the script as the value of --set, such as "[update, abort]".
+func (s Script) YAML() string { return "[" + strings.Join(s.Phrases(), ", ") + "]" }
 
 // shared returns the part of the move that all workload kinds have.
 func (m ScriptMove) shared() moves.Move {

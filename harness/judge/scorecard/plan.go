@@ -8,7 +8,7 @@ import "reckon.dev/reckon/harness/judge/findings"
 // Question is the ID of one column of the scorecard.
 type Question string
 
-// The questions, in the order of the columns.
+// The IDs of the questions. Package testplan has their table.
 const (
 	QuestionUpdate      Question = "update"
 	QuestionRollback    Question = "rollback"
@@ -22,24 +22,17 @@ const (
 	QuestionUpgrade Question = "upgrade"
 )
 
-// Questions lists the questions that a user can select.
-var Questions = []Question{QuestionUpdate, QuestionRollback, QuestionAbort, QuestionBadRelease, QuestionGoodRelease,
-	QuestionDrain, QuestionZone, QuestionFindings}
-
-var questionTexts = map[Question]string{
-	QuestionUpdate:      "Does an update complete without losing requests?",
-	QuestionRollback:    "Is a rollback safe?",
-	QuestionAbort:       "Is an abort safe?",
-	QuestionBadRelease:  "Is a bad release stopped?",
-	QuestionGoodRelease: "Is a good release let through?",
-	QuestionDrain:       "Can a node be drained?",
-	QuestionZone:        "What does a lost zone cost?",
-	QuestionFindings:    "Does each error that check predicts really happen?",
-	QuestionUpgrade:     "Does upgrading the controller leave the workload alone?",
+// A Column holds the words with which a scorecard presents a question.
+type Column struct {
+	Question Question
+	// Text is the question in words.
+	Text string
+	// Event names what happens to the workload: "a rollback". Without it, a problem is described in the
+	// words of its finding or scenario.
+	Event string
+	// CostHeading is set if the question asks for a cost, which a safe answer must then show.
+	CostHeading string
 }
-
-// Text returns the question in words.
-func (q Question) Text() string { return questionTexts[q] }
 
 // A Sheet is a scorecard without answers. It is stored with the campaign, so that the scorecard can
 // be filled in without the repository.

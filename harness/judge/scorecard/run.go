@@ -9,14 +9,14 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/plural"
 )
 
 // A trialRun is one run of a trial.
 type trialRun struct {
 	Trial
 	Run
-	question Question
+	// event is the Event of the question.
+	event    string
 	manifest findings.Location
 	oldRuns  []Run
 }
@@ -161,32 +161,6 @@ func (t trialRun) caveats(hasHarm bool) []string {
 		if t.Predicted == nil && g.PredictedWorst != nil && judge.Exceeds(*g.PredictedWorst, g.Limit) {
 			out = append(out, fmt.Sprintf("%q was predicted to exceed its limit, which may depend on a race that did not happen", g.Name()))
 		}
-	}
-	return out
-}
-
-func describeSafeRun(v *judge.Verdict) string {
-	var parts []string
-	for _, l := range v.NodeLosses {
-		recovery := "recovered"
-		if l.RecoveredSec == nil {
-			recovery = "did not recover"
-		} else if l.NeededNodes {
-			recovery = "recovered only with its nodes"
-		}
-		parts = append(parts, fmt.Sprintf("it lost %d of %s, which got %.0f %% of the traffic until Kubernetes noticed, and %s",
-			l.Total().Lost, plural.Count(l.Total().Ready, "ready pod"), l.DeadTrafficPercent, recovery))
-	}
-	if v.Requests != nil {
-		parts = append(parts, describeRequests(v.Requests))
-	}
-	return cmp.Or(strings.Join(parts, "; "), "no safety limit was exceeded")
-}
-
-func describeRequests(c *judge.RequestCount) string {
-	out := fmt.Sprintf("%d of %d requests failed", c.Failed, c.Sent)
-	if c.Stalled > 0 {
-		out += fmt.Sprintf(" (%d because this machine stalled)", c.Stalled)
 	}
 	return out
 }

@@ -2,12 +2,8 @@ package scorecard
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
@@ -40,7 +36,7 @@ func causeOf(f findings.Finding) cause {
 	if f.CauseKey == "" && f.SuggestedEdit != nil {
 		return cause{locationOf(f), f.SuggestedEdit.Field}
 	}
-	return cause{locationOf(f), cmp.Or(f.CauseKey, f.Rule, f.Sentence())}
+	return cause{locationOf(f), cmp.Or(f.CauseKey, string(f.Rule), f.Sentence())}
 }
 
 func locationOf(f findings.Finding) findings.Location { return cmp.Or(f.FixLocation, f.Manifest) }
@@ -180,93 +176,4 @@ const healthyStoppedGuard = "healthy-stopped"
 
 func stopsHealthyVersion(g judge.GuardResult) bool {
 	return g.ID == healthyStoppedGuard && g.Status == judge.StatusBroken
-}
-
-// isKnown reports whether the old side has the same harm, at least as large.
-func (t trialRun) isKnown(h harm) bool {
-	if t.KnownFindings && h.finding != nil && h.finding == t.Predicted {
-		return true
-	}
-	return slices.ContainsFunc(t.oldRuns, func(old Run) bool {
-		if old.Verdict == nil || old.Verdict.Outcome == judge.Invalid {
-			return false
-		}
-		if len(h.guards) == 0 {
-			return t.endsLike(old)
-		}
-		return !slices.ContainsFunc(h.guards, func(g judge.GuardResult) bool { return !hasSameHarm(old.Verdict, g) })
-	})
-}
-
-// endsLike reports whether another run confirms the same bad final state.
-func (t trialRun) endsLike(other Run) bool {
-	return !slices.ContainsFunc(t.confirmingClaims(), func(c judge.ClaimResult) bool {
-		return !slices.ContainsFunc(other.Verdict.Claims, func(o judge.ClaimResult) bool { return o.ID == c.ID && o.Observed == c.Observed })
-	})
-}
-
-// hasSameHarm reports whether an old run exceeds a limit at least as far as g. How many requests fail,
-// and whether any do, is partly chance, so for those it is enough that the old run could lose some.
-func hasSameHarm(old *judge.Verdict, g judge.GuardResult) bool {
-	if r := old.Routing; g.ID == judge.ErrorsGuard && r != nil && r.PredictedLoss != nil &&
-		(r.PredictedLoss.Outlook() != judge.LossNone || canLoseRace(old)) {
-		return true
-	}
-	return slices.ContainsFunc(old.Guards, func(o judge.GuardResult) bool {
-		return o.ID == g.ID && o.Status == judge.StatusBroken &&
-			(containsGuard(requestGuards, g.ID) || o.Worst == nil || g.Worst == nil || !judge.Exceeds(*g.Worst, *o.Worst))
-	})
-}
-
-// events name what happens to the workload. The other questions use the words of their finding or scenario.
-var events = map[Question]string{
-	QuestionUpdate: "an update", QuestionRollback: "a rollback", QuestionAbort: "an abort",
-	QuestionDrain: "a node drain", QuestionZone: "a lost zone",
-	QuestionBadRelease: "the test", QuestionGoodRelease: "the test",
-}
-
-// describe says what a harm did, after what check predicts if the run is there to confirm that.
-func (t trialRun) describe(h harm) string {
-	if len(h.guards) == 0 {
-		return h.finding.Sentence()
-	}
-	var impacts []string
-	for _, g := range h.guards {
-		if len(impacts) == 0 || !containsGuard(symptomGuards, g.ID) {
-			impacts = append(impacts, t.describeImpact(g))
-		}
-	}
-	event := cmp.Or(t.Verdict.Event, "the run")
-	switch { // the scenario's event may only quote its moves
-	case t.Predicted == nil:
-	case h.finding == t.Predicted:
-		event = t.Predicted.Sentence() + " The run"
-	default:
-		event = fmt.Sprintf("the run for the finding %q", t.Predicted.Rule)
-	}
-	out := cmp.Or(events[t.question], event) + " " + strings.Join(lists.Unique(impacts), ", and ")
-	lostRequests := func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Worst != nil }
-	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], lostRequests) {
-		out += "; " + describeRequests(t.Verdict.Requests)
-	}
-	return capitalize(strings.TrimSuffix(out, ".")) + "."
-}
-
-func (t trialRun) describeImpact(g judge.GuardResult) string {
-	switch r := t.Verdict.Requests; {
-	case g.ID == judge.ErrorsGuard && r != nil && g.Worst != nil:
-		return fmt.Sprintf("lost %d of %d requests", r.Failed, r.Sent)
-	case g.Impact != "" && g.Unit == "x" && g.Worst != nil && !strings.Contains(g.Impact, judge.FormatValue(*g.Worst, g.Unit)):
-		return fmt.Sprintf("%s (%s the normal load)", g.Impact, judge.FormatValue(*g.Worst, g.Unit))
-	case g.Impact != "":
-		return g.Impact
-	case g.Worst == nil:
-		return fmt.Sprintf("exceeded the limit on %q", g.Name())
-	}
-	return fmt.Sprintf("exceeded the limit on %q (%s, limit %s)", g.Name(), judge.FormatValue(*g.Worst, g.Unit), judge.FormatValue(g.Limit, g.Unit))
-}
-
-func capitalize(text string) string {
-	first, size := utf8.DecodeRuneInString(text)
-	return string(unicode.ToUpper(first)) + text[size:]
 }
