@@ -163,7 +163,7 @@ func (a *app) test(cmd *cobra.Command, paths []string, f *testFlags) error {
 		return exit.UsageError(err)
 	}
 	return x.RunTest(cmd.Context(), campaign.Manifest{Drill: g.Plan.Drill, Overrides: f.run.Overrides, Plan: g.Plan,
-		Test: &campaign.TestSpec{Selection: f.selection(paths), Drill: string(g.Text), Sheet: g.Sheet}})
+		Test: &campaign.TestSpec{Selection: f.selection(paths), Drill: string(g.Text), Scorecard: g.Scorecard}})
 }
 
 // generateTest checks the files at paths, and plans the runs that answer the questions about them.
@@ -230,11 +230,11 @@ func (a *app) printDrill(g *testplan.Generated) error {
 	if len(g.Text) == 0 {
 		return exit.UsageError(errors.New("there is no drill, because no question needs a run; omit --print-drill to see why"))
 	}
-	if _, err := a.Out.Write(g.Text); err != nil || len(g.Sheet.Unread) == 0 {
+	if _, err := a.Out.Write(g.Text); err != nil || len(g.Scorecard.Unread) == 0 {
 		return err
 	}
 	return &exit.Error{Code: exit.CodeFail, Err: fmt.Errorf("the drill is incomplete, because %s could not be read; reckon check lists what to fix",
-		plural.Count(len(g.Sheet.Unread), "input"))}
+		plural.Count(len(g.Scorecard.Unread), "input"))}
 }
 
 func (a *app) resumeTest(cmd *cobra.Command, args []string, f *testFlags) error {

@@ -32,11 +32,11 @@ func editTest(t *testing.T, results string, change func(*campaign.Manifest)) str
 // testOfNight returns the results of a finished test with some rows of rollbackSheet, on a day in March.
 func testOfNight(t *testing.T, day int, scope scorecard.Scope, rows ...int) string {
 	t.Helper()
-	sheet := scorecard.Sheet{Scope: scope}
+	planned := scorecard.Plan{Scope: scope}
 	for _, i := range rows {
-		sheet.Rows = append(sheet.Rows, rollbackSheet(nil).Rows[i])
+		planned.Rows = append(planned.Rows, rollbackSheet(nil).Rows[i])
 	}
-	results := recordedTest(t, sheet, 0)
+	results := recordedTest(t, planned, 0)
 	inProcess(t, "test", "--resume", "--results", results)
 	return editTest(t, results, func(m *campaign.Manifest) { m.StartTime = time.Date(2026, 3, day, 2, 0, 0, 0, time.UTC) })
 }
@@ -86,8 +86,8 @@ func TestHistoryOfTestsOverNights(t *testing.T) {
 
 func TestHistoryShowsThatHarmIsAccepted(t *testing.T) {
 	t.Parallel()
-	results := recordedTest(t, rollbackSheet(func(trial *scorecard.Trial) {
-		trial.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
+	results := recordedTest(t, rollbackSheet(func(trial *scorecard.PlannedRun) {
+		plannedRun.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
 	}), 0)
 	inProcess(t, "test", "--resume", "--results", results)
 	editTest(t, results, func(m *campaign.Manifest) { m.Test.Selection = strings.Fields(". --workload checkout --from --to") })
@@ -117,7 +117,7 @@ func TestMergeExplainsWhyTestsDoNotBelongTogether(t *testing.T) {
 	t.Parallel()
 	shard := func(number int, hash, version string) string {
 		return editTest(t, recordedTest(t, rollbackSheet(nil), number), func(m *campaign.Manifest) {
-			m.PlanHash, m.Test.Sheet.Version = hash, version
+			m.PlanHash, m.Test.Scorecard.Version = hash, version
 		})
 	}
 	first := shard(1, "a", "v1.9.2")

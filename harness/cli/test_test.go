@@ -43,28 +43,28 @@ const (
 
 // rollbackSheet asks one question of two workloads. Only the trial of shop/checkout counts the overload.
 // change may alter that trial.
-func rollbackSheet(change func(*scorecard.Trial)) scorecard.Sheet {
-	row := func(name string, trial scorecard.Trial) scorecard.Row {
+func rollbackSheet(change func(*scorecard.PlannedRun)) scorecard.Plan {
+	row := func(name string, plannedRun scorecard.PlannedRun) scorecard.Row {
 		return scorecard.Row{Workload: scorecard.Workload{WorkloadRef: findings.WorkloadRef{Name: name}, Kind: "Rollout"},
-			Entries: []scorecard.Entry{{Question: scorecard.QuestionRollback, Trials: []scorecard.Trial{trial}}}}
+			Questions: []scorecard.PlannedQuestion{{Question: scorecard.QuestionRollback, Runs: []scorecard.PlannedRun{trial}}}}
 	}
-	checkout := scorecard.Trial{Cell: checkoutRollback, Guards: []string{"overload"}}
+	checkout := scorecard.PlannedRun{Cell: checkoutRollback, Guards: []string{"overload"}}
 	if change != nil {
 		change(&checkout)
 	}
-	return scorecard.Sheet{Rows: []scorecard.Row{
-		row("shop/checkout", checkout), row("shop/orders", scorecard.Trial{Cell: ordersRollback, Guards: []string{"stuck"}})}}
+	return scorecard.Plan{Rows: []scorecard.Row{
+		row("shop/checkout", checkout), row("shop/orders", scorecard.PlannedRun{Cell: ordersRollback, Guards: []string{"stuck"}})}}
 }
 
 // recordedTest saves a test with a committed run of each cell, and returns its results directory. With a
 // shard of 1 or 2, it has only that cell.
-func recordedTest(t *testing.T, sheet scorecard.Sheet, shard int) string {
+func recordedTest(t *testing.T, planned scorecard.Plan, shard int) string {
 	t.Helper()
 	both := []string{checkoutRollback, ordersRollback}
 	var all *plan.Plan
 	results := completedCampaign(t, func(m *campaign.Manifest) {
 		m.Plan.Cells = m.Plan.CellsNamed(both)
-		m.Test, all = &campaign.TestSpec{Selection: []string{"."}, Sheet: sheet}, m.Plan
+		m.Test, all = &campaign.TestSpec{Selection: []string{"."}, Scorecard: planned}, m.Plan
 	})
 	if shard == 0 {
 		return results
@@ -124,27 +124,27 @@ func expectPlainWords(t *testing.T, texts ...string) {
 
 func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
 	t.Parallel()
-	unread := rollbackSheet(func(trial *scorecard.Trial) { trial.Guards = []string{"stuck"} })
+	unread := rollbackSheet(func(trial *scorecard.PlannedRun) { plannedRun.Guards = []string{"stuck"} })
 	unread.Unread = []findings.Finding{{Summary: "charts/web cannot be rendered."}}
 	for name, c := range map[string]struct {
-		sheet   scorecard.Sheet
+		planned scorecard.Plan
 		shard   int
 		code    int
 		answers string
 	}{
 		"harm": {rollbackSheet(nil), 0, exit.CodeFail, "unsafe safe"},
-		"accepted harm": {rollbackSheet(func(trial *scorecard.Trial) {
-			trial.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
+		"accepted harm": {rollbackSheet(func(trial *scorecard.PlannedRun) {
+			plannedRun.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
 		}), 0, exit.CodePass, "accepted safe"},
 		"an unread input":         {unread, 0, exit.CodeFail, "safe safe"},
 		"the shard with the harm": {rollbackSheet(nil), 1, exit.CodeFail, "unsafe not-tested"},
 		"the other shard":         {rollbackSheet(nil), 2, exit.CodePass, "not-tested safe"},
-		"a shard without the old side": {rollbackSheet(func(trial *scorecard.Trial) { trial.OldCell = ordersRollback }), 1,
+		"a shard without the old side": {rollbackSheet(func(trial *scorecard.PlannedRun) { plannedRun.OldCell = ordersRollback }), 1,
 			exit.CodePass, "not-tested not-tested"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			code, stdout, stderr := inProcess(t, "test", "--resume", "-o", "json", "--results", recordedTest(t, c.sheet, c.shard))
+			code, stdout, stderr := inProcess(t, "test", "--resume", "-o", "json", "--results", recordedTest(t, c.planned, c.shard))
 			if got := answersIn(t, stdout); code != c.code || got != c.answers {
 				t.Errorf("got %q and exit code %d, want %q and %d\n%s", got, code, c.answers, c.code, stderr)
 			}

@@ -34,7 +34,7 @@ func checkOutput(t *testing.T, format string, r *findings.Report) string {
 func checkFinding(severity findings.Severity, rule, name string) findings.Finding {
 	at := findings.Location{File: name + ".yaml", Line: 7}
 	return findings.Finding{
-		Rule: rule, Severity: severity, WorkloadName: name, Manifest: at, FixLocation: at, Summary: "Harm to " + name + ".",
+		Rule: findings.RuleID(rule), Severity: severity, WorkloadName: name, Manifest: at, FixLocation: at, Summary: "Harm to " + name + ".",
 		ReproduceArgs: []string{"run", "rollout"},
 		Fixes: []findings.Fix{{Description: "remove the window", Cost: "slower rollbacks",
 			Diff: "--- a/" + at.File + "\n+++ b/" + at.File + "\n@@ -6,2 +6,1 @@\n spec:\n-  rollbackWindow: {}\n"}},
@@ -85,7 +85,7 @@ func TestCheckTextIsShortAndStartsWithErrors(t *testing.T) {
 				f.Summary = strings.Repeat("word ", 1000)
 				r.Add(f)
 				r.Notes = append(r.Notes, fmt.Sprint("note ", i))
-				r.Coverage.Unrendered = append(r.Coverage.Unrendered, findings.UnrenderedSource{Cause: f.Rule, Risk: findings.RiskExternal})
+				r.Coverage.Unrendered = append(r.Coverage.Unrendered, findings.UnrenderedSource{Cause: string(f.Rule), Risk: findings.RiskExternal})
 			}
 			var short, long strings.Builder
 			if report.WriteCheckText(&short, r, 1, report.TextOptions{Width: width}) != nil ||

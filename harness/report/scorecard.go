@@ -16,14 +16,14 @@ import (
 type scorecardDetail struct {
 	// rows limits the table, but a row with a result that fails the test is always shown.
 	rows int
-	// fullFailures have their fixes and commands, and the rest of the failures only a sentence.
-	fullFailures, failures int
-	// fixes and places are per failure or note, and notes is per label.
+	// fullProblems have their fixes and commands, and the rest of the problems only a sentence.
+	fullProblems, problems int
+	// fixes and places are per problem or note, and notes is per label.
 	fixes, places, notes int
 }
 
 var (
-	briefScorecard = scorecardDetail{rows: 20, fullFailures: 5, failures: 20, fixes: 2, places: 3, notes: 5}
+	briefScorecard = scorecardDetail{rows: 20, fullProblems: 5, problems: 20, fixes: 2, places: 3, notes: 5}
 	fullScorecard  = scorecardDetail{math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt}
 )
 
@@ -35,7 +35,7 @@ type scorecardWriter struct {
 	shortener
 }
 
-// WriteScorecardText writes the result of `reckon test` for a terminal: the table, each failure, what
+// WriteScorecardText writes the result of `reckon test` for a terminal: the table, each problem, what
 // was not tested, and the exit code with the totals.
 func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o TextOptions) error {
 	t := &scorecardWriter{textWriter: newTextWriter(w, o), view: newScorecardView(s, exitCode), detail: briefScorecard}
@@ -45,10 +45,10 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 	l := t.view.lead()
 	t.labeled(string(l.Tone), l.Label, l.Sentence)
 	t.writeTable()
-	for i, f := range t.view.failures()[:t.limit(len(s.Failures), t.detail.failures)] {
-		t.writeFailure(f, i < t.detail.fullFailures && (f.Answer == scorecard.Unsafe || o.Verbose))
+	for i, f := range t.view.problems()[:t.limit(len(s.Problems), t.detail.problems)] {
+		t.writeFailure(f, i < t.detail.fullProblems && (f.Answer == scorecard.Unsafe || o.Verbose))
 	}
-	if left := len(s.Failures) - t.detail.failures; left > 0 {
+	if left := len(s.Problems) - t.detail.problems; left > 0 {
 		t.print("\nNot shown: %s.\n", count(left, "more problem"))
 	}
 	t.writeNotes()
@@ -158,10 +158,10 @@ func (t *scorecardWriter) writeList(rows []scorecard.Scores) {
 	}
 }
 
-func (t *scorecardWriter) writeFailure(f failureView, full bool) {
+func (t *scorecardWriter) writeFailure(f problemView, full bool) {
 	label := fmt.Sprintf("%s %d", answerLabel(f.Answer), f.Number)
 	t.print("\n")
-	t.labeled(string(answerTone(f.Answer)), label, f.Subject)
+	t.labeled(string(answerTone(f.Answer)), label, f.Place)
 	for _, sentence := range f.Sentences {
 		t.paragraph(indent, sentence)
 	}
@@ -180,7 +180,7 @@ func (t *scorecardWriter) writeFailure(f failureView, full bool) {
 	}
 }
 
-func (t *scorecardWriter) writeAdvice(f failureView) {
+func (t *scorecardWriter) writeAdvice(f problemView) {
 	for i, fix := range f.Fixes[:t.limit(len(f.Fixes), t.detail.fixes)] {
 		t.paragraph(indent, fixText(f.Fixes, i))
 		t.diff(fix.Diff, f.Location.File)

@@ -54,14 +54,14 @@ func scorecardRuns() []scorecard.Run {
 	}
 }
 
-func asking(q scorecard.Question, t scorecard.Trial) scorecard.Entry {
+func asking(q scorecard.Question, t scorecard.PlannedRun) scorecard.PlannedQuestion {
 	t.Args = []string{"run", "rollout", "--rollout", ".#shop/cart", "--set", "script=[update, roll back]"}
-	return scorecard.Entry{Question: q, Trials: []scorecard.Trial{t}}
+	return scorecard.PlannedQuestion{Question: q, Runs: []scorecard.PlannedRun{t}}
 }
 
-func sheetRow(name, file string, entries ...scorecard.Entry) scorecard.Row {
+func sheetRow(name, file string, entries ...scorecard.PlannedQuestion) scorecard.Row {
 	ref := findings.WorkloadRef{Name: name, Manifest: findings.Location{File: file, Line: 1}}
-	return scorecard.Row{Workload: scorecard.Workload{WorkloadRef: ref, Kind: "Rollout"}, Entries: entries}
+	return scorecard.Row{Workload: scorecard.Workload{WorkloadRef: ref, Kind: "Rollout"}, Questions: entries}
 }
 
 // mixedScorecard has most kinds of answers. own is put wherever a user's text can appear.
@@ -72,26 +72,26 @@ func mixedScorecard(own string) scorecard.Scorecard {
 			Cost: "a rollback walks all steps", Diff: "--- a/" + file + "\n+++ b/" + file + "\n@@ -4,2 +4,0 @@\n-  rollbackWindow:" + own + "\n-    revisions: 3\n"}}}
 	isAccepted := f
 	isAccepted.AcceptReason = "we roll forward" + own
-	update := asking(scorecard.QuestionUpdate, scorecard.Trial{Cell: "safe", Caveat: "no real requests, because Istio routes the traffic" + own})
-	rollback := func(cell string, f findings.Finding) scorecard.Entry {
-		return asking(scorecard.QuestionRollback, scorecard.Trial{Cell: cell, Findings: []findings.Finding{f}})
+	update := asking(scorecard.QuestionUpdate, scorecard.PlannedRun{Cell: "safe", Caveat: "no real requests, because Istio routes the traffic" + own})
+	rollback := func(cell string, f findings.Finding) scorecard.PlannedQuestion {
+		return asking(scorecard.QuestionRollback, scorecard.PlannedRun{Cell: cell, Findings: []findings.Finding{f}})
 	}
 	unread := findings.UnrenderedSource{Location: findings.Location{File: "charts/search" + own, Line: 1}, Name: "chart search", Cause: "it does not render"}
-	sheet := scorecard.Sheet{
+	planned := scorecard.Plan{
 		Scope: scorecard.Scope{Version: "v1.8.2", VersionSource: "platform" + own + ".yaml:11", NotSelected: 3,
 			Unread: []findings.Finding{unread.Finding()}, Notes: []string{"The replica count is assumed" + own + "."}},
 		Rows: []scorecard.Row{
 			sheetRow("dev/cart"+own, file, update, rollback("small", isAccepted),
-				scorecard.Entry{Question: scorecard.QuestionBadRelease, NotApplicable: "it has no analysis" + own}),
-			sheetRow("staging/cart"+own, file, update, rollback("small", f), asking(scorecard.QuestionDrain, scorecard.Trial{Cell: "error"}),
-				asking(scorecard.QuestionFindings, scorecard.Trial{Cell: "safe", Predicted: &f})),
-			sheetRow("prod/cart"+own, file, asking(scorecard.QuestionUpdate, scorecard.Trial{Cell: "gap"}), rollback("large", f),
-				scorecard.Entry{Question: scorecard.QuestionBadRelease, NotTested: "its query reads no request metric" + own},
-				asking(scorecard.QuestionDrain, scorecard.Trial{Cell: "safe"})),
+				scorecard.PlannedQuestion{Question: scorecard.QuestionBadRelease, NotApplicable: "it has no analysis" + own}),
+			sheetRow("staging/cart"+own, file, update, rollback("small", f), asking(scorecard.QuestionDrain, scorecard.PlannedRun{Cell: "error"}),
+				asking(scorecard.QuestionFindings, scorecard.PlannedRun{Cell: "safe", Predicted: &f})),
+			sheetRow("prod/cart"+own, file, asking(scorecard.QuestionUpdate, scorecard.PlannedRun{Cell: "gap"}), rollback("large", f),
+				scorecard.PlannedQuestion{Question: scorecard.QuestionBadRelease, NotTested: "its query reads no request metric" + own},
+				asking(scorecard.QuestionDrain, scorecard.PlannedRun{Cell: "safe"})),
 		},
 	}
-	sheet.Rows[2].Equivalent = []findings.WorkloadRef{{Name: "prod-eu/cart" + own, DeployedAs: "overlay eu" + own}}
-	return scorecard.Fill(sheet, scorecardRuns())
+	planned.Rows[2].Equivalent = []findings.WorkloadRef{{Name: "prod-eu/cart" + own, DeployedAs: "overlay eu" + own}}
+	return scorecard.Fill(planned, scorecardColumns, scorecardRuns())
 }
 
 func TestScorecardFormatsMatchTheirGoldenFiles(t *testing.T) {
@@ -124,31 +124,33 @@ func TestScorecardExplainsItsCounts(t *testing.T) {
 }
 
 func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
-	safe := asking(scorecard.QuestionUpdate, scorecard.Trial{Cell: "safe"})
-	untested := scorecard.Entry{Question: scorecard.QuestionDrain, NotTested: "no nodes"}
-	drain := func(cell string) scorecard.Entry { return asking(scorecard.QuestionDrain, scorecard.Trial{Cell: cell}) }
+	safe := asking(scorecard.QuestionUpdate, scorecard.PlannedRun{Cell: "safe"})
+	untested := scorecard.PlannedQuestion{Question: scorecard.QuestionDrain, NotTested: "no nodes"}
+	drain := func(cell string) scorecard.PlannedQuestion {
+		return asking(scorecard.QuestionDrain, scorecard.PlannedRun{Cell: cell})
+	}
 	for want, c := range map[string]struct {
 		scope   scorecard.Scope
-		entries []scorecard.Entry
+		entries []scorecard.PlannedQuestion
 		code    int
 	}{
-		"SAFE  no problem in 1 workload":                               {entries: []scorecard.Entry{safe}},
-		"PASSED  no problem in 1 workload, but 1 result is not tested": {entries: []scorecard.Entry{safe, untested}},
-		"UNSAFE  1 new problem in 1 of 1 workload":                     {scorecard.Scope{Against: "main"}, []scorecard.Entry{drain("large")}, 1},
-		"INCOMPLETE":   {scorecard.Scope{Unread: mixedScorecard("").Unread}, []scorecard.Entry{safe}, 1},
-		"INVALID":      {entries: []scorecard.Entry{safe, drain("error")}, code: 4},
-		"INCONCLUSIVE": {entries: []scorecard.Entry{safe, drain("missing")}, code: 3},
-		"STOPPED":      {entries: []scorecard.Entry{safe, untested}, code: 5},
-		"NOT TESTED":   {entries: []scorecard.Entry{untested}, code: 2},
+		"SAFE  no problem in 1 workload":                               {entries: []scorecard.PlannedQuestion{safe}},
+		"PASSED  no problem in 1 workload, but 1 result is not tested": {entries: []scorecard.PlannedQuestion{safe, untested}},
+		"UNSAFE  1 new problem in 1 of 1 workload":                     {scorecard.Scope{Against: "main"}, []scorecard.PlannedQuestion{drain("large")}, 1},
+		"INCOMPLETE":   {scorecard.Scope{Unread: mixedScorecard("").Unread}, []scorecard.PlannedQuestion{safe}, 1},
+		"INVALID":      {entries: []scorecard.PlannedQuestion{safe, drain("error")}, code: 4},
+		"INCONCLUSIVE": {entries: []scorecard.PlannedQuestion{safe, drain("missing")}, code: 3},
+		"STOPPED":      {entries: []scorecard.PlannedQuestion{safe, untested}, code: 5},
+		"NOT TESTED":   {entries: []scorecard.PlannedQuestion{untested}, code: 2},
 		"UNCHANGED":    {scope: scorecard.Scope{Against: "main", Unchanged: 4}},
 
-		"INCONCLUSIVE  the test did not finish": {entries: []scorecard.Entry{safe, untested}, code: 3},
+		"INCONCLUSIVE  the test did not finish": {entries: []scorecard.PlannedQuestion{safe, untested}, code: 3},
 	} {
-		sheet := scorecard.Sheet{Scope: c.scope}
+		planned := scorecard.Plan{Scope: c.scope}
 		if len(c.entries) > 0 {
-			sheet.Rows = []scorecard.Row{sheetRow("shop/cart", "cart.yaml", c.entries...)}
+			planned.Rows = []scorecard.Row{sheetRow("shop/cart", "cart.yaml", c.entries...)}
 		}
-		card := scorecard.Fill(sheet, scorecardRuns())
+		card := scorecard.Fill(planned, scorecardColumns, scorecardRuns())
 		lines := strings.Split(strings.TrimSpace(renderScorecard(t, "txt", card, c.code)), "\n")
 		if last := lines[len(lines)-1]; !strings.HasPrefix(lines[0], want) || !strings.Contains(last, "not tested") {
 			t.Errorf("got %q ... %q, want it to start with %q and count what was not tested", lines[0], last, want)
@@ -165,19 +167,20 @@ func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 }
 
 func TestALargeScorecardFitsTheTerminal(t *testing.T) {
-	var sheet scorecard.Sheet
+	var planned scorecard.Plan
 	for i := range 50 {
 		row := sheetRow(fmt.Sprintf("%spayments/service-%02d", strings.Repeat("europe-", i%6), i), fmt.Sprintf("%d.yaml", i))
-		for k, q := range scorecard.Questions {
+		for k, column := range scorecardColumns[:len(scorecardColumns)-1] {
+			q := column.Question
 			cell := "safe"
 			if i%7 == 6 && k < 2 {
 				cell = []string{"large", "gap"}[k]
 			}
-			row.Entries = append(row.Entries, asking(q, scorecard.Trial{Cell: cell, Caveat: "no real requests"}))
+			row.Questions = append(row.Questions, asking(q, scorecard.PlannedRun{Cell: cell, Caveat: "no real requests"}))
 		}
-		sheet.Rows = append(sheet.Rows, row)
+		planned.Rows = append(planned.Rows, row)
 	}
-	card := scorecard.Fill(sheet, scorecardRuns())
+	card := scorecard.Fill(planned, scorecardColumns, scorecardRuns())
 	render := func(o TextOptions) string {
 		var b strings.Builder
 		if err := WriteScorecardText(&b, card, 1, o); err != nil {
@@ -229,4 +232,16 @@ func TestUsersTextStaysTextInAScorecard(t *testing.T) {
 	if err := json.Unmarshal([]byte(renderScorecard(t, "json", card, 1)), &read); err != nil || read.Rows[0].Name != card.Rows[0].Name {
 		t.Errorf("JSON changes a name: %v", err)
 	}
+}
+
+var scorecardColumns = []scorecard.Column{
+	{Question: scorecard.QuestionUpdate, Text: "Does an update complete without losing requests?", Event: "an update"},
+	{Question: scorecard.QuestionRollback, Text: "Is a rollback safe?", Event: "a rollback"},
+	{Question: scorecard.QuestionAbort, Text: "Is an abort safe?", Event: "an abort"},
+	{Question: scorecard.QuestionBadRelease, Text: "Is a bad release stopped?", Event: "the test"},
+	{Question: scorecard.QuestionGoodRelease, Text: "Is a good release let through?", Event: "the test"},
+	{Question: scorecard.QuestionDrain, Text: "Can a node be drained?", Event: "a node drain"},
+	{Question: scorecard.QuestionZone, Text: "What does a lost zone cost?", Event: "a lost zone", CostHeading: "What a lost zone costs"},
+	{Question: scorecard.QuestionFindings, Text: "Does each error that check predicts really happen?"},
+	{Question: scorecard.QuestionUpgrade, Text: "Does upgrading the controller leave the workload alone?"},
 }

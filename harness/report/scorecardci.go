@@ -34,7 +34,7 @@ func WriteScorecardJSON(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 // These limits keep the Markdown within the 65,536 characters of a comment on GitHub.
 const (
 	maxMarkdownRows     = 60
-	maxMarkdownFailures = 12
+	maxMarkdownProblems = 12
 	maxMarkdownPlaces   = 5
 )
 
@@ -45,13 +45,13 @@ func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) er
 	l := v.lead()
 	m.block("# reckon test: %s, %s\n\n%s %s", l.Label, md(l.Sentence), md(v.scope()), md(v.exit.Line(v.totals())))
 	m.scores(v)
-	failures := v.failures()
-	detailed := min(len(failures), maxMarkdownFailures)
-	for _, f := range failures[:detailed] {
+	problems := v.problems()
+	detailed := min(len(problems), maxMarkdownProblems)
+	for _, f := range problems[:detailed] {
 		m.scorecardProblem(f)
 	}
-	m.scorecardList("## More problems", lists.Map(failures[detailed:], func(f failureView) string {
-		return fmt.Sprintf("%s %d: %s at %s: %s", answerLabel(f.Answer), f.Number, f.Subject, f.Location, f.Occurrences[0].Sentence)
+	m.scorecardList("## More problems", lists.Map(problems[detailed:], func(f problemView) string {
+		return fmt.Sprintf("%s %d: %s at %s: %s", answerLabel(f.Answer), f.Number, f.Place, f.Location, f.Affected[0].Sentence)
 	}))
 	m.scorecardList("## Not read", lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }))
 	notes := lists.Map(v.notes(), func(n scoreNote) string { return notePrefix(n.Label) + " " + n.sentence(maxMarkdownPlaces) })
@@ -90,9 +90,9 @@ func questionTitle(q scorecard.Question) string {
 	return strings.TrimSuffix(asSentence(strings.ReplaceAll(string(q), "-", " ")), ".")
 }
 
-func (m *markdownWriter) scorecardProblem(f failureView) {
+func (m *markdownWriter) scorecardProblem(f problemView) {
 	// Each paragraph starts with fixed text, so that a user's text cannot start a list or a heading.
-	m.block("## %s %d: %s\n\nAt %s: %s", answerLabel(f.Answer), f.Number, md(f.Subject), md(f.Source()), md(strings.Join(f.Sentences, " ")))
+	m.block("## %s %d: %s\n\nAt %s: %s", answerLabel(f.Answer), f.Number, md(f.Place), md(f.Source()), md(strings.Join(f.Sentences, " ")))
 	if f.Answer == scorecard.Unsafe {
 		m.fixes(f.Fixes, f.Location.File, maxDiffLines)
 		if len(f.Command) > 0 {
@@ -157,8 +157,8 @@ func (v scorecardView) coverageSuite() junitSuite {
 
 func (v scorecardView) junitCase(r scorecard.Result) junitCase {
 	lines := append([]string{r.Detail}, r.Caveats...)
-	for _, number := range r.Failures {
-		f := v.failure(v.Failures[number-1])
+	for _, number := range r.Problems {
+		f := v.problem(v.Problems[number-1])
 		lines = append(lines, f.Source(), f.Assumption, f.AcceptReason)
 		for i, fix := range f.Fixes {
 			lines = append(append(lines, fixText(f.Fixes, i)), changedLines(fix.Diff, f.Location.File, maxDiffLines)...)

@@ -15,7 +15,7 @@ type scorecardPage struct {
 	Lead                 lead
 	Columns              []scoreColumn
 	Rows                 []scoreRow
-	Failures             []failureCard
+	Problems             []problemCard
 	Notes                [][]scoreNote
 	Unread, GeneralNotes []string
 	Fidelity             string
@@ -37,12 +37,12 @@ type scoreBox struct {
 	IsEmpty bool
 }
 
-type failureCard struct {
-	failureView
+type problemCard struct {
+	problemView
 	Badge       badge
 	Advice      []fixView
 	CommandLine string
-	// Further lists the occurrences after the worst one.
+	// Further lists the affected answers after the worst one.
 	Further []occurrenceView
 }
 
@@ -60,7 +60,7 @@ type occurrenceView struct{ Place, Sentence, Report string }
 func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error {
 	v := newScorecardView(s, exitCode)
 	p := scorecardPage{
-		Lead: v.lead(), Failures: lists.Map(v.failures(), v.failureCard),
+		Lead: v.lead(), Problems: lists.Map(v.problems(), v.problemCard),
 		Notes:  lists.GroupBy(v.notes(), func(n scoreNote) string { return n.Label }),
 		Unread: lists.Map(v.Unread, unreadText), GeneralNotes: v.Notes,
 		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), v.ColumnOf(q).Text} }),
@@ -94,12 +94,12 @@ func answerBadge(a scorecard.Answer) badge {
 	return out
 }
 
-func (v scorecardView) failureCard(f failureView) failureCard {
-	out := failureCard{failureView: f, Badge: answerBadge(f.Answer), CommandLine: strings.Join(f.Command, " ")}
+func (v scorecardView) problemCard(f problemView) problemCard {
+	out := problemCard{problemView: f, Badge: answerBadge(f.Answer), CommandLine: strings.Join(f.Command, " ")}
 	for i, fix := range f.Fixes {
 		out.Advice = append(out.Advice, fixView{fixText(f.Fixes, i), lists.Map(changedLines(fix.Diff, f.Location.File, math.MaxInt), newDiffLine)})
 	}
-	for _, o := range f.Occurrences[1:] {
+	for _, o := range f.Affected[1:] {
 		out.Further = append(out.Further, occurrenceView{v.place(o.Workload, []scorecard.Question{o.Question}), o.Sentence, o.Report})
 	}
 	return out

@@ -77,10 +77,10 @@ func answerTone(a scorecard.Answer) Word {
 	return WordInconclusive
 }
 
-// resultLabel returns the answer with the numbers of its failures, or with a star if it is safe with a caveat.
+// resultLabel returns the answer with the numbers of its problems, or with a star if it is safe with a caveat.
 func resultLabel(r scorecard.Result) string {
-	if len(r.Failures) > 0 {
-		return answerLabel(r.Answer) + " " + strings.Join(lists.Map(r.Failures, strconv.Itoa), ",")
+	if len(r.Problems) > 0 {
+		return answerLabel(r.Answer) + " " + strings.Join(lists.Map(r.Problems, strconv.Itoa), ",")
 	}
 	if hasStar(r) {
 		return answerLabel(r.Answer) + "*"
@@ -122,14 +122,14 @@ func (v scorecardView) workloads() int {
 	return v.workloadsWith(func(scorecard.Result) bool { return true })
 }
 
-// problems counts the causes of the unsafe answers.
-func (v scorecardView) problems() int {
-	return lists.Count(v.Failures, func(f scorecard.Failure) bool { return f.Answer == scorecard.Unsafe })
+// problemCount counts the causes of the unsafe answers.
+func (v scorecardView) problemCount() int {
+	return lists.Count(v.Problems, func(f scorecard.Problem) bool { return f.Answer == scorecard.Unsafe })
 }
 
 // lead returns the overall result. It says SAFE only if every question that applies is safe.
 func (v scorecardView) lead() lead {
-	unsafe := v.problems()
+	unsafe := v.problemCount()
 	problem, all := "problem", count(v.workloads(), "workload")
 	if v.baseline() != "" {
 		problem = "new problem"
@@ -208,8 +208,8 @@ func (v scorecardView) scope() string {
 	default:
 		out += fmt.Sprintf("; %d not selected (see --all)", v.NotSelected)
 	}
-	if answers := v.Count(scorecard.Unsafe); answers != v.problems() {
-		out += fmt.Sprintf(". Found %s, which made %s unsafe", count(v.problems(), "problem"), count(answers, "answer"))
+	if answers := v.Count(scorecard.Unsafe); answers != v.problemCount() {
+		out += fmt.Sprintf(". Found %s, which made %s unsafe", count(v.problemCount(), "problem"), count(answers, "answer"))
 	}
 	return out + "."
 }
@@ -324,24 +324,24 @@ func (v scorecardView) generalNotes(limit int) []string {
 	return out
 }
 
-// A failureView is a failure, ready to print.
-type failureView struct {
-	scorecard.Failure
-	// Subject names the workload and the questions of the worst occurrence, which Sentences describe.
-	Subject   string
+// A problemView is a problem, ready to print.
+type problemView struct {
+	scorecard.Problem
+	// Place names the workload and the questions of the worst answer, which Sentences describe.
+	Place     string
 	Sentences []string
 	Report    string
-	// Command holds the quoted words of the command that repeats the failure.
+	// Command holds the quoted words of the command that repeats the problem.
 	Command []string
 	// Others has one text for each further workload.
 	Others []string
 }
 
-func (v scorecardView) failures() []failureView { return lists.Map(v.Failures, v.failure) }
+func (v scorecardView) problems() []problemView { return lists.Map(v.Problems, v.problem) }
 
-func (v scorecardView) failure(f scorecard.Failure) failureView {
-	first := f.Occurrences[0]
-	out := failureView{Failure: f, Report: first.Report, Command: findings.Finding{ReproduceArgs: first.Args}.CommandWords()}
+func (v scorecardView) problem(f scorecard.Problem) problemView {
+	first := f.Affected[0]
+	out := problemView{Problem: f, Report: first.Report, Command: findings.Finding{ReproduceArgs: first.Args}.CommandWords()}
 	out.Sentences = []string{strings.TrimSpace(statementOf(findings.Finding{Summary: first.Sentence, FixedInVersion: f.FixedInVersion}) + " " + f.Assumption)}
 	switch f.Answer {
 	case scorecard.Accepted:
@@ -349,11 +349,11 @@ func (v scorecardView) failure(f scorecard.Failure) failureView {
 	case scorecard.Known:
 		out.Sentences = append(out.Sentences, "This also happens with "+v.baseline()+".")
 	}
-	for i, same := range lists.GroupBy(f.Occurrences, func(o scorecard.Occurrence) findings.WorkloadRef { return o.Workload }) {
-		place := v.place(same[0].Workload, lists.Map(same, func(o scorecard.Occurrence) scorecard.Question { return o.Question }))
+	for i, same := range lists.GroupBy(f.Affected, func(o scorecard.AffectedAnswer) findings.WorkloadRef { return o.Workload }) {
+		place := v.place(same[0].Workload, lists.Map(same, func(o scorecard.AffectedAnswer) scorecard.Question { return o.Question }))
 		switch {
 		case i == 0:
-			out.Subject = place
+			out.Place = place
 		case same[0].Sentence == first.Sentence:
 			out.Others = append(out.Others, place)
 		default:
@@ -363,8 +363,8 @@ func (v scorecardView) failure(f scorecard.Failure) failureView {
 	return out
 }
 
-// Source returns the manifest line, and the rule of check that explains the failure.
-func (f failureView) Source() string {
+// Source returns the manifest line, and the rule of check that explains the problem.
+func (f problemView) Source() string {
 	if f.Rule == "" {
 		return f.Location.String()
 	}

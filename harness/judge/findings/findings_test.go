@@ -9,7 +9,7 @@ import (
 )
 
 // newFinding returns an overload finding with the given worst value and a limit of 1.
-func newFinding(rule, rollout, file string, worst float64) Finding {
+func newFinding(rule RuleID, rollout, file string, worst float64) Finding {
 	return Finding{
 		Rule: rule, WorkloadName: rollout, Manifest: Location{file, 1}, FixLocation: Location{file, 7},
 		Violations:    []Violation{{Guard: "overload", Worst: worst, Limit: 1}},
@@ -20,7 +20,7 @@ func newFinding(rule, rollout, file string, worst float64) Finding {
 func names(all []Finding) string {
 	var out []string
 	for _, f := range all {
-		out = append(out, f.Rule+" "+f.WorkloadName)
+		out = append(out, string(f.Rule)+" "+f.WorkloadName)
 	}
 	return strings.Join(out, ", ")
 }
@@ -48,7 +48,7 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 		f := newFinding("rollback", "shop/pay", "pay.yaml", 3)
 		f.AcceptAnnotation, f.FixLocation.File = c.annotation, "base.yaml"
 		r := &Report{Findings: []Finding{f}}
-		r.AcceptAnnotated([]string{"rollback", "abort"}, func(file string) string {
+		r.AcceptAnnotated(func(file string) string {
 			return map[string]string{"pay.yaml": c.manifest, "base.yaml": c.decider}[file]
 		})
 		got := ""
@@ -104,7 +104,7 @@ func TestGroupByCause(t *testing.T) {
 	if len(groups) != 2 || len(groups[0]) != 5 || groups[0][0].WorkloadName != "shop/4" || len(groups[0].ByLine()) != 1 {
 		t.Fatalf("%+v", groups)
 	}
-	if p := groups[0][4]; p.Rule != "rollback" || !reflect.DeepEqual(p.OtherRules, []string{"abort"}) {
+	if p := groups[0][4]; p.Rule != "rollback" || !reflect.DeepEqual(p.OtherRules, []RuleID{"abort"}) {
 		t.Errorf("merged %s with %q, want rollback with abort", p.Rule, p.OtherRules)
 	}
 	if alerts := GroupByLine(all); len(alerts) != 2 || len(alerts[0].Findings) != 5 {

@@ -9,7 +9,7 @@ func TestCompareWithOneKnownFinding(t *testing.T) {
 		f.Severity = severity
 		return f
 	}
-	static := func(rule, cause, text string) Finding {
+	static := func(rule RuleID, cause, text string) Finding {
 		return Finding{Rule: rule, Severity: SeverityError, WorkloadName: "shop/pay", CauseKey: cause, Violations: []Violation{{BadOutcome: text}}}
 	}
 	for name, c := range map[string]struct {

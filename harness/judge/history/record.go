@@ -21,6 +21,8 @@ type Record struct {
 	UpToDate bool `json:"upToDate,omitempty"`
 	// IsTest marks a campaign of `reckon test`. Each of its cells is a question about a workload.
 	IsTest bool `json:"test,omitempty"`
+	// OptionalQuestions lists the questions that a test asks only if a user selects them. It is not stored.
+	OptionalQuestions []string `json:"-"`
 	// OnlyChanged marks a test of the workloads that changed, whose cells are expected to come and go.
 	OnlyChanged bool `json:"onlyChanged,omitempty"`
 	// Setups and Measures hold what many cells share. Cells refer to them by index.

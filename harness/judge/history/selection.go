@@ -51,8 +51,12 @@ func (s selection) withFlags() string {
 	return " with" + s.flags
 }
 
-// isDefault reports whether a campaign asked the default questions.
-func isDefault(r *Record) bool { return r != nil && selectionOf(r.Drill).questions == nil }
+func (s selection) asks(question string, optional []string) bool {
+	if s.questions == nil {
+		return !slices.Contains(optional, question)
+	}
+	return slices.Contains(s.questions, question)
+}
 
 // isCoveredBy reports whether the campaign would have the cell if that still existed: the same command had
 // it on some night, or the campaign asks the cell's question and has results for its workload.
@@ -68,9 +72,7 @@ func (c *Cell) isCoveredBy(r *Record) bool {
 		return true
 	}
 	workload, question := c.Points[previousPoint(c.Points, len(c.Points))].splitName()
-	isAsked := slices.Contains(s.questions, question) ||
-		isDefault(r) && slices.ContainsFunc(c.Points, func(p Point) bool { return isDefault(p.Campaign) })
-	return isAsked && slices.ContainsFunc(r.Cells, func(other CellRecord) bool {
+	return s.asks(question, r.OptionalQuestions) && slices.ContainsFunc(r.Cells, func(other CellRecord) bool {
 		otherWorkload, _ := other.splitName()
 		return otherWorkload == workload
 	})

@@ -60,6 +60,9 @@ func TestSelectionsOfATestShareOneHistory(t *testing.T) {
 		if err != nil || len(skipped) > 0 {
 			t.Fatal(name, skipped, err)
 		}
+		for i := range records {
+			records[i].OptionalQuestions = []string{"zone"}
+		}
 		h := history.Analyze(records)
 		var changes, cells []string
 		for _, change := range lists.Filter(h.Changes, func(c history.Change) bool { return c.Notify }) {

@@ -12,7 +12,7 @@ import (
 
 // A harm is what one cause did in one run.
 type harm struct {
-	Occurrence
+	AffectedAnswer
 	cause  cause
 	answer Answer
 	// finding explains the harm, or is nil.
@@ -59,7 +59,7 @@ var (
 )
 
 // harms groups the exceeded limits of a run by their cause.
-func (t trialRun) harms() []harm {
+func (t judgedRun) harms() []harm {
 	var out []harm
 	add := func(f *findings.Finding, g ...judge.GuardResult) {
 		if i := slices.IndexFunc(out, func(h harm) bool { return h.finding == f }); i >= 0 {
@@ -89,7 +89,7 @@ func (t trialRun) harms() []harm {
 
 // lostRace returns the error guard as the worse order of a race would have left it, if the run happened to
 // take the better one. The result has no Worst, because it was not observed.
-func (t trialRun) lostRace() []judge.GuardResult {
+func (t judgedRun) lostRace() []judge.GuardResult {
 	if !canLoseRace(t.Verdict) || !slices.ContainsFunc(slices.Concat(t.guards(judge.StatusHeld), t.guards(judge.Inconclusive)), allowsNoFailure) {
 		return nil
 	}
@@ -109,7 +109,7 @@ func (h harm) isOnlyRequests() bool {
 }
 
 // explain returns the finding that explains an exceeded limit, or nil.
-func (t trialRun) explain(guard string) *findings.Finding {
+func (t judgedRun) explain(guard string) *findings.Finding {
 	var candidates []*findings.Finding
 	if t.Predicted != nil {
 		candidates = append(candidates, t.Predicted)
@@ -140,8 +140,8 @@ func hasUnavoidableLoss(v *judge.Verdict) bool {
 }
 
 // complete describes a harm that has only its finding and its guards.
-func (t trialRun) complete(h harm) harm {
-	h.Occurrence = Occurrence{Sentence: t.describe(h), Report: t.Report, Args: t.Args}
+func (t judgedRun) complete(h harm) harm {
+	h.AffectedAnswer = AffectedAnswer{Sentence: t.describe(h), Report: t.Report, Args: t.Args}
 	if len(h.guards) > 0 && h.guards[0].Worst != nil {
 		h.magnitude = *h.guards[0].Worst / max(h.guards[0].Limit, 1)
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // isKnown reports whether the old side has the same harm, at least as large.
-func (t trialRun) isKnown(h harm) bool {
+func (t judgedRun) isKnown(h harm) bool {
 	if t.KnownFindings && h.finding != nil && h.finding == t.Predicted {
 		return true
 	}
@@ -23,7 +23,7 @@ func (t trialRun) isKnown(h harm) bool {
 }
 
 // endsLike reports whether another run confirms the same bad final state.
-func (t trialRun) endsLike(other Run) bool {
+func (t judgedRun) endsLike(other Run) bool {
 	return !slices.ContainsFunc(t.confirmingClaims(), func(c judge.ClaimResult) bool {
 		return !slices.ContainsFunc(other.Verdict.Claims, func(o judge.ClaimResult) bool { return o.ID == c.ID && o.Observed == c.Observed })
 	})

@@ -9,51 +9,51 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// Fill answers the questions of a sheet from the runs of its cells.
-func Fill(sheet Sheet, columns []Column, runs []Run) Scorecard {
+// Fill answers the questions of a plan from the runs of its cells.
+func Fill(plan Plan, columns []Column, runs []Run) Scorecard {
 	f := filler{runsByCell: map[string][]Run{}}
 	for _, r := range runs {
 		f.runsByCell[r.Cell] = append(f.runsByCell[r.Cell], r)
 	}
-	card := Scorecard{Scope: sheet.Scope, Questions: applicable(columns, sheet), Columns: columns,
-		Rows: make([]Scores, len(sheet.Rows))}
+	card := Scorecard{Scope: plan.Scope, Questions: applicable(columns, plan), Columns: columns,
+		Rows: make([]Scores, len(plan.Rows))}
 	var harms []harm
-	for i, row := range sheet.Rows {
-		results := make([]Result, len(row.Entries))
-		for k, e := range row.Entries {
+	for i, row := range plan.Rows {
+		results := make([]Result, len(row.Questions))
+		for k, e := range row.Questions {
 			harms = append(harms, f.answer(&results[k], row.WorkloadRef, e, card.ColumnOf(e.Question).Event)...)
 		}
 		card.Rows[i] = Scores{Workload: row.Workload, Results: results}
 	}
-	card.Failures = mergeByCause(harms)
+	card.Problems = mergeByCause(harms)
 	return card
 }
 
 // applicable returns the questions that apply to at least one row.
-func applicable(columns []Column, sheet Sheet) []Question {
+func applicable(columns []Column, plan Plan) []Question {
 	applies := map[Question]bool{}
-	for _, row := range sheet.Rows {
-		for _, e := range row.Entries {
+	for _, row := range plan.Rows {
+		for _, e := range row.Questions {
 			applies[e.Question] = applies[e.Question] || !e.isNotApplicable()
 		}
 	}
 	return slices.DeleteFunc(lists.Map(columns, func(c Column) Question { return c.Question }), func(q Question) bool { return !applies[q] })
 }
 
-func (e Entry) isNotApplicable() bool {
-	return e.NotApplicable != "" && e.NotTested == "" && len(e.Trials)+len(e.Defects) == 0
+func (e PlannedQuestion) isNotApplicable() bool {
+	return e.NotApplicable != "" && e.NotTested == "" && len(e.Runs)+len(e.CertainProblems) == 0
 }
 
 type filler struct{ runsByCell map[string][]Run }
 
-// An outcome is what one run, or one defect, contributes to a Result.
+// An outcome is what one run, or one certain problem, contributes to a Result.
 type outcome struct {
 	Result
 	harms []harm
 }
 
-// answer fills in the result of an entry from the worst of its outcomes, and returns the harm in all of them.
-func (f filler) answer(result *Result, workload findings.WorkloadRef, e Entry, event string) (harms []harm) {
+// answer fills in the result of a question from the worst of its outcomes, and returns the harm in all of them.
+func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQuestion, event string) (harms []harm) {
 	if e.isNotApplicable() {
 		*result = Result{Question: e.Question, Answer: NotApplicable, Detail: e.NotApplicable}
 		return nil
@@ -79,19 +79,19 @@ func (f filler) answer(result *Result, workload findings.WorkloadRef, e Entry, e
 }
 
 // outcomesOf returns at least one outcome.
-func (f filler) outcomesOf(workload findings.WorkloadRef, e Entry, event string) (out []outcome) {
-	for _, d := range e.Defects {
-		h := harm{finding: &d, cause: causeOf(d), magnitude: d.Magnitude(), Occurrence: Occurrence{Sentence: d.Sentence(), Args: d.ReproduceArgs}}
-		h.answer = answerFor(&d, e.KnownDefects)
+func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, event string) (out []outcome) {
+	for _, d := range e.CertainProblems {
+		h := harm{finding: &d, cause: causeOf(d), magnitude: d.Magnitude(), AffectedAnswer: AffectedAnswer{Sentence: d.Sentence(), Args: d.ReproduceArgs}}
+		h.answer = answerFor(&d, e.HasKnownProblems)
 		out = append(out, outcome{Result{Answer: h.answer, Detail: h.Sentence, Args: h.Args}, []harm{h}})
 	}
-	for _, t := range e.Trials {
+	for _, t := range e.Runs {
 		runs := f.runsByCell[t.Cell]
 		if len(runs) == 0 {
 			runs = []Run{{}}
 		}
 		for _, r := range runs {
-			out = append(out, trialRun{Trial: t, Run: r, event: event, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
+			out = append(out, judgedRun{PlannedRun: t, Run: r, event: event, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
 		}
 	}
 	if e.NotTested != "" || len(out) == 0 {
@@ -102,31 +102,31 @@ func (f filler) outcomesOf(workload findings.WorkloadRef, e Entry, event string)
 
 func notTested(reasons ...string) Result { return Result{Answer: NotTested, Untested: reasons} }
 
-// mergeByCause returns one failure for each cause, and adds its number to the results that show it.
-func mergeByCause(harms []harm) []Failure {
+// mergeByCause returns one problem for each cause, and adds its number to the results that show it.
+func mergeByCause(harms []harm) []Problem {
 	type key struct {
 		cause  cause
 		answer Answer
 	}
 	slices.SortStableFunc(harms, func(a, b harm) int { return cmp.Compare(a.answer.rank(), b.answer.rank()) })
-	out := []Failure{}
+	out := []Problem{}
 	for _, same := range lists.GroupBy(harms, func(h harm) key { return key{h.cause, h.answer} }) {
 		slices.SortStableFunc(same, func(a, b harm) int { return cmp.Compare(b.magnitude, a.magnitude) })
-		failure := newFailure(len(out)+1, same)
+		problem := newProblem(len(out)+1, same)
 		for _, h := range same {
-			if !slices.Contains(h.result.Failures, failure.Number) { // a result may have several runs
-				h.result.Failures = append(h.result.Failures, failure.Number)
-				failure.Occurrences = append(failure.Occurrences, h.Occurrence)
+			if !slices.Contains(h.result.Problems, problem.Number) { // a result may have several runs
+				h.result.Problems = append(h.result.Problems, problem.Number)
+				problem.Affected = append(problem.Affected, h.AffectedAnswer)
 			}
 		}
-		out = append(out, failure)
+		out = append(out, problem)
 	}
 	return out
 }
 
-// newFailure describes the cause of the harms, of which the worst comes first.
-func newFailure(number int, same []harm) Failure {
-	out := Failure{Number: number, Answer: same[0].answer, Location: same[0].cause.at}
+// newProblem describes the cause of the harms, of which the worst comes first.
+func newProblem(number int, same []harm) Problem {
+	out := Problem{Number: number, Answer: same[0].answer, Location: same[0].cause.at}
 	for _, h := range same {
 		out.Assumption = cmp.Or(out.Assumption, h.assumption)
 		if f := h.finding; f != nil && out.Rule == "" {

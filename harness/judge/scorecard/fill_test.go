@@ -78,20 +78,20 @@ func invalid(v *judge.Verdict) {
 }
 func stopped(v *judge.Verdict) { v.Outcome, v.StoppedDeliberately = judge.Invalid, true }
 
-func rowOf(name string, entries ...Entry) Row {
-	return Row{Workload: Workload{WorkloadRef: findings.WorkloadRef{Name: name, Manifest: manifestLine}}, Entries: entries}
+func rowOf(name string, entries ...PlannedQuestion) Row {
+	return Row{Workload: Workload{WorkloadRef: findings.WorkloadRef{Name: name, Manifest: manifestLine}}, Questions: entries}
 }
 
-func fillOne(t Trial, runs ...Run) Scorecard {
+func fillOne(t PlannedRun, runs ...Run) Scorecard {
 	t.Cell = "new"
-	return Fill(Sheet{Rows: []Row{rowOf("shop/cart", Entry{Question: QuestionRollback, Trials: []Trial{t}})}}, runs)
+	return fill(Plan{Rows: []Row{rowOf("shop/cart", PlannedQuestion{Question: QuestionRollback, Runs: []PlannedRun{t}})}}, runs)
 }
 
 func TestFillAnswersATrial(t *testing.T) {
 	type list = []findings.Finding
-	isAccepted, twoSided := Trial{Findings: list{accepted(overloadFinding)}}, Trial{OldCell: "old"}
+	isAccepted, twoSided := PlannedRun{Findings: list{accepted(overloadFinding)}}, PlannedRun{OldCell: "old"}
 	for name, c := range map[string]struct {
-		trial  Trial
+		trial  PlannedRun
 		runs   []Run
 		want   Answer
 		detail string
@@ -100,7 +100,7 @@ func TestFillAnswersATrial(t *testing.T) {
 		"no request fails": {runs: []Run{runOf(held("errors")).with(losing(0, 0))}, want: Safe, detail: "0 of 900 requests failed"},
 		"a race that the run won": {want: Unsafe, detail: "can lose requests",
 			runs: []Run{runOf(held("errors")).with(losing(0, 0)).with(func(v *judge.Verdict) { v.Routing.PredictedLoss.WorstCase = 20 })}},
-		"a failure in a stall": {want: Safe, detail: "1 because this machine stalled",
+		"a problem in a stall": {want: Safe, detail: "1 because this machine stalled",
 			runs: []Run{runOf(held("errors")).with(losing(1, 0)).with(func(v *judge.Verdict) { v.Requests.Stalled = 1 })}},
 		"a wrong prediction alone": {runs: []Run{runOf(held("stuck")).with(ending(judge.StatusBroken))}, want: Safe},
 		"a limit is exceeded":      {runs: []Run{runOf(broken("overload", 9))}, want: Unsafe, detail: "A rollback took overload to 9."},
@@ -110,10 +110,10 @@ func TestFillAnswersATrial(t *testing.T) {
 
 		"no run":                          {want: Inconclusive, detail: "the run has no result"},
 		"no guard":                        {runs: []Run{runOf()}, want: Inconclusive},
-		"none of its guards":              {trial: Trial{Guards: []string{"stuck"}}, runs: []Run{runOf(held("overload"))}, want: Inconclusive},
+		"none of its guards":              {trial: PlannedRun{Guards: []string{"stuck"}}, runs: []Run{runOf(held("overload"))}, want: Inconclusive},
 		"a gap":                           {runs: []Run{runOf(held("stuck"), unclear("errors", false))}, want: Inconclusive, detail: "errors: a gap"},
 		"a stop":                          {runs: []Run{runOf(held("stuck")).with(stopped)}, want: Inconclusive},
-		"failures that the guard ignores": {runs: []Run{runOf(held("errors")).with(losing(3, 0))}, want: Inconclusive, detail: "3 of 900"},
+		"problems that the guard ignores": {runs: []Run{runOf(held("errors")).with(losing(3, 0))}, want: Inconclusive, detail: "3 of 900"},
 		"a fault without effect": {runs: []Run{runOf(held("stuck")).with(func(v *judge.Verdict) { v.Faults = []judge.FaultResult{{Name: "drain node"}} })},
 			want: Inconclusive, detail: "did not take effect"},
 		"an error":                     {runs: []Run{{Cell: "new", Err: "no port"}}, want: Invalid, detail: "no port"},
@@ -122,17 +122,17 @@ func TestFillAnswersATrial(t *testing.T) {
 		"only a skipped guard":         {runs: []Run{runOf().with(skipping("spread"))}, want: NotTested, detail: "no nodes"},
 		"a doubt that no run resolves": {runs: []Run{runOf(unclear("healthy-stopped", true))}, want: NotTested, detail: "a gap"},
 
-		"an ignored guard": {trial: Trial{IgnoredGuards: []string{"overload", "spread"}},
+		"an ignored guard": {trial: PlannedRun{IgnoredGuards: []string{"overload", "spread"}},
 			runs: []Run{runOf(held("stuck"), broken("overload/shop", 9)).with(skipping("spread"))}, want: Safe},
-		"another question's guard": {trial: Trial{Guards: []string{"stuck"}}, runs: []Run{runOf(held("stuck"), broken("gap", 1))}, want: Safe},
-		"a panic":                  {trial: Trial{Guards: []string{"stuck"}}, runs: []Run{runOf(held("stuck"), broken(judge.ControllerPanicGuard, 1))}, want: Unsafe},
+		"another question's guard": {trial: PlannedRun{Guards: []string{"stuck"}}, runs: []Run{runOf(held("stuck"), broken("gap", 1))}, want: Safe},
+		"a panic":                  {trial: PlannedRun{Guards: []string{"stuck"}}, runs: []Run{runOf(held("stuck"), broken(judge.ControllerPanicGuard, 1))}, want: Unsafe},
 
-		"a confirmed limit":    {trial: Trial{Predicted: &overloadFinding}, runs: []Run{runOf(broken("overload", 9))}, want: Unsafe},
-		"an unconfirmed limit": {trial: Trial{Predicted: &overloadFinding}, runs: []Run{runOf(held("overload"))}, want: NotReproduced},
-		"a confirmed final state": {trial: Trial{Predicted: &stuckFinding}, runs: []Run{runOf().with(ending(judge.StatusHeld))},
+		"a confirmed limit":    {trial: PlannedRun{Predicted: &overloadFinding}, runs: []Run{runOf(broken("overload", 9))}, want: Unsafe},
+		"an unconfirmed limit": {trial: PlannedRun{Predicted: &overloadFinding}, runs: []Run{runOf(held("overload"))}, want: NotReproduced},
+		"a confirmed final state": {trial: PlannedRun{Predicted: &stuckFinding}, runs: []Run{runOf().with(ending(judge.StatusHeld))},
 			want: Unsafe, detail: "It is never promoted."},
-		"another final state": {trial: Trial{Predicted: &stuckFinding}, runs: []Run{runOf().with(ending(judge.StatusBroken))}, want: NotReproduced},
-		"an unknown final state": {trial: Trial{Predicted: &stuckFinding}, runs: []Run{runOf(held("stuck")).with(ending(judge.Inconclusive))},
+		"another final state": {trial: PlannedRun{Predicted: &stuckFinding}, runs: []Run{runOf().with(ending(judge.StatusBroken))}, want: NotReproduced},
+		"an unknown final state": {trial: PlannedRun{Predicted: &stuckFinding}, runs: []Run{runOf(held("stuck")).with(ending(judge.Inconclusive))},
 			want: Inconclusive},
 
 		"accepted harm with its symptoms": {trial: isAccepted, want: Accepted, detail: "40 of 900 requests failed",
@@ -140,9 +140,9 @@ func TestFillAnswersATrial(t *testing.T) {
 		"other harm beside accepted harm": {trial: isAccepted, runs: []Run{runOf(broken("overload", 9), broken("to-nobody", 50))},
 			want: Unsafe, detail: "to-nobody"},
 		"a gap beside accepted harm": {trial: isAccepted, runs: []Run{runOf(broken("overload", 9), unclear("stuck", false))}, want: Inconclusive},
-		"an accepted early stop": {trial: Trial{Findings: list{accepted(earlyStopFinding)}},
+		"an accepted early stop": {trial: PlannedRun{Findings: list{accepted(earlyStopFinding)}},
 			runs: []Run{runOf(broken("errors", 5)).with(losing(4, 0))}, want: Accepted},
-		"a loss that is not the accepted early stop": {trial: Trial{Findings: list{accepted(earlyStopFinding)}},
+		"a loss that is not the accepted early stop": {trial: PlannedRun{Findings: list{accepted(earlyStopFinding)}},
 			runs: []Run{runOf(broken("errors", 5)).with(losing(40, 30))}, want: Unsafe, detail: "A rollback lost 40 of 900 requests."},
 
 		"the same harm before": {trial: twoSided, runs: []Run{runOf(broken("overload", 9)), runOf(broken("overload", 9)).in("old")}, want: Known},
@@ -153,7 +153,7 @@ func TestFillAnswersATrial(t *testing.T) {
 			want: Unsafe, detail: "may not be new"},
 		"a loss that chance prevented before": {trial: twoSided, want: Known,
 			runs: []Run{runOf(broken("errors", 5)).with(losing(2, 0)), runOf(held("errors")).with(losing(0, 0)).in("old")}},
-		"the same final state before": {trial: Trial{OldCell: "old", Predicted: &stuckFinding}, want: Known,
+		"the same final state before": {trial: PlannedRun{OldCell: "old", Predicted: &stuckFinding}, want: Known,
 			runs: []Run{runOf().with(ending(judge.StatusHeld)), runOf().with(ending(judge.StatusHeld)).in("old")}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -171,16 +171,16 @@ func TestFillAnswersATrial(t *testing.T) {
 
 func TestFillAnswersAnEntryWithoutRuns(t *testing.T) {
 	defects := []findings.Finding{stuckFinding}
-	for want, e := range map[Answer]Entry{
+	for want, e := range map[Answer]PlannedQuestion{
 		NotApplicable: {NotApplicable: "it has no analysis"},
 		NotTested:     {},
-		PartlyTested:  {NotTested: "it runs in another shard", Trials: []Trial{{Cell: "new"}}},
-		Unsafe:        {Defects: defects},
-		Known:         {Defects: defects, KnownDefects: true},
-		Accepted:      {Defects: []findings.Finding{accepted(stuckFinding)}},
+		PartlyTested:  {NotTested: "it runs in another shard", Runs: []PlannedRun{{Cell: "new"}}},
+		Unsafe:        {CertainProblems: defects},
+		Known:         {CertainProblems: defects, HasKnownProblems: true},
+		Accepted:      {CertainProblems: []findings.Finding{accepted(stuckFinding)}},
 	} {
 		e.Question = QuestionUpdate
-		card := Fill(Sheet{Rows: []Row{rowOf("shop/cart", e)}}, []Run{runOf(held("stuck"))})
+		card := fill(Plan{Rows: []Row{rowOf("shop/cart", e)}}, []Run{runOf(held("stuck"))})
 		if got := card.Rows[0].Results[0]; got.Answer != want || got.Detail == "" {
 			t.Errorf("got %s (%q), want %s with a reason", got.Answer, got.Detail, want)
 		}
@@ -191,18 +191,18 @@ func TestFillAnswersAnEntryWithoutRuns(t *testing.T) {
 }
 
 func TestFillReportsOneCauseOnce(t *testing.T) {
-	ask := func(q Question, cell string, explaining ...findings.Finding) Entry {
-		return Entry{Question: q, Trials: []Trial{{Cell: cell, Findings: explaining}}}
+	ask := func(q Question, cell string, explaining ...findings.Finding) PlannedQuestion {
+		return PlannedQuestion{Question: q, Runs: []PlannedRun{{Cell: cell, Findings: explaining}}}
 	}
-	analysis := func(q Question, guard string) Entry {
-		return Entry{Question: q, Trials: []Trial{{Cell: "analysis", Guards: []string{guard}}}}
+	analysis := func(q Question, guard string) PlannedQuestion {
+		return PlannedQuestion{Question: q, Runs: []PlannedRun{{Cell: "analysis", Guards: []string{guard}}}}
 	}
-	sheet := Sheet{Rows: []Row{
+	plan := Plan{Rows: []Row{
 		rowOf("dev/cart", ask(QuestionRollback, "small", accepted(overloadFinding))),
 		rowOf("staging/cart", ask(QuestionUpdate, "loss"), ask(QuestionRollback, "small", overloadFinding)),
 		rowOf("prod/cart", ask(QuestionUpdate, "loss", earlyStopFinding), ask(QuestionRollback, "large", overloadFinding, earlyStopFinding),
 			analysis(QuestionBadRelease, "errors-missed"), analysis(QuestionGoodRelease, "healthy-stopped"),
-			Entry{Question: QuestionFindings, Trials: []Trial{{Cell: "small", Predicted: &overloadFinding}}}),
+			PlannedQuestion{Question: QuestionFindings, Runs: []PlannedRun{{Cell: "small", Predicted: &overloadFinding}}}),
 	}}
 	runs := []Run{
 		runOf(broken("overload", 2)).in("small"), runOf(broken("overload", 2)).in("small"),
@@ -210,10 +210,10 @@ func TestFillReportsOneCauseOnce(t *testing.T) {
 		runOf(broken("errors", 5)).with(losing(4, 0)).in("loss"),
 		runOf(broken("healthy-stopped", 1), broken("errors-missed", 1)).in("analysis"),
 	}
-	card := Fill(sheet, runs)
-	got := lists.Map(card.Failures, func(f Failure) string {
+	card := fill(plan, runs)
+	got := lists.Map(card.Problems, func(f Problem) string {
 		return fmt.Sprintf("%d %s %s %s %v %s", f.Number, f.Answer, f.Rule, f.Location,
-			lists.Map(f.Occurrences, func(o Occurrence) string { return o.Workload.Name + ":" + string(o.Question) }), f.Assumption)
+			lists.Map(f.Affected, func(o AffectedAnswer) string { return o.Workload.Name + ":" + string(o.Question) }), f.Assumption)
 	})
 	want := []string{
 		"1 unsafe early-stop base/rollout.yaml:34 [staging/cart:update prod/cart:update prod/cart:rollback] Requests can fail; a preStop sleep prevents it.",
@@ -222,26 +222,26 @@ func TestFillReportsOneCauseOnce(t *testing.T) {
 		"4 accepted rollback base/rollout.yaml:55 [dev/cart:rollback] ",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("failures (-want +got):\n%s", diff)
+		t.Errorf("problems (-want +got):\n%s", diff)
 	}
-	if got := card.Rows[2].Results[1].Failures; !slices.Equal(got, []int{1, 2}) {
-		t.Errorf("the rollback of prod/cart refers to the failures %v, want 1 and 2", got)
+	if got := card.Rows[2].Results[1].Problems; !slices.Equal(got, []int{1, 2}) {
+		t.Errorf("the rollback of prod/cart refers to the problems %v, want 1 and 2", got)
 	}
 
-	var stored Sheet
-	text, err := json.Marshal(sheet)
+	var stored Plan
+	text, err := json.Marshal(plan)
 	if err != nil || json.Unmarshal(text, &stored) != nil {
-		t.Fatalf("storing the sheet: %v: %s", err, text)
+		t.Fatalf("storing the plan: %v: %s", err, text)
 	}
-	if diff := cmp.Diff(card, Fill(stored, runs)); diff != "" {
-		t.Errorf("a stored sheet gives another scorecard:\n%s", diff)
+	if diff := cmp.Diff(card, fill(stored, runs)); diff != "" {
+		t.Errorf("a stored plan gives another scorecard:\n%s", diff)
 	}
 }
 
 func TestASafeAnswerKeepsItsCaveats(t *testing.T) {
 	raced := held("overload")
 	raced.Limit, raced.PredictedWorst = 1.5, new(9.0)
-	got := fillOne(Trial{Caveat: "no real requests"}, runOf(raced).with(losing(0, 0))).Rows[0].Results[0]
+	got := fillOne(PlannedRun{Caveat: "no real requests"}, runOf(raced).with(losing(0, 0))).Rows[0].Results[0]
 	for _, want := range []string{"no real requests", "a preStop sleep", "predicted to exceed"} {
 		if !strings.Contains(strings.Join(got.Caveats, "\n"), want) {
 			t.Errorf("the caveats %q do not mention %q", got.Caveats, want)
@@ -255,13 +255,22 @@ func TestASentenceNamesTheFindingAndTheLoadOnce(t *testing.T) {
 	for _, c := range []struct{ guard, impact, want string }{
 		{"overload", "sent all traffic to 1 pod", "Each apply resets the replicas. The run sent all traffic to 1 pod (3x the normal load)."},
 		{"overload", "raised the load to 3x the HPA target", "Each apply resets the replicas. The run raised the load to 3x the HPA target."},
-		{"surplus", "created 3x the pods", `The run for the finding "` + predicted.Rule + `" created 3x the pods.`},
+		{"surplus", "created 3x the pods", `The run for the finding "` + string(predicted.Rule) + `" created 3x the pods.`},
 	} {
 		g := broken(c.guard, 3)
 		g.Unit, g.Impact = "x", c.impact
-		row := rowOf("shop/cart", Entry{Question: QuestionFindings, Trials: []Trial{{Cell: "new", Predicted: &predicted}}})
-		if got := Fill(Sheet{Rows: []Row{row}}, []Run{runOf(g)}).Failures[0].Occurrences[0].Sentence; got != c.want {
+		row := rowOf("shop/cart", PlannedQuestion{Question: QuestionFindings, Runs: []PlannedRun{{Cell: "new", Predicted: &predicted}}})
+		if got := fill(Plan{Rows: []Row{row}}, []Run{runOf(g)}).Problems[0].Affected[0].Sentence; got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
+}
+
+// fill calls Fill with the columns of the questions that these tests ask.
+func fill(plan Plan, runs []Run) Scorecard {
+	return Fill(plan, []Column{
+		{Question: QuestionUpdate, Event: "an update"}, {Question: QuestionRollback, Event: "a rollback"},
+		{Question: QuestionAbort, Event: "an abort"}, {Question: QuestionBadRelease, Event: "the test"},
+		{Question: QuestionGoodRelease, Event: "the test"}, {Question: QuestionDrain, Event: "a node drain"}, {Question: QuestionFindings},
+	}, runs)
 }

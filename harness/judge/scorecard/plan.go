@@ -1,5 +1,5 @@
 // Package scorecard defines the result of "reckon test": for each workload and question, whether
-// the real controllers kept the workload safe. A Sheet says which runs answer which question, and
+// the real controllers kept the workload safe. A Plan says which runs answer which question, and
 // Fill turns it into a Scorecard from their verdicts. It does no I/O.
 package scorecard
 
@@ -34,9 +34,9 @@ type Column struct {
 	CostHeading string
 }
 
-// A Sheet is a scorecard without answers. It is stored with the campaign, so that the scorecard can
+// A Plan is a scorecard without answers. It is stored with the campaign, so that the scorecard can
 // be filled in without the repository.
-type Sheet struct {
+type Plan struct {
 	Scope
 	Rows []Row `json:"rows"`
 }
@@ -72,43 +72,43 @@ type Workload struct {
 	Equivalent []findings.WorkloadRef `json:"equivalent,omitempty"`
 }
 
-// A Row holds the questions about one workload. A question without an entry was not asked.
+// A Row holds the questions about one workload. Those that it does not list were not asked.
 type Row struct {
 	Workload
-	Entries []Entry `json:"entries"`
+	Questions []PlannedQuestion `json:"entries"`
 }
 
-// An Entry says how one question about one workload is answered. It has trials, or a reason why it
+// A PlannedQuestion says how one question about one workload is answered. It has runs, or a reason why it
 // has none. With both, the question is tested only in part, and the answer is never safe.
-type Entry struct {
-	Question Question `json:"question"`
-	Trials   []Trial  `json:"trials,omitempty"`
+type PlannedQuestion struct {
+	Question Question     `json:"question"`
+	Runs     []PlannedRun `json:"trials,omitempty"`
 	// NotApplicable and NotTested are reasons, as phrases: "the Rollout has no analysis".
 	NotApplicable string `json:"notApplicable,omitempty"`
 	NotTested     string `json:"notTested,omitempty"`
-	// Defects are findings that make the answer unsafe without a run, such as a Rollout that the
+	// CertainProblems are findings that make the answer unsafe without a run, such as a Rollout that the
 	// controller rejects.
-	Defects []findings.Finding `json:"defects,omitempty"`
-	// KnownDefects reports that Scope.Against or Scope.From has the same defects.
-	KnownDefects bool `json:"knownDefects,omitempty"`
+	CertainProblems []findings.Finding `json:"defects,omitempty"`
+	// HasKnownProblems reports that Scope.Against or Scope.From has the same CertainProblems.
+	HasKnownProblems bool `json:"knownDefects,omitempty"`
 }
 
-// A Trial is one cell whose runs answer a question. Several trials may name the same cell.
-type Trial struct {
+// A PlannedRun is one cell whose runs answer a question. Several questions may have the same cell.
+type PlannedRun struct {
 	Cell string `json:"cell"`
 	// OldCell asks the same of Scope.Against or Scope.From. Harm that it has too is known.
 	OldCell string `json:"oldCell,omitempty"`
 	// KnownFindings reports that the old side has the Predicted finding too, so that it needs no run.
 	KnownFindings bool `json:"knownFindings,omitempty"`
-	// Args are the reckon arguments that repeat the trial.
+	// Args are the reckon arguments that repeat the run.
 	Args []string `json:"args,omitempty"`
 	// Guards lists the IDs of the guards that answer the question; a run must have at least one. If
 	// it is empty, all guards do, except IgnoredGuards. An ID also matches "ID/SERVICE".
 	Guards        []string `json:"guards,omitempty"`
 	IgnoredGuards []string `json:"ignoredGuards,omitempty"`
-	// Predicted is the finding of check that the trial must reproduce, if any.
+	// Predicted is the finding of check that the run must reproduce, if any.
 	Predicted *findings.Finding `json:"predicted,omitempty"`
-	// Findings may explain a failure, the most likely first. One does if it names an exceeded guard.
+	// Findings may explain a problem, the most likely first. One does if it names an exceeded guard.
 	// One that names no guard explains what no other does, apart from failed requests, which only
 	// early-stop explains. An accepted finding makes the harm that it explains accepted.
 	Findings []findings.Finding `json:"findings,omitempty"`

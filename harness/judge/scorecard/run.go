@@ -11,9 +11,9 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// A trialRun is one run of a trial.
-type trialRun struct {
-	Trial
+// A judgedRun is a PlannedRun with the result of one run.
+type judgedRun struct {
+	PlannedRun
 	Run
 	// event is the Event of the question.
 	event    string
@@ -21,7 +21,7 @@ type trialRun struct {
 	oldRuns  []Run
 }
 
-func (t trialRun) outcome() (out outcome) {
+func (t judgedRun) outcome() (out outcome) {
 	switch v := t.Verdict; {
 	case v == nil && t.NotRun != "":
 		out.Result = notTested(t.NotRun)
@@ -48,7 +48,7 @@ func firstLine(text string) string {
 }
 
 // observedOutcome evaluates a valid run. Harm that was observed counts even if the run is incomplete.
-func (t trialRun) observedOutcome() outcome {
+func (t judgedRun) observedOutcome() outcome {
 	out := outcome{Result: Result{Answer: Safe, Untested: t.untested()}, harms: t.harms()}
 	out.Caveats = t.caveats(len(out.harms) > 0)
 	if len(out.harms) > 0 {
@@ -73,8 +73,8 @@ func (t trialRun) observedOutcome() outcome {
 	return out
 }
 
-// counts reports whether a guard answers the trial's question.
-func (t Trial) counts(guard string) bool {
+// counts reports whether a guard answers the run's question.
+func (t PlannedRun) counts(guard string) bool {
 	if len(t.Guards) > 0 && !containsGuard(t.Guards, guard) {
 		return false
 	}
@@ -88,14 +88,14 @@ func containsGuard(ids []string, guard string) bool {
 }
 
 // guards returns the results with a status that answer the question. A panic of the controller answers any.
-func (t trialRun) guards(status judge.Status) []judge.GuardResult {
+func (t judgedRun) guards(status judge.Status) []judge.GuardResult {
 	return lists.Filter(t.Verdict.Guards, func(g judge.GuardResult) bool {
 		return g.Status == status && (t.counts(g.ID) || g.ID == judge.ControllerPanicGuard && status == judge.StatusBroken)
 	})
 }
 
 // untested returns what the run could not check, and no other run of its cell could.
-func (t trialRun) untested() (out []string) {
+func (t judgedRun) untested() (out []string) {
 	for _, g := range t.Verdict.SkippedGuards {
 		if t.counts(g.ID) {
 			out = append(out, fmt.Sprintf("%q was not checked: %s", cmp.Or(g.Title, g.ID), g.Reason))
@@ -110,7 +110,7 @@ func (t trialRun) untested() (out []string) {
 }
 
 // doubt returns why the run may have missed harm that another run could show, or "".
-func (t trialRun) doubt() string {
+func (t judgedRun) doubt() string {
 	v, held := t.Verdict, t.guards(judge.StatusHeld)
 	if v.StoppedDeliberately {
 		return "the run was stopped before its end"
@@ -138,7 +138,7 @@ func (t trialRun) doubt() string {
 }
 
 // confirmingClaims returns the claims that predict the bad final state of the Predicted finding.
-func (t trialRun) confirmingClaims() []judge.ClaimResult {
+func (t judgedRun) confirmingClaims() []judge.ClaimResult {
 	if t.Predicted == nil {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (t trialRun) confirmingClaims() []judge.ClaimResult {
 }
 
 // caveats returns what the answer does not cover. Warnings about possible harm matter only if the run had none.
-func (t trialRun) caveats(hasHarm bool) []string {
+func (t judgedRun) caveats(hasHarm bool) []string {
 	out := judge.NonEmpty(t.Caveat)
 	if hasHarm {
 		return out

@@ -52,8 +52,8 @@ type Scorecard struct {
 	// Questions lists the columns.
 	Questions []Question `json:"questions"`
 	Rows      []Scores   `json:"workloads"`
-	// Failures lists each cause of harm once, those that fail the test first.
-	Failures []Failure `json:"failures"`
+	// Problems lists each cause of harm once, those that fail the test first.
+	Problems []Problem `json:"failures"`
 	// Columns describes all questions, in order.
 	Columns []Column `json:"-"`
 }
@@ -91,8 +91,8 @@ type Result struct {
 	Detail string `json:"detail,omitempty"`
 	// Caveats are phrases that say what the answer does not cover.
 	Caveats []string `json:"caveats,omitempty"`
-	// Failures holds the numbers of the failures that cause the answer.
-	Failures []int `json:"failures,omitempty"`
+	// Problems holds the numbers of the problems that cause the answer.
+	Problems []int `json:"failures,omitempty"`
 	// Untested holds the reasons why all or part of the question was not tested, whatever the answer.
 	Untested []string `json:"untested,omitempty"`
 	// RepeatReason says why the run that decided the answer was repeated alone, if it was.
@@ -102,8 +102,8 @@ type Result struct {
 	Args   []string `json:"args,omitempty"`
 }
 
-// A Failure is one cause of harm, with everywhere that it showed.
-type Failure struct {
+// A Problem is one cause of harm, with everywhere that it showed.
+type Problem struct {
 	// Number counts from 1.
 	Number int `json:"number"`
 	// Answer is Unsafe, Known or Accepted.
@@ -118,12 +118,12 @@ type Failure struct {
 	FixedInVersion string         `json:"fixedIn,omitempty"`
 	Fixes          []findings.Fix `json:"fixes,omitempty"`
 	AcceptReason   string         `json:"acceptReason,omitempty"`
-	// Occurrences has the worst one first.
-	Occurrences []Occurrence `json:"occurrences"`
+	// Affected has the worst one first.
+	Affected []AffectedAnswer `json:"occurrences"`
 }
 
-// An Occurrence is a failure as one question about one workload showed it.
-type Occurrence struct {
+// An AffectedAnswer is a problem as one question about one workload showed it.
+type AffectedAnswer struct {
 	Workload findings.WorkloadRef `json:"workload"`
 	Question Question             `json:"question"`
 	// Sentence says what happened, with units.

@@ -14,7 +14,7 @@ import (
 )
 
 // describe says what a harm did, after what check predicts if the run is there to confirm that.
-func (t trialRun) describe(h harm) string {
+func (t judgedRun) describe(h harm) string {
 	if len(h.guards) == 0 {
 		return h.finding.Sentence()
 	}
@@ -40,7 +40,7 @@ func (t trialRun) describe(h harm) string {
 	return capitalize(strings.TrimSuffix(out, ".")) + "."
 }
 
-func (t trialRun) describeImpact(g judge.GuardResult) string {
+func (t judgedRun) describeImpact(g judge.GuardResult) string {
 	switch r := t.Verdict.Requests; {
 	case g.ID == judge.ErrorsGuard && r != nil && g.Worst != nil:
 		return fmt.Sprintf("lost %d of %d requests", r.Failed, r.Sent)

@@ -155,7 +155,7 @@ func describePlanMismatch(a, b MergeInput) string {
 
 // describeTestMismatch explains why two tests have different plans.
 func describeTestMismatch(a, b MergeInput) string {
-	if x, y := a.Test.Sheet.Version, b.Test.Sheet.Version; x != y && x != "" && y != "" {
+	if x, y := a.Test.Scorecard.Version, b.Test.Scorecard.Version; x != y && x != "" && y != "" {
 		return fmt.Sprintf("%s tests Argo Rollouts %s, but %s tests %s", a.name(), x, b.name(), y)
 	}
 	return fmt.Sprintf("%s and %s were started with different manifests, flags or versions of reckon", a.name(), b.name())

@@ -23,8 +23,8 @@ type TestSpec struct {
 	// as the name of the test.
 	Selection []string `json:"selection"`
 	// Drill is the text of the generated drill. It is empty if nothing has to run.
-	Drill string          `json:"drill,omitempty"`
-	Sheet scorecard.Sheet `json:"sheet"`
+	Drill     string         `json:"drill,omitempty"`
+	Scorecard scorecard.Plan `json:"sheet"`
 }
 
 // askTheSame reports whether two tests have the same rows and unread inputs, or both are nil. Equal plans
@@ -33,11 +33,13 @@ func askTheSame(a, b *TestSpec) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	sameEntry := func(x, y scorecard.Entry) bool { return x.Question == y.Question && len(x.Defects) == len(y.Defects) }
-	sameRow := func(x, y scorecard.Row) bool {
-		return x.Name == y.Name && slices.EqualFunc(x.Entries, y.Entries, sameEntry)
+	sameEntry := func(x, y scorecard.PlannedQuestion) bool {
+		return x.Question == y.Question && len(x.CertainProblems) == len(y.CertainProblems)
 	}
-	return len(a.Sheet.Unread) == len(b.Sheet.Unread) && slices.EqualFunc(a.Sheet.Rows, b.Sheet.Rows, sameRow)
+	sameRow := func(x, y scorecard.Row) bool {
+		return x.Name == y.Name && slices.EqualFunc(x.Questions, y.Questions, sameEntry)
+	}
+	return len(a.Scorecard.Unread) == len(b.Scorecard.Unread) && slices.EqualFunc(a.Scorecard.Rows, b.Scorecard.Rows, sameRow)
 }
 
 // FindLatestTest reads the manifest of the newest campaign that `reckon test` started.

@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/testplan"
 )
 
 // maxSummarySize is enough for more than ten years of 500 cells a night.
@@ -31,6 +32,10 @@ func Load(ctx context.Context, paths []string, summary string, warn func(string)
 	records, err := l.load(ctx, paths, summary)
 	if err != nil {
 		return nil, err
+	}
+	optional := lists.Strings(testplan.OptionalQuestions())
+	for i := range records {
+		records[i].OptionalQuestions = optional
 	}
 	return history.Analyze(records, l.skipped...), nil
 }

@@ -26,16 +26,16 @@ func (b *recordBuilder) addTest() error {
 	if err := b.readResult(campaign.ScorecardFile, &card); err != nil {
 		return err
 	}
-	sheet := b.manifest.Test.Sheet
-	b.IsTest, b.OnlyChanged = true, sheet.Against != ""
-	if len(sheet.Rows)+len(sheet.Unread) == 0 && (sheet.Against != "" || sheet.From != "") {
+	planned := b.manifest.Test.Scorecard
+	b.IsTest, b.OnlyChanged = true, planned.Against != ""
+	if len(planned.Rows)+len(planned.Unread) == 0 && (planned.Against != "" || planned.From != "") {
 		b.UpToDate, b.Progress = true, 1
 		return nil
 	}
 	cells := lists.IndexBy(b.manifest.Plan.Cells, func(c plan.Cell) string { return c.Name })
-	for i, row := range sheet.Rows {
-		name := uniqueName(sheet, row)
-		for _, e := range row.Entries {
+	for i, row := range planned.Rows {
+		name := uniqueName(planned, row)
+		for _, e := range row.Questions {
 			result := scorecard.Result{Answer: scorecard.NotTested, Detail: "the test has no stored scorecard"}
 			if i < len(card.Rows) {
 				results := card.Rows[i].Results
@@ -48,9 +48,9 @@ func (b *recordBuilder) addTest() error {
 			}
 		}
 	}
-	read := history.CellRecord{Name: "reading the manifests", Variant: variantOf(sheet.Scope), Result: history.Passed}
-	if len(sheet.Unread) > 0 {
-		read.Result, read.FailsJob, read.Reason = history.Failed, true, sheet.Unread[0].Summary
+	read := history.CellRecord{Name: "reading the manifests", Variant: variantOf(planned.Scope), Result: history.Passed}
+	if len(planned.Unread) > 0 {
+		read.Result, read.FailsJob, read.Reason = history.Failed, true, planned.Unread[0].Summary
 	}
 	b.add(read, history.Setup{})
 	return nil
@@ -65,20 +65,20 @@ func variantOf(s scorecard.Scope) string {
 }
 
 // uniqueName returns the name of a row, with its kind and source if another row has the same name.
-func uniqueName(sheet scorecard.Sheet, row scorecard.Row) string {
-	if lists.Count(sheet.Rows, func(r scorecard.Row) bool { return r.Name == row.Name }) == 1 {
+func uniqueName(planned scorecard.Plan, row scorecard.Row) string {
+	if lists.Count(planned.Rows, func(r scorecard.Row) bool { return r.Name == row.Name }) == 1 {
 		return row.Name
 	}
 	return fmt.Sprintf("%s %s (%s)", row.Kind, row.Name, cmp.Or(row.DeployedAs, row.Manifest.File))
 }
 
-// addAnswer adds the result of one question, with the values and the inputs of its first trial.
-func (b *recordBuilder) addAnswer(name string, e scorecard.Entry, r scorecard.Result, cells map[string][]plan.Cell) {
+// addAnswer adds the result of one question, with the values and the inputs of its first run.
+func (b *recordBuilder) addAnswer(name string, e scorecard.PlannedQuestion, r scorecard.Result, cells map[string][]plan.Cell) {
 	var out history.CellRecord
 	var setup history.Setup
-	scope := b.manifest.Test.Sheet.Scope
-	for _, trial := range e.Trials[:min(1, len(e.Trials))] {
-		for _, cell := range cells[trial.Cell] {
+	scope := b.manifest.Test.Scorecard.Scope
+	for _, plannedRun := range e.Runs[:min(1, len(e.Runs))] {
+		for _, cell := range cells[plannedRun.Cell] {
 			record, verdicts := b.recordCell(cell)
 			out = history.CellRecord{Params: record.Params, Measures: record.Measures, Values: record.Values, Report: record.Report}
 			setup = setupOf(b.manifest, cell, verdicts)

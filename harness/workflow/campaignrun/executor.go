@@ -171,7 +171,7 @@ func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun,
 		x.progress.FollowPace(n)
 	}
 	if c.Test != nil {
-		x.progress.ShowAnswers(func(cell string, v judge.Verdict) string { return labelForRun(c.Test.Sheet, cell, v) })
+		x.progress.ShowAnswers(func(cell string, v judge.Verdict) string { return labelForRun(c.Test.Scorecard, cell, v) })
 	}
 	x.progress.Printf("%s %s: %s", c.Noun(), c.ID, x.progress.Summary())
 }

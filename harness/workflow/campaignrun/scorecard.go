@@ -90,9 +90,9 @@ func (t *TestResult) Scorecard(dir string) scorecard.Scorecard {
 		}
 		runs = append(runs, run)
 	}
-	sheet := t.manifest.Test.Sheet
-	card := scorecard.Fill(sheet, testplan.Columns(), runs)
-	t.addVersionDifferences(&card, sheet)
+	planned := t.manifest.Test.Scorecard
+	card := scorecard.Fill(planned, testplan.Columns(), runs)
+	t.addVersionDifferences(&card, planned)
 	return card
 }
 
@@ -125,18 +125,18 @@ func (t *TestResult) pendingCells() map[string]string {
 			reasons[c.Name] = "the test did not finish"
 		}
 	}
-	for _, trial := range trialsOf(t.manifest.Test.Sheet) {
-		if reason := reasons[trial.OldCell]; reason != "" { // without the old side, known harm would look new
-			reasons[trial.Cell] = reason
+	for _, plannedRun := range plannedRunsOf(t.manifest.Test.Scorecard) {
+		if reason := reasons[plannedRun.OldCell]; reason != "" { // without the old side, known harm would look new
+			reasons[plannedRun.Cell] = reason
 		}
 	}
 	return reasons
 }
 
-func trialsOf(sheet scorecard.Sheet) (out []scorecard.Trial) {
-	for _, row := range sheet.Rows {
-		for _, e := range row.Entries {
-			out = append(out, e.Trials...)
+func plannedRunsOf(planned scorecard.Plan) (out []scorecard.PlannedRun) {
+	for _, row := range planned.Rows {
+		for _, e := range row.Questions {
+			out = append(out, e.Runs...)
 		}
 	}
 	return out
@@ -207,18 +207,18 @@ func (t *TestResult) store(results string) (page string, err error) {
 
 // labelForRun returns the word that progress shows for a finished run: the worst answer that the run
 // gives, or DONE if the answer also depends on another run.
-func labelForRun(sheet scorecard.Sheet, cell string, v judge.Verdict) string {
+func labelForRun(planned scorecard.Plan, cell string, v judge.Verdict) string {
 	var row scorecard.Row
-	for _, r := range sheet.Rows {
-		for _, e := range r.Entries {
-			own := lists.Filter(e.Trials, func(t scorecard.Trial) bool { return t.Cell == cell && t.OldCell == "" })
+	for _, r := range planned.Rows {
+		for _, e := range r.Questions {
+			own := lists.Filter(e.Runs, func(t scorecard.PlannedRun) bool { return t.Cell == cell && t.OldCell == "" })
 			if len(own) > 0 {
-				row.Entries = append(row.Entries, scorecard.Entry{Question: e.Question, Trials: own})
+				row.Questions = append(row.Questions, scorecard.PlannedQuestion{Question: e.Question, Runs: own})
 			}
 		}
 	}
-	sheet.Rows = []scorecard.Row{row}
-	card := scorecard.Fill(sheet, testplan.Columns(), []scorecard.Run{{Cell: cell, Verdict: &v}})
+	planned.Rows = []scorecard.Row{row}
+	card := scorecard.Fill(planned, testplan.Columns(), []scorecard.Run{{Cell: cell, Verdict: &v}})
 	for _, a := range scorecard.Answers {
 		if card.Count(a) > 0 {
 			return strings.ToUpper(strings.ReplaceAll(string(a), "-", " "))

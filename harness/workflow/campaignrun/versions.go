@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
-// A versionDifference is how the controller version changed a trial, apart from harm.
+// A versionDifference is how the controller version changed a run, apart from harm.
 type versionDifference struct {
 	text string
 	// isUnexplained is set if no model predicts it, so that the answer cannot be trusted.
@@ -24,15 +24,15 @@ type versionDifference struct {
 
 // addVersionDifferences adds to a scorecard what the gate's comparison finds between two controller
 // versions. A predicted change is a caveat. One that is not predicted makes the answer inconclusive.
-func (t *TestResult) addVersionDifferences(card *scorecard.Scorecard, sheet scorecard.Sheet) {
-	if sheet.From == "" {
+func (t *TestResult) addVersionDifferences(card *scorecard.Scorecard, planned scorecard.Plan) {
+	if planned.From == "" {
 		return
 	}
 	t.resultsByCell = lists.IndexBy(t.results, func(r scheduler.Result) string { return r.Cell.Name })
-	for i, row := range sheet.Rows {
-		for k, e := range row.Entries {
-			for _, trial := range e.Trials {
-				t.differenceOf(sheet.Scope, e.Question, trial).addTo(&card.Rows[i].Results[k])
+	for i, row := range planned.Rows {
+		for k, e := range row.Questions {
+			for _, plannedRun := range e.Runs {
+				t.differenceOf(planned.Scope, e.Question, plannedRun).addTo(&card.Rows[i].Results[k])
 			}
 		}
 	}
@@ -49,19 +49,19 @@ func (d versionDifference) addTo(r *scorecard.Result) {
 }
 
 // differenceOf caches its results, because each needs the recordings.
-func (t *TestResult) differenceOf(scope scorecard.Scope, question scorecard.Question, trial scorecard.Trial) versionDifference {
+func (t *TestResult) differenceOf(scope scorecard.Scope, question scorecard.Question, plannedRun scorecard.PlannedRun) versionDifference {
 	if question == scorecard.QuestionUpgrade {
-		return t.unpredictedUpgradeEffect(trial.Cell)
+		return t.unpredictedUpgradeEffect(plannedRun.Cell)
 	}
-	if trial.OldCell == "" || trial.OldCell == trial.Cell {
+	if plannedRun.OldCell == "" || plannedRun.OldCell == plannedRun.Cell {
 		return versionDifference{}
 	}
-	key := [2]string{trial.OldCell, trial.Cell}
+	key := [2]string{plannedRun.OldCell, plannedRun.Cell}
 	if _, ok := t.differences[key]; !ok {
 		if t.differences == nil {
 			t.differences = map[[2]string]versionDifference{}
 		}
-		d, err := t.compareVersions(scope, trial)
+		d, err := t.compareVersions(scope, plannedRun)
 		if err != nil {
 			d = versionDifference{"the runs of the two versions cannot be compared: " + err.Error(), true}
 		}
@@ -84,12 +84,12 @@ func (t *TestResult) unpredictedUpgradeEffect(cell string) versionDifference {
 	return versionDifference{}
 }
 
-func (t *TestResult) compareVersions(scope scorecard.Scope, trial scorecard.Trial) (versionDifference, error) {
-	before, err := t.runsWithSeries(trial.OldCell)
+func (t *TestResult) compareVersions(scope scorecard.Scope, plannedRun scorecard.PlannedRun) (versionDifference, error) {
+	before, err := t.runsWithSeries(plannedRun.OldCell)
 	if err != nil {
 		return versionDifference{}, err
 	}
-	after, err := t.runsWithSeries(trial.Cell)
+	after, err := t.runsWithSeries(plannedRun.Cell)
 	if err != nil {
 		return versionDifference{}, err
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 func TestAnUnpredictedEffectOfAnUpgradeIsNotSafe(t *testing.T) {
-	sheet := scorecard.Sheet{Scope: scorecard.Scope{From: "v1.8.3"}, Rows: []scorecard.Row{{Entries: []scorecard.Entry{
-		{Question: scorecard.QuestionUpgrade, Trials: []scorecard.Trial{{Cell: "upgrade"}}}}}}}
+	planned := scorecard.Plan{Scope: scorecard.Scope{From: "v1.8.3"}, Rows: []scorecard.Row{{Questions: []scorecard.PlannedQuestion{
+		{Question: scorecard.QuestionUpgrade, Runs: []scorecard.PlannedRun{{Cell: "upgrade"}}}}}}}
 	for _, c := range []struct {
 		claim, guard judge.Status
 		want         scorecard.Answer
@@ -25,8 +25,8 @@ func TestAnUnpredictedEffectOfAnUpgradeIsNotSafe(t *testing.T) {
 		v := judge.Verdict{Outcome: judge.Pass, Claims: []judge.ClaimResult{{ID: "starts", Status: c.claim}},
 			Guards: []judge.GuardResult{{ID: "disturbed", Status: c.guard}}}
 		result := TestResult{results: []scheduler.Result{{Cell: plan.Cell{Name: "upgrade"}, Outcome: &engine.RunResult{Run: report.RunData{Verdict: v}}}}}
-		card := scorecard.Fill(sheet, []scorecard.Run{{Cell: "upgrade", Verdict: &v}})
-		result.addVersionDifferences(&card, sheet)
+		card := scorecard.Fill(planned, nil, []scorecard.Run{{Cell: "upgrade", Verdict: &v}})
+		result.addVersionDifferences(&card, planned)
 		if got := card.Rows[0].Results[0].Answer; got != c.want {
 			t.Errorf("claim %s, guard %s: got %s, want %s", c.claim, c.guard, got, c.want)
 		}

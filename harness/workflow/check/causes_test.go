@@ -37,7 +37,7 @@ func httpRouteTo(service string) string {
 
 func findingOfRule(r *findings.Report, rule string) findings.Finding {
 	for _, f := range slices.Concat(r.Findings, r.Advisories) {
-		if f.Rule == rule {
+		if string(f.Rule) == rule {
 			return f
 		}
 	}

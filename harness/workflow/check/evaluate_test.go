@@ -89,7 +89,7 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 		version := rapid.SampledFrom([]string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}).Draw(t, "version")
 		for i := range rolloutRules {
 			q := (&evaluator{version: version}).queryFor(&rolloutRules[i], of)
-			params, _, err := q.paramsFor(replicas)
+			params, err := q.paramsFor(replicas)
 			if err != nil {
 				continue
 			}

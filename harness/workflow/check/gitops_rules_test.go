@@ -71,7 +71,7 @@ func onlyFinding(t *testing.T, r *findings.Report, rule string) findings.Finding
 	if r.Coverage.Total().Checked == 0 {
 		t.Fatalf("nothing was checked: %+v", r)
 	}
-	all := slices.DeleteFunc(slices.Concat(r.Findings, r.Advisories), func(f findings.Finding) bool { return f.Rule != rule })
+	all := slices.DeleteFunc(slices.Concat(r.Findings, r.Advisories), func(f findings.Finding) bool { return string(f.Rule) != rule })
 	if len(all) > 1 {
 		t.Fatalf("several findings: %+v", all)
 	}

@@ -48,7 +48,7 @@ func analysedBy(strategy string) string {
 
 func analysisProblems(r *findings.Report) []findings.Finding {
 	return lists.Filter(slices.Concat(r.Findings, r.Advisories), func(f findings.Finding) bool {
-		return strings.HasPrefix(f.Rule, "analysis-") && f.Rule != "analysis-retry" && f.Rule != "analysis-inconclusive" ||
+		return strings.HasPrefix(string(f.Rule), "analysis-") && string(f.Rule) != "analysis-retry" && string(f.Rule) != "analysis-inconclusive" ||
 			f.Rule == "broken-reference" || f.Rule == "experiment-duration"
 	})
 }

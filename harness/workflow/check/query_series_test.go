@@ -66,7 +66,7 @@ func TestQueriesAreCheckedAgainstMonitorsAndRules(t *testing.T) {
 		found := analysisProblems(checkFile(t, monitoredCart(c.query, c.condition, c.copied, "")))
 		var rules []string
 		for _, f := range found {
-			rules = append(rules, f.Rule)
+			rules = append(rules, string(f.Rule))
 		}
 		if got := strings.Join(lists.Unique(rules), " "); got != c.want {
 			t.Errorf("%s: got %q, want %q: %+v", name, got, c.want, found)

@@ -95,7 +95,7 @@ func rulesAndPlaces(all []findings.Finding) string {
 		if place == "" {
 			place = f.Manifest.File
 		}
-		out = append(out, f.Rule+" "+place)
+		out = append(out, string(f.Rule)+" "+place)
 	}
 	slices.Sort(out)
 	return strings.Join(out, ", ")

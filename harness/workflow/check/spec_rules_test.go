@@ -45,7 +45,7 @@ func cartServices(names ...string) (out string) {
 func severitiesAndLines(r *findings.Report, rules ...string) string {
 	var out []string
 	for _, f := range slices.Concat(r.Findings, r.Advisories) {
-		if len(rules) == 0 || slices.Contains(rules, f.Rule) {
+		if len(rules) == 0 || slices.Contains(rules, string(f.Rule)) {
 			out = append(out, fmt.Sprintf("%s %s:%d", f.Severity, f.Rule, f.FixLocation.Line))
 		}
 	}

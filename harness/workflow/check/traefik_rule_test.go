@@ -62,7 +62,7 @@ func TestALBWithPingPongIsChecked(t *testing.T) {
 	for spec, wantRollback := range map[string]bool{"replicas: 20": false, "replicas: 20\n  " + window: true} {
 		var rules []string
 		for _, f := range checked(t, "v1.8.2", cartRollout(spec, cartPod, strategy)).Findings {
-			rules = append(rules, f.Rule)
+			rules = append(rules, string(f.Rule))
 		}
 		if slices.Contains(rules, "rollback") != wantRollback || strings.Contains(strings.Join(rules, " "), "unchecked") {
 			t.Errorf("%s: got the findings %v", spec, rules)

@@ -51,12 +51,12 @@ func TestDamagedInputIsReported(t *testing.T) {
 				}
 				return
 			}
-			notes := strings.Join(g.Sheet.Notes, "\n")
-			for _, row := range g.Sheet.Rows {
-				notes += "\n" + row.Entries[0].NotTested
+			notes := strings.Join(g.Scorecard.Notes, "\n")
+			for _, row := range g.Scorecard.Rows {
+				notes += "\n" + row.Questions[0].NotTested
 			}
-			if len(g.Sheet.Unread) != c.unread || !strings.Contains(notes, c.want) {
-				t.Errorf("got %d unread inputs and the notes %q, want %d and %q", len(g.Sheet.Unread), notes, c.unread, c.want)
+			if len(g.Scorecard.Unread) != c.unread || !strings.Contains(notes, c.want) {
+				t.Errorf("got %d unread inputs and the notes %q, want %d and %q", len(g.Scorecard.Unread), notes, c.unread, c.want)
 			}
 		})
 	}

@@ -14,23 +14,23 @@ import (
 
 // fingerprint is equal for workloads whose runs would be the same apart from names. It covers the workload,
 // the objects that are deployed with it, and its findings.
-func (s *subject) fingerprint() [sha256.Size]byte {
-	if s.Problem != "" {
-		return sha256.Sum256(fmt.Append(nil, s.Ref))
+func (w *testedWorkload) fingerprint() [sha256.Size]byte {
+	if w.Problem != "" {
+		return sha256.Sum256(fmt.Append(nil, w.Ref))
 	}
-	parts := []any{s.MinReplicas, s.MaxReplicas, s.PDBPods, s.PartialReason, relevantContent(s.Object)}
-	for _, o := range s.manifests.ObjectsDeployedWith(s.Object) {
+	parts := []any{w.MinReplicas, w.MaxReplicas, w.PDBPods, w.PartialReason, relevantContent(w.Object)}
+	for _, o := range w.manifests.ObjectsDeployedWith(w.Object) {
 		parts = append(parts, relevantContent(o))
 	}
-	for _, f := range s.findings {
+	for _, f := range w.findings {
 		parts = append(parts, f.Rule, f.Severity, f.AcceptReason)
 		if isError(f) { // each line that needs a fix is reported
 			parts = append(parts, f.FixLocation)
 		}
 	}
 	text, _ := json.Marshal(parts) // they were decoded from JSON
-	text = replaceWord(text, s.GetName(), "\x00name")
-	return sha256.Sum256(replaceWord(text, s.GetNamespace(), "\x00namespace"))
+	text = replaceWord(text, w.GetName(), "\x00name")
+	return sha256.Sum256(replaceWord(text, w.GetNamespace(), "\x00namespace"))
 }
 
 // replaceWord replaces a name wherever it is not part of a longer word.

@@ -10,9 +10,9 @@ import (
 )
 
 // allowUnavailable raises a run's limits by the pods that the workload's strategy gives up on purpose.
-func (s *subject) allowUnavailable(r *run, replicas int) {
-	missing := min(replicas, check.UnavailableByDesign(s.Object, replicas))
-	r.limits = s.limitsWithout(missing, replicas)
+func (w *testedWorkload) allowUnavailable(r *run, replicas int) {
+	missing := min(replicas, check.UnavailableByDesign(w.Object, replicas))
+	r.limits = w.limitsWithout(missing, replicas)
 	// The scenarios derive these from the strategy themselves.
 	delete(r.limits, routing.GuardMissingPods)
 	delete(r.limits, workload.SeriesAvailabilityShortfall)
@@ -22,15 +22,15 @@ func (s *subject) allowUnavailable(r *run, replicas int) {
 }
 
 // limitsWithout returns the limits that hold while some of the pods are missing.
-func (s *subject) limitsWithout(missing, replicas int) map[string]float64 {
+func (w *testedWorkload) limitsWithout(missing, replicas int) map[string]float64 {
 	out := map[string]float64{workload.SeriesAvailabilityShortfall: float64(missing)}
-	if s.isRollout() {
+	if w.isRollout() {
 		out = map[string]float64{routing.GuardMissingPods: float64(missing)}
 	}
-	if !s.isRollout() && missing == replicas {
+	if !w.isRollout() && missing == replicas {
 		out[workload.OutageGuard] = 1
 	}
-	if !s.isRollout() && len(s.services()) == 0 { // a limit would turn the guards on traffic on
+	if !w.isRollout() && len(w.services()) == 0 { // a limit would turn the guards on traffic on
 		return out
 	}
 	if load := float64(replicas) / float64(max(1, replicas-missing)); judge.Exceeds(load, routing.OverloadLimit) {

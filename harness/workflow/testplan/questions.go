@@ -14,12 +14,12 @@ type question struct {
 	// isOptional is set if the question is asked only when a user selects it.
 	isOptional bool
 	// whyNotApplicable returns why the question does not apply to a workload, or "". It may be nil.
-	whyNotApplicable func(*subject) string
+	whyNotApplicable func(*testedWorkload) string
 	// A question has one of these functions. planRun drafts the run that answers it, and plan all of its
 	// answer. planUpgrade does that if the controller's version changes, whichever questions are selected.
-	planRun     func(*subject) trial
-	plan        func(*subject) entry
-	planUpgrade func(change) entry
+	planRun     func(*testedWorkload) draftRun
+	plan        func(*testedWorkload) draftQuestion
+	planUpgrade func(change) draftQuestion
 }
 
 // questions holds all questions, in the order of the scorecard's columns. It is set by init, because the
@@ -30,21 +30,21 @@ func init() {
 	type column = scorecard.Column
 	questions = []question{
 		{Column: column{Question: scorecard.QuestionUpdate, Text: "Does an update complete without losing requests?", Event: "an update"},
-			whyNotApplicable: (*subject).whyNoUpdate, planRun: (*subject).update},
+			whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).update},
 		{Column: column{Question: scorecard.QuestionRollback, Text: "Is a rollback safe?", Event: "a rollback"},
-			whyNotApplicable: (*subject).whyNoUpdate, planRun: (*subject).rollback},
+			whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).rollback},
 		{Column: column{Question: scorecard.QuestionAbort, Text: "Is an abort safe?", Event: "an abort"},
-			whyNotApplicable: (*subject).whyNoRollout, planRun: (*subject).abort},
+			whyNotApplicable: (*testedWorkload).whyNoRollout, planRun: (*testedWorkload).abort},
 		{Column: column{Question: scorecard.QuestionBadRelease, Text: "Is a bad release stopped?", Event: "the test"},
-			whyNotApplicable: (*subject).whyNoAnalysis, planRun: (*subject).badRelease},
+			whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).badRelease},
 		{Column: column{Question: scorecard.QuestionGoodRelease, Text: "Is a good release let through?", Event: "the test"},
-			whyNotApplicable: (*subject).whyNoAnalysis, planRun: (*subject).goodRelease},
+			whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).goodRelease},
 		{Column: column{Question: scorecard.QuestionDrain, Text: "Can a node be drained?", Event: "a node drain"},
-			planRun: (*subject).drain},
+			planRun: (*testedWorkload).drain},
 		{Column: column{Question: scorecard.QuestionZone, Text: "What does a lost zone cost?", Event: "a lost zone",
-			CostHeading: "What a lost zone costs"}, isOptional: true, planRun: (*subject).loseZone},
+			CostHeading: "What a lost zone costs"}, isOptional: true, planRun: (*testedWorkload).loseZone},
 		{Column: column{Question: scorecard.QuestionFindings, Text: "Does each error that check predicts really happen?"},
-			plan: (*subject).askFindings},
+			plan: (*testedWorkload).askFindings},
 		{Column: column{Question: scorecard.QuestionUpgrade, Text: "Does upgrading the controller leave the workload alone?"},
 			planUpgrade: change.upgrade},
 	}
@@ -58,6 +58,16 @@ func SelectableColumns() []scorecard.Column {
 	return lists.Map(lists.Filter(questions, question.isSelectable), question.column)
 }
 
+// OptionalQuestions returns the questions that are asked only if a user selects them.
+func OptionalQuestions() (out []scorecard.Question) {
+	for _, q := range questions {
+		if q.isOptional {
+			out = append(out, q.Question)
+		}
+	}
+	return out
+}
+
 func (q question) column() scorecard.Column { return q.Column }
 
 func (q question) isSelectable() bool { return q.planUpgrade == nil }
@@ -68,52 +78,52 @@ func (r Request) asks(q question) bool {
 }
 
 // ask returns how a selectable question about the workload is answered, and adds the runs that this needs.
-func (s *subject) ask(id scorecard.Question) (e entry) {
+func (w *testedWorkload) ask(id scorecard.Question) (e draftQuestion) {
 	q := questions[slices.IndexFunc(questions, func(q question) bool { return q.Question == id })]
 	if q.whyNotApplicable != nil {
-		e.NotApplicable = q.whyNotApplicable(s)
+		e.NotApplicable = q.whyNotApplicable(w)
 	}
 	switch {
 	case e.NotApplicable != "":
 	case q.plan != nil:
-		e = q.plan(s)
-	case len(s.rejections) > 0:
-		e.Defects = s.rejections
-	case s.Problem != "":
-		e.NotTested = s.Problem
-	case s.MaxReplicas == 0:
+		e = q.plan(w)
+	case len(w.rejections) > 0:
+		e.CertainProblems = w.rejections
+	case w.Problem != "":
+		e.NotTested = w.Problem
+	case w.MaxReplicas == 0:
 		e.NotApplicable = "it has 0 replicas"
 	default:
-		t := q.planRun(s)
-		t.run = s.add(t.run)
-		e.trials = []trial{t}
+		t := q.planRun(w)
+		t.run = w.add(t.run)
+		e.runs = []draftRun{t}
 	}
 	e.Question = id
 	return e
 }
 
-func (s *subject) whyNoUpdate() string {
-	if s.spec("updateStrategy")["type"] == "OnDelete" {
+func (w *testedWorkload) whyNoUpdate() string {
+	if w.spec("updateStrategy")["type"] == "OnDelete" {
 		return "its strategy is OnDelete, so the controller replaces no pods"
 	}
 	return ""
 }
 
-func (s *subject) whyNoRollout() string {
-	if !s.isRollout() {
+func (w *testedWorkload) whyNoRollout() string {
+	if !w.isRollout() {
 		return "it is not a Rollout"
 	}
 	return ""
 }
 
-func (s *subject) whyNoAnalysis() string {
-	canary, blueGreen := s.spec("strategy", "canary"), s.spec("strategy", "blueGreen")
+func (w *testedWorkload) whyNoAnalysis() string {
+	canary, blueGreen := w.spec("strategy", "canary"), w.spec("strategy", "blueGreen")
 	hasAnalysis := canary["analysis"] != nil || blueGreen["prePromotionAnalysis"] != nil || blueGreen["postPromotionAnalysis"] != nil ||
 		slices.ContainsFunc(tree.MapsAt(canary, "steps"), func(step map[string]any) bool {
 			return step["analysis"] != nil || len(tree.MapsAt(step, "experiment", "analyses")) > 0
 		})
-	if s.isRollout() && !hasAnalysis {
+	if w.isRollout() && !hasAnalysis {
 		return "it has no analysis"
 	}
-	return s.whyNoRollout()
+	return w.whyNoRollout()
 }

@@ -15,50 +15,50 @@ import (
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
-// findRejections sets s.rejections, or s.Problem if a run would be rejected although the workload may not be.
-func (s *subject) findRejections() {
-	s.rejections = lists.Filter(s.findings, func(f findings.Finding) bool { return isError(f) && check.RuleOf(f).BlocksDeployment })
+// findRejections sets w.rejections, or w.Problem if a run would be rejected although the workload may not be.
+func (w *testedWorkload) findRejections() {
+	w.rejections = lists.Filter(w.findings, func(f findings.Finding) bool { return isError(f) && check.RuleOf(f).BlocksDeployment })
 	switch {
-	case len(s.rejections) > 0 || s.Problem != "":
-	case len(validation.IsDNS1123Subdomain(s.GetName())) > 0:
-		s.Problem = fmt.Sprintf("%q is not a valid name, so the manifest looks like a template", s.GetName())
-	case s.isRollout():
-		s.validateCompanions()
+	case len(w.rejections) > 0 || w.Problem != "":
+	case len(validation.IsDNS1123Subdomain(w.GetName())) > 0:
+		w.Problem = fmt.Sprintf("%q is not a valid name, so the manifest looks like a template", w.GetName())
+	case w.isRollout():
+		w.validateCompanions()
 	}
 }
 
 // validateCompanions validates the Services and routes that a run applies. A check validates only those that
 // are certainly deployed with the Rollout, but a run also takes them from elsewhere in the repository.
-func (s *subject) validateCompanions() {
-	for _, o := range s.manifests.ObjectsDeployedWith(s.Object) {
-		problem := s.rejectionOf(o)
+func (w *testedWorkload) validateCompanions() {
+	for _, o := range w.manifests.ObjectsDeployedWith(w.Object) {
+		problem := w.rejectionOf(o)
 		if problem == "" {
 			continue
 		}
-		if slices.ContainsFunc(s.manifests.Named(o.GetKind(), o.GetName()), func(other manifest.Object) bool { return s.rejectionOf(other) == "" }) {
-			s.Problem = fmt.Sprintf("Argo Rollouts rejects it with the %s at %s (%s), but the files have another one of that name; "+
+		if slices.ContainsFunc(w.manifests.Named(o.GetKind(), o.GetName()), func(other manifest.Object) bool { return w.rejectionOf(other) == "" }) {
+			w.Problem = fmt.Sprintf("Argo Rollouts rejects it with the %s at %s (%s), but the files have another one of that name; "+
 				"pass only the paths that are deployed together", o.GetKind(), o.Location(), problem)
 			return
 		}
-		f := findings.Finding{Rule: check.RuleBrokenReference, Severity: findings.SeverityError, WorkloadName: s.Ref.Name,
-			Manifest: s.Ref.Manifest, DeployedAs: s.Ref.DeployedAs, FixLocation: findings.Location{File: o.File, Line: o.Line},
+		f := findings.Finding{Rule: check.RuleBrokenReference, Severity: findings.SeverityError, WorkloadName: w.Ref.Name,
+			Manifest: w.Ref.Manifest, DeployedAs: w.Ref.DeployedAs, FixLocation: findings.Location{File: o.File, Line: o.Line},
 			Summary: fmt.Sprintf("Argo Rollouts rejects this Rollout if it is deployed with the %s at %s: %s.", o.GetKind(), o.Location(), problem)}
-		for rule, reason := range findings.Acceptances(s.GetAnnotations()[findings.AcceptAnnotation]) {
+		for rule, reason := range findings.Acceptances(w.GetAnnotations()[findings.AcceptAnnotation]) {
 			if findings.RuleID(rule) == f.Rule {
 				f.AcceptReason = reason
 			}
 		}
-		s.rejections = append(s.rejections, f)
+		w.rejections = append(w.rejections, f)
 	}
 }
 
 // rejectionOf returns why the controller rejects the Rollout together with an object, or "".
-func (s *subject) rejectionOf(o manifest.Object) string {
+func (w *testedWorkload) rejectionOf(o manifest.Object) string {
 	if !slices.Contains([]string{"Service", "Ingress", "VirtualService"}, o.GetKind()) {
 		return ""
 	}
-	both := []*unstructured.Unstructured{o.DeepCopy(), s.DeepCopy()}
-	both[0].SetNamespace(s.GetNamespace())
+	both := []*unstructured.Unstructured{o.DeepCopy(), w.DeepCopy()}
+	both[0].SetNamespace(w.GetNamespace())
 	set, err := manifest.NewSet(both, "")
 	if err != nil || len(set.Rollouts) == 0 {
 		return ""

@@ -28,20 +28,20 @@ const safePreStop = 5 * time.Second
 var routersWithoutRequests = map[string]string{"istio": "Istio routes the traffic", "alb": "an AWS load balancer routes the traffic"}
 
 // addRequests makes a run send real requests, or records why it cannot.
-func (s *subject) addRequests(r *run) {
-	for _, router := range manifest.TrafficRouters(s.Object) {
+func (w *testedWorkload) addRequests(r *run) {
+	for _, router := range manifest.TrafficRouters(w.Object) {
 		if reason := routersWithoutRequests[router]; reason != "" {
 			r.dropRequests(reason)
 			return
 		}
 	}
-	if !s.receivesRequests() {
-		r.dropRequests(s.whyNoRequests())
+	if !w.receivesRequests() {
+		r.dropRequests(w.whyNoRequests())
 		return
 	}
 	r.params[scenario.RequestsParam], r.params[rateParam] = "true", requestsPerSecond
 	var pod corev1.PodSpec
-	_ = manifest.ConvertUnstructured(tree.MapAt(s.manifests.PodTemplate(s.Object), "spec"), &pod) // planning reports an invalid one
+	_ = manifest.ConvertUnstructured(tree.MapAt(w.manifests.PodTemplate(w.Object), "spec"), &pod) // planning reports an invalid one
 	switch delay, isKnown := prestop.Delay(&pod); {
 	case !isKnown && delay < safePreStop:
 		r.params[preStopParam] = safePreStop.String()
@@ -74,17 +74,17 @@ func lossAssumption(when string) string {
 
 // receivesRequests reports whether clients reach the pods through a proxy. They choose a pod of a headless
 // Service themselves.
-func (s *subject) receivesRequests() bool {
-	return len(manifest.TrafficRouters(s.Object)) > 0 || s.spec("strategy", "blueGreen") != nil ||
-		slices.ContainsFunc(s.services(), func(o manifest.Object) bool { return tree.StringAt(o.Object, "spec", "clusterIP") != "None" })
+func (w *testedWorkload) receivesRequests() bool {
+	return len(manifest.TrafficRouters(w.Object)) > 0 || w.spec("strategy", "blueGreen") != nil ||
+		slices.ContainsFunc(w.services(), func(o manifest.Object) bool { return tree.StringAt(o.Object, "spec", "clusterIP") != "None" })
 }
 
 // whyNoRequests explains a workload without a Service. One with its name may be meant for it, as when a
 // kustomization adds labels to the selector but not to the pods of a Rollout.
-func (s *subject) whyNoRequests() string {
-	service := s.manifests.Find(s.Object, manifest.Reference{Kind: "Service", Namespace: s.GetNamespace(), Name: s.GetName()})
+func (w *testedWorkload) whyNoRequests() string {
+	service := w.manifests.Find(w.Object, manifest.Reference{Kind: "Service", Namespace: w.GetNamespace(), Name: w.GetName()})
 	if service != nil {
-		missing := manifest.UnmatchedLabels(service.Object, tree.MapAt(s.manifests.PodTemplate(s.Object), "metadata", "labels"))
+		missing := manifest.UnmatchedLabels(service.Object, tree.MapAt(w.manifests.PodTemplate(w.Object), "metadata", "labels"))
 		if len(missing) > 0 {
 			return fmt.Sprintf("the Service at %s selects none of its pods: they do not match %s", service.Location(), strings.Join(missing, ", "))
 		}
@@ -93,6 +93,6 @@ func (s *subject) whyNoRequests() string {
 }
 
 // services returns the Services that select the workload's pods.
-func (s *subject) services() []manifest.Object {
-	return lists.Filter(s.manifests.ObjectsDeployedWith(s.Object), func(o manifest.Object) bool { return o.GetKind() == "Service" })
+func (w *testedWorkload) services() []manifest.Object {
+	return lists.Filter(w.manifests.ObjectsDeployedWith(w.Object), func(o manifest.Object) bool { return o.GetKind() == "Service" })
 }

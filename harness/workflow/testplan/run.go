@@ -39,7 +39,7 @@ type run struct {
 	// params holds the other parameters. Its values are YAML, as in --set.
 	params map[string]string
 	limits map[string]float64
-	// caveat and assumption are as in scorecard.Trial.
+	// caveat and assumption are as in scorecard.PlannedRun.
 	caveat, assumption string
 
 	// Planning sets cell, or problem if the run is not possible. flags repeat the overrides of the request.

@@ -26,29 +26,29 @@ const scriptParam, quietParam = "script", "quiet"
 const shortQuiet = "5s"
 
 // add returns the workload's run that does the same as r, which is r itself if it is the first.
-func (s *subject) add(r *run) *run {
-	if i := slices.IndexFunc(s.runs, r.isSameAs); i >= 0 {
-		return s.runs[i]
+func (w *testedWorkload) add(r *run) *run {
+	if i := slices.IndexFunc(w.runs, r.isSameAs); i >= 0 {
+		return w.runs[i]
 	}
-	s.runs = append(s.runs, r)
+	w.runs = append(w.runs, r)
 	return r
 }
 
 // newRun returns a run of a scenario that takes the workload as its own kind.
-func (s *subject) newRun(name, topic string) *run {
-	r := &run{scenario: name, topic: topic, workloadParam: strings.ToLower(s.GetKind()), reference: s.Reference.String(),
+func (w *testedWorkload) newRun(name, topic string) *run {
+	r := &run{scenario: name, topic: topic, workloadParam: strings.ToLower(w.GetKind()), reference: w.Reference.String(),
 		params: map[string]string{}, limits: map[string]float64{}}
-	if s.isRollout() {
-		r.version = s.version
+	if w.isRollout() {
+		r.version = w.version
 	}
 	return r
 }
 
 // scripted returns a run of a list of moves.
-func (s *subject) scripted(topic string, script rolloutscript.Script, replicas int) *run {
-	r := s.newRun(strings.ToLower(s.GetKind()), topic)
+func (w *testedWorkload) scripted(topic string, script rolloutscript.Script, replicas int) *run {
+	r := w.newRun(strings.ToLower(w.GetKind()), topic)
 	r.params[scriptParam], r.params["replicas"] = script.YAML(), strconv.Itoa(replicas)
-	if s.isRollout() {
+	if w.isRollout() {
 		r.params[quietParam] = shortQuiet
 	} else { // with a prediction, the pods become ready one at a time
 		r.params[scenario.FastParam] = "true"
@@ -60,51 +60,51 @@ func (s *subject) scripted(topic string, script rolloutscript.Script, replicas i
 // their placement varies.
 var unrelatedGuards = []string{judge.LatencyGuard, outcome.GuardSpread}
 
-// release returns the trial of a script that changes the workload's version. predicted holds the findings
-// about harm from its moves. The trial runs at the size of the worst one, or else at the smallest.
-func (s *subject) release(topic string, script rolloutscript.Script, predicted []findings.Finding) trial {
-	replicas := s.MinReplicas
+// release returns the run of a script that changes the workload's version. predicted holds the findings
+// about harm from its moves. The run runs at the size of the worst one, or else at the smallest.
+func (w *testedWorkload) release(topic string, script rolloutscript.Script, predicted []findings.Finding) draftRun {
+	replicas := w.MinReplicas
 	if len(predicted) > 0 && predicted[0].Replicas > 0 {
 		replicas = predicted[0].Replicas
 	}
-	t := trial{run: s.scripted(topic, script, replicas)}
-	t.Findings, t.IgnoredGuards = slices.Concat(predicted, s.findingsOf(findings.RuleIDEarlyStop)), unrelatedGuards
-	s.addRequests(t.run)
+	t := draftRun{run: w.scripted(topic, script, replicas)}
+	t.Findings, t.IgnoredGuards = slices.Concat(predicted, w.findingsOf(findings.RuleIDEarlyStop)), unrelatedGuards
+	w.addRequests(t.run)
 	if !slices.ContainsFunc(predicted, isError) {
-		s.allowUnavailable(t.run, replicas)
+		w.allowUnavailable(t.run, replicas)
 	}
-	canary := s.spec("strategy", "canary")
-	if canary != nil && canary["trafficRouting"] == nil && s.manifests.TrafficEntersStableService(s.Object) { // its canary pods get no traffic by design
+	canary := w.spec("strategy", "canary")
+	if canary != nil && canary["trafficRouting"] == nil && w.manifests.TrafficEntersStableService(w.Object) { // its canary pods get no traffic by design
 		t.run.limits[routing.GuardMissingPods] = float64(replicas)
 	}
 	return t
 }
 
-func (s *subject) update() trial {
-	return s.release("update", s.Updates.Full, s.explanations(scorecard.QuestionUpdate))
+func (w *testedWorkload) update() draftRun {
+	return w.release("update", w.Updates.Full, w.explanations(scorecard.QuestionUpdate))
 }
 
 // rollback returns to the previous version after its pods are gone, which is when a rollback can overload it.
-func (s *subject) rollback() trial {
+func (w *testedWorkload) rollback() draftRun {
 	back := rolloutscript.ScriptOf(moves.RollBack)
-	if revisions, _ := s.spec("rollbackWindow")["revisions"].(int64); revisions <= 0 { // otherwise it skips the pauses
-		back = append(back, s.Updates.Full[1:]...)
+	if revisions, _ := w.spec("rollbackWindow")["revisions"].(int64); revisions <= 0 { // otherwise it skips the pauses
+		back = append(back, w.Updates.Full[1:]...)
 	}
-	predicted, weight := s.explanations(scorecard.QuestionRollback), s.shortcutWeight()
-	if weight == 0 || len(predicted)+len(s.findingsOf(check.RulePromoteFull)) > 0 {
-		return s.release("rollback", slices.Concat(s.Updates.Full, back), predicted)
+	predicted, weight := w.explanations(scorecard.QuestionRollback), w.shortcutWeight()
+	if weight == 0 || len(predicted)+len(w.findingsOf(check.RulePromoteFull)) > 0 {
+		return w.release("rollback", slices.Concat(w.Updates.Full, back), predicted)
 	}
 	shortcut := append(rolloutscript.ScriptOf(moves.Update), rolloutscript.UntilWeight(int(weight))).Then(rolloutscript.MovePromoteFull)
-	t := s.release("rollback", slices.Concat(shortcut, back), predicted)
-	s.lengthenPauses(t.run)
+	t := w.release("rollback", slices.Concat(shortcut, back), predicted)
+	w.lengthenPauses(t.run)
 	return t
 }
 
 // shortcutWeight returns the weight at which an update that only prepares a test can skip its remaining steps.
 // It returns 0 if that saves little time, or could do harm of its own.
-func (s *subject) shortcutWeight() int64 {
+func (w *testedWorkload) shortcutWeight() int64 {
 	const minPauses = 3
-	canary := s.spec("strategy", "canary")
+	canary := w.spec("strategy", "canary")
 	steps := tree.MapsAt(canary, "steps")
 	isTimedPause := func(step map[string]any) bool { return tree.MapAt(step, "pause")["duration"] != nil }
 	if canary["dynamicStableScale"] == true || lists.Count(steps, isTimedPause) < minPauses || !isTimedPause(steps[1]) {
@@ -115,21 +115,21 @@ func (s *subject) shortcutWeight() int64 {
 }
 
 // lengthenPauses gives a script the time to make a move during a pause.
-func (s *subject) lengthenPauses(r *run) {
-	if s.Updates.HasShortPause {
+func (w *testedWorkload) lengthenPauses(r *run) {
+	if w.Updates.HasShortPause {
 		r.params["minPauseSeconds"] = strconv.Itoa(rolloutscript.MinStateSeconds)
 	}
 }
 
 // abort aborts as late as possible. An update that never waits can only be aborted while its pods are not ready.
-func (s *subject) abort() trial {
-	abortAfter := func(start rolloutscript.Script, unrelated ...findings.RuleID) trial {
-		return s.release("abort", start.Then(rolloutscript.MoveAbort), s.explanations(scorecard.QuestionAbort, unrelated...))
+func (w *testedWorkload) abort() draftRun {
+	abortAfter := func(start rolloutscript.Script, unrelated ...findings.RuleID) draftRun {
+		return w.release("abort", start.Then(rolloutscript.MoveAbort), w.explanations(scorecard.QuestionAbort, unrelated...))
 	}
-	switch full := s.Updates.Full; {
-	case s.Updates.Partial != nil:
-		t := abortAfter(s.Updates.Partial, check.RuleLate)
-		s.lengthenPauses(t.run)
+	switch full := w.Updates.Full; {
+	case w.Updates.Partial != nil:
+		t := abortAfter(w.Updates.Partial, check.RuleLate)
+		w.lengthenPauses(t.run)
 		return t
 	case len(full) > 1: // it waits for a promotion
 		return abortAfter(full[:len(full)-1], check.RuleLate, check.RuleEmptyService)
@@ -142,21 +142,21 @@ func (s *subject) abort() trial {
 const healthyStoppedGuard = "healthy-stopped"
 
 // analysisRun returns the run that deploys a healthy version and one with errors.
-func (s *subject) analysisRun() *run {
-	r := s.newRun(analysis.Scenario.Name, "analysis")
+func (w *testedWorkload) analysisRun() *run {
+	r := w.newRun(analysis.Scenario.Name, "analysis")
 	r.params["case"] = string(analysis.CaseBasic)
 	return r
 }
 
-func (s *subject) badRelease() trial {
-	return trial{run: s.analysisRun(), Trial: scorecard.Trial{IgnoredGuards: []string{healthyStoppedGuard},
-		Findings: s.explanations(scorecard.QuestionBadRelease)}}
+func (w *testedWorkload) badRelease() draftRun {
+	return draftRun{run: w.analysisRun(), PlannedRun: scorecard.PlannedRun{IgnoredGuards: []string{healthyStoppedGuard},
+		Findings: w.explanations(scorecard.QuestionBadRelease)}}
 }
 
-func (s *subject) goodRelease() trial {
-	t := trial{run: s.analysisRun(), Trial: scorecard.Trial{Guards: []string{healthyStoppedGuard, "other-providers"},
-		Findings: s.explanations(scorecard.QuestionGoodRelease)}}
-	if len(s.findingsOf(check.RuleEmptyResult, check.RuleNaNResult)) > 0 {
+func (w *testedWorkload) goodRelease() draftRun {
+	t := draftRun{run: w.analysisRun(), PlannedRun: scorecard.PlannedRun{Guards: []string{healthyStoppedGuard, "other-providers"},
+		Findings: w.explanations(scorecard.QuestionGoodRelease)}}
+	if len(w.findingsOf(check.RuleEmptyResult, check.RuleNaNResult)) > 0 {
 		t.Caveat = "tested with steady traffic; reckon check warns about what the analysis does without any"
 	}
 	return t
@@ -164,17 +164,17 @@ func (s *subject) goodRelease() trial {
 
 // drain drains the node with the most pods at the workload's smallest size, where a PodDisruptionBudget
 // allows the fewest evictions. The pods that it evicts are missing by design.
-func (s *subject) drain() trial {
-	t := trial{Trial: scorecard.Trial{Findings: s.explanations(scorecard.QuestionDrain)}}
-	if s.PDBPods > s.MinReplicas { // a script has only this workload's pods, so its PDB would allow too few evictions
-		t.run = &run{scenario: "eviction", topic: "drain", workloadParam: check.DeploymentParam, reference: check.AsDeployment(s.Reference, s.Object).String(),
-			params: map[string]string{"how": "drain", "replicas": strconv.Itoa(s.PDBPods)}}
+func (w *testedWorkload) drain() draftRun {
+	t := draftRun{PlannedRun: scorecard.PlannedRun{Findings: w.explanations(scorecard.QuestionDrain)}}
+	if w.PDBPods > w.MinReplicas { // a script has only this workload's pods, so its PDB would allow too few evictions
+		t.run = &run{scenario: "eviction", topic: "drain", workloadParam: check.DeploymentParam, reference: check.AsDeployment(w.Reference, w.Object).String(),
+			params: map[string]string{"how": "drain", "replicas": strconv.Itoa(w.PDBPods)}}
 		t.Caveat = "one Deployment stands for all workloads that share the PodDisruptionBudget"
 		return t
 	}
-	t.run, t.Guards = s.scripted("drain", rolloutscript.ScriptOf(moves.DrainNode), s.MinReplicas), []string{outcome.GuardStuck}
-	maps.Copy(t.run.limits, s.limitsWithout(s.MinReplicas, s.MinReplicas))
-	if s.MinReplicas == 1 {
+	t.run, t.Guards = w.scripted("drain", rolloutscript.ScriptOf(moves.DrainNode), w.MinReplicas), []string{outcome.GuardStuck}
+	maps.Copy(t.run.limits, w.limitsWithout(w.MinReplicas, w.MinReplicas))
+	if w.MinReplicas == 1 {
 		t.Caveat = "it has one pod, so it is down until that is replaced"
 	}
 	return t
@@ -182,11 +182,11 @@ func (s *subject) drain() trial {
 
 // loseZone switches off one of three zones. The pods there are missing by design, and the others take
 // their load.
-func (s *subject) loseZone() trial {
-	t := trial{run: s.scripted("zone", rolloutscript.ScriptOf(moves.LoseZone), s.MinReplicas)}
-	t.run.limits, t.IgnoredGuards = s.limitsWithout(max(1, s.MinReplicas-1), s.MinReplicas), unrelatedGuards
+func (w *testedWorkload) loseZone() draftRun {
+	t := draftRun{run: w.scripted("zone", rolloutscript.ScriptOf(moves.LoseZone), w.MinReplicas)}
+	t.run.limits, t.IgnoredGuards = w.limitsWithout(max(1, w.MinReplicas-1), w.MinReplicas), unrelatedGuards
 	t.Caveat = "requests to the lost pods fail until Kubernetes notices, which takes up to 50 s"
-	if s.MinReplicas == 1 {
+	if w.MinReplicas == 1 {
 		t.Caveat = "it has one pod, so it is down until that is replaced, which takes about 6 min by default"
 	}
 	return t

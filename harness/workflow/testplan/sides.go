@@ -29,13 +29,13 @@ const oldLabelSuffix = " (old)"
 // A change is a workload with its counterpart in the old revision or on the old version.
 type change struct {
 	// old is nil if the workload is new.
-	now, old *subject
+	now, old *testedWorkload
 }
 
-// buildComparison drafts a test of the selected workloads that have changed, whose trials also run on
+// buildComparison drafts a test of the selected workloads that have changed, whose runs also run on
 // the old revision or version.
 func buildComparison(q Request, in *check.Inspection) (*draft, error) {
-	all := subjectsOf(in)
+	all := workloadsOf(in)
 	q.All = true // a change can cause harm that check does not predict
 	selected, err := q.selectFrom(all, in.Report)
 	if err != nil {
@@ -43,7 +43,7 @@ func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 	}
 	isUpgrade := q.Against == ""
 	if isUpgrade {
-		selected = lists.Filter(selected, (*subject).isRollout)
+		selected = lists.Filter(selected, (*testedWorkload).isRollout)
 		if len(selected) == 0 && !slices.ContainsFunc(in.Report.Findings, isAboutInput) {
 			return nil, exit.UsageError(errors.New("--to compares versions of Argo Rollouts, but no Rollout is selected; " +
 				"for Deployments and StatefulSets, use reckon gate kubernetes"))
@@ -59,9 +59,9 @@ func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 	d.scope.NotSelected, d.scope.Unchanged = len(all)-len(selected), len(selected)-len(changes)
 	for _, same := range lists.GroupBy(changes, change.fingerprints) {
 		c := same[0]
-		row := d.addRow(q, in.Report, lists.Map(same, func(c change) *subject { return c.now }))
-		for i := range row.entries {
-			c.compare(&row.entries[i], in.Report.Diff.Added)
+		row := d.addRow(q, in.Report, lists.Map(same, func(c change) *testedWorkload { return c.now }))
+		for i := range row.questions {
+			c.compare(&row.questions[i], in.Report.Diff.Added)
 		}
 		d.addOldRuns(c, row)
 		if c.changesVersion() {
@@ -74,14 +74,14 @@ func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 
 // upgradeScope is like scopeOf. Unreadable input fails the test, although both versions have it, because
 // the upgrade is not tested on its workloads.
-func upgradeScope(in *check.Inspection, selected []*subject) scorecard.Scope {
+func upgradeScope(in *check.Inspection, selected []*testedWorkload) scorecard.Scope {
 	out := scopeOf(in.Report, selected)
 	out.From, out.Version = in.Old.Report.ArgoRolloutsVersion, in.Report.ArgoRolloutsVersion
 	return out
 }
 
 // changeScope is like scopeOf, but input that was unreadable before fails the test only if it has changed.
-func changeScope(against string, in *check.Inspection, selected []*subject, changes []change) scorecard.Scope {
+func changeScope(against string, in *check.Inspection, selected []*testedWorkload, changes []change) scorecard.Scope {
 	out := scopeOf(in.Report, selected)
 	unread := out.Unread
 	out.Against, out.Unread = against, nil
@@ -117,19 +117,19 @@ func containsFinding(all []findings.Finding, f findings.Finding) bool {
 }
 
 // changesOf returns those of the workloads that differ from their old counterpart, or have none.
-func changesOf(in *check.Inspection, workloads []*subject) (out []change) {
-	old := map[findings.WorkloadRef]*subject{}
-	for _, s := range subjectsOf(in.Old) {
-		old[s.Ref] = s
+func changesOf(in *check.Inspection, workloads []*testedWorkload) (out []change) {
+	old := map[findings.WorkloadRef]*testedWorkload{}
+	for _, w := range workloadsOf(in.Old) {
+		old[w.Ref] = w
 	}
 	pairs := in.Report.PairWorkloads(in.Old.Report)
 	added := map[findings.WorkloadRef]bool{} // as by an edit of an Application or of a ServiceMonitor
 	for _, f := range slices.Concat(in.Report.Diff.Added, in.Report.Diff.AddedAdvisories) {
 		added[f.Workload()] = true
 	}
-	for _, s := range workloads {
-		c := change{now: s, old: old[pairs[s.Ref]]}
-		if c.old == nil || added[s.Ref] || c.changesVersion() || !reflect.DeepEqual(s.renderedObjects(), c.old.renderedObjects()) {
+	for _, w := range workloads {
+		c := change{now: w, old: old[pairs[w.Ref]]}
+		if c.old == nil || added[w.Ref] || c.changesVersion() || !reflect.DeepEqual(w.renderedObjects(), c.old.renderedObjects()) {
 			out = append(out, c)
 		}
 	}
@@ -137,9 +137,9 @@ func changesOf(in *check.Inspection, workloads []*subject) (out []change) {
 }
 
 // renderedObjects returns the content of the workload and of the objects that are deployed with it.
-func (s *subject) renderedObjects() map[string]map[string]any {
+func (w *testedWorkload) renderedObjects() map[string]map[string]any {
 	out := map[string]map[string]any{}
-	for _, o := range append(s.manifests.ObjectsDeployedWith(s.Object), s.Object) {
+	for _, o := range append(w.manifests.ObjectsDeployedWith(w.Object), w.Object) {
 		out[o.String()] = o.Object
 	}
 	return out
@@ -165,9 +165,9 @@ func (c change) affectsRuns() bool {
 	return both[0] != both[1] || c.changesVersion()
 }
 
-// compare gives an entry what it needs to tell known harm from new harm. added holds the findings that
+// compare gives a question what it needs to tell known harm from new harm. added holds the findings that
 // check reports as new or worse.
-func (c change) compare(e *entry, added []findings.Finding) {
+func (c change) compare(e *draftQuestion, added []findings.Finding) {
 	if c.old == nil {
 		return
 	}
@@ -176,21 +176,21 @@ func (c change) compare(e *entry, added []findings.Finding) {
 		hasSameRule := func(old findings.Finding) bool { return old.Rule == f.Rule }
 		return containsFinding(added, f) || !slices.ContainsFunc(slices.Concat(c.old.findings, c.old.rejections), hasSameRule)
 	}
-	if fresh := lists.Filter(e.Defects, isNew); len(fresh) > 0 {
-		e.Defects = fresh
+	if fresh := lists.Filter(e.CertainProblems, isNew); len(fresh) > 0 {
+		e.CertainProblems = fresh
 	} else {
-		e.KnownDefects = len(e.Defects) > 0
+		e.HasKnownProblems = len(e.CertainProblems) > 0
 	}
-	if lost := c.lostReferences(); len(lost) > 0 && len(e.trials) > 0 {
+	if lost := c.lostReferences(); len(lost) > 0 && len(e.runs) > 0 {
 		e.NotTested = joinPhrases(e.NotTested, fmt.Sprintf("the change removes %s, which the Rollout still needs, "+
 			"so its updates work only if that comes from somewhere else", strings.Join(lost, " and ")))
 	}
-	before := e.trials
+	before := e.runs
 	if c.affectsRuns() {
-		before = c.old.ask(e.Question).trials
+		before = c.old.ask(e.Question).runs
 	}
-	for i := range e.trials {
-		t := &e.trials[i]
+	for i := range e.runs {
+		t := &e.runs[i]
 		if k := slices.IndexFunc(before, t.asksTheSameAs); k >= 0 {
 			t.oldRun = before[k].run
 		} else if t.Predicted != nil {
@@ -210,18 +210,18 @@ func (c change) lostReferences() []string {
 	return lists.Filter(referenced, func(name string) bool { return was[name] != nil && now[name] == nil })
 }
 
-// asksTheSameAs reports whether two trials of one question reproduce the same finding, or none.
-func (t trial) asksTheSameAs(other trial) bool {
+// asksTheSameAs reports whether two runs of one question reproduce the same finding, or none.
+func (t draftRun) asksTheSameAs(other draftRun) bool {
 	if t.Predicted == nil || other.Predicted == nil {
 		return t.Predicted == other.Predicted
 	}
 	return t.Predicted.Rule == other.Predicted.Rule && t.Predicted.CauseKey == other.Predicted.CauseKey
 }
 
-// addOldRuns adds the runs on the old side that a row's trials refer to.
+// addOldRuns adds the runs on the old side that a row's runs refer to.
 func (d *draft) addOldRuns(c change, row *draftRow) {
-	for _, e := range row.entries {
-		for _, t := range e.trials {
+	for _, e := range row.questions {
+		for _, t := range e.runs {
 			if t.oldRun != nil && t.oldRun.label == "" { // a run gets its label when it is added
 				t.oldRun.label = c.now.label(t.oldRun.topic + oldLabelSuffix)
 				d.runs = append(d.runs, t.oldRun)
@@ -238,20 +238,20 @@ func (d *draft) addUpgrades(c change, row *draftRow) {
 		}
 		e := q.planUpgrade(c)
 		e.Question = q.Question
-		row.entries = append(row.entries, e)
-		d.runs = append(d.runs, lists.Map(e.trials, func(t trial) *run { return t.run })...)
+		row.questions = append(row.questions, e)
+		d.runs = append(d.runs, lists.Map(e.runs, func(t draftRun) *run { return t.run })...)
 	}
 }
 
 // upgrade drafts the run that shows whether replacing the controller disturbs the idle Rollout.
-func (c change) upgrade() (e entry) {
-	s := c.now
-	outlook := upgradeidle.PredictOutlook(rolloutvalidation.Validator, s.manifests, s.Object, c.old.version, s.version)
+func (c change) upgrade() (e draftQuestion) {
+	w := c.now
+	outlook := upgradeidle.PredictOutlook(rolloutvalidation.Validator, w.manifests, w.Object, c.old.version, w.version)
 	e.NotTested = outlook.UntestableReason
 	if e.NotTested == "" {
-		r := &run{scenario: upgradeidle.Scenario.Name, label: s.label("upgrade"), params: map[string]string{
-			"from": yamlString(c.old.version), "to": yamlString(s.version), "fleet": strconv.Quote(s.Reference.String())}}
-		e.trials = []trial{{run: r, Trial: scorecard.Trial{Findings: explainUpgrade(s.Object, outlook)}}}
+		r := &run{scenario: upgradeidle.Scenario.Name, label: w.label("upgrade"), params: map[string]string{
+			"from": yamlString(c.old.version), "to": yamlString(w.version), "fleet": strconv.Quote(w.Reference.String())}}
+		e.runs = []draftRun{{run: r, PlannedRun: scorecard.PlannedRun{Findings: explainUpgrade(w.Object, outlook)}}}
 	}
 	return e
 }

@@ -12,18 +12,18 @@ import (
 
 // describeSides lists each answer's source: no old run, the same run, a run of its own, or a defect.
 func describeSides(g *Generated) string {
-	out := fmt.Sprintf("%d runs, %d unchanged, %d unread", len(g.Plan.Cells), g.Sheet.Unchanged, len(g.Sheet.Unread))
-	for _, row := range g.Sheet.Rows {
-		for _, e := range row.Entries {
+	out := fmt.Sprintf("%d runs, %d unchanged, %d unread", len(g.Plan.Cells), g.Scorecard.Unchanged, len(g.Scorecard.Unread))
+	for _, row := range g.Scorecard.Rows {
+		for _, e := range row.Questions {
 			out += fmt.Sprintf("; %s %s", row.Name, e.Question)
 			switch {
-			case len(e.Defects) > 0:
-				out += fmt.Sprint(" known=", e.KnownDefects)
-			case len(e.Trials) == 0:
+			case len(e.CertainProblems) > 0:
+				out += fmt.Sprint(" known=", e.HasKnownProblems)
+			case len(e.Runs) == 0:
 				out += " " + e.NotTested
-			case e.Trials[0].OldCell == e.Trials[0].Cell:
+			case e.Runs[0].OldCell == e.Runs[0].Cell:
 				out += " same"
-			case e.Trials[0].OldCell != "":
+			case e.Runs[0].OldCell != "":
 				out += " paired"
 			}
 		}
@@ -86,12 +86,12 @@ func TestFromAsksBothVersionsAndUpgrades(t *testing.T) {
 			t.Errorf("run %d uses %s, want %s", i, got, want)
 		}
 	}
-	if cause := g.Sheet.Rows[0].Entries[1].Trials[0].Findings; len(cause) != 1 || !strings.Contains(cause[0].Fixes[0].Description, "podAntiAffinity") {
+	if cause := g.Scorecard.Rows[0].Questions[1].Runs[0].Findings; len(cause) != 1 || !strings.Contains(cause[0].Fixes[0].Description, "podAntiAffinity") {
 		t.Errorf("the upgrade has no remedy: %+v", cause)
 	}
 	q.Version = q.FromVersion
 	g = mustGenerate(t, q)
-	if len(g.Sheet.Rows)+len(g.Plan.Cells) > 0 {
+	if len(g.Scorecard.Rows)+len(g.Plan.Cells) > 0 {
 		t.Errorf("equal versions: %s", describeSides(g))
 	}
 }

@@ -1,5 +1,5 @@
 // Package testplan implements the planning of "reckon test". It turns the result of a check into an
-// ordinary drill that asks each workload the questions that apply to it, and into the sheet that says
+// ordinary drill that asks each workload the questions that apply to it, and into the plan that says
 // which run answers which question.
 package testplan
 
@@ -33,10 +33,10 @@ type Request struct {
 // Generated is a planned test.
 type Generated struct {
 	// Drill is nil, and Text, its YAML, is empty, if no question needs a run. Plan then has no cells.
-	Drill *drills.Drill
-	Text  []byte
-	Plan  *plan.Plan
-	Sheet scorecard.Sheet
+	Drill     *drills.Drill
+	Text      []byte
+	Plan      *plan.Plan
+	Scorecard scorecard.Plan
 }
 
 // Generate checks the requested files and plans their test. A question that cannot be planned is marked
@@ -56,13 +56,13 @@ func Generate(ctx context.Context, q Request) (*Generated, error) {
 		if err != nil {
 			return nil, err
 		}
-		out.Sheet = d.sheet()
-		out.Sheet.IsSelectedByName = len(q.Workloads) > 0
+		out.Scorecard = d.scorecardPlan()
+		out.Scorecard.IsSelectedByName = len(q.Workloads) > 0
 		return out, nil
 	})
 }
 
-// A draft is a sheet whose runs are not planned yet.
+// A draft is a scorecard.Plan whose runs are not planned yet.
 type draft struct {
 	scope scorecard.Scope
 	rows  []draftRow
@@ -71,17 +71,17 @@ type draft struct {
 
 type draftRow struct {
 	scorecard.Workload
-	entries []entry
+	questions []draftQuestion
 }
 
-// An entry is a scorecard.Entry whose trials refer to runs instead of cells.
-type entry struct {
-	scorecard.Entry
-	trials []trial
+// A draftQuestion is a scorecard.PlannedQuestion whose runs have no cells yet.
+type draftQuestion struct {
+	scorecard.PlannedQuestion
+	runs []draftRun
 }
 
-type trial struct {
-	scorecard.Trial
+type draftRun struct {
+	scorecard.PlannedRun
 	run *run
 	// oldRun asks the same of the old revision or version. It may be nil, or run itself.
 	oldRun *run
@@ -92,52 +92,52 @@ func build(q Request, in *check.Inspection) (*draft, error) {
 	if in.Old != nil {
 		return buildComparison(q, in)
 	}
-	all := subjectsOf(in)
+	all := workloadsOf(in)
 	selected, err := q.selectFrom(all, in.Report)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
 	d := &draft{scope: scopeOf(in.Report, selected)}
 	d.scope.NotSelected = len(all) - len(selected)
-	for _, same := range lists.GroupBy(selected, (*subject).fingerprint) {
+	for _, same := range lists.GroupBy(selected, (*testedWorkload).fingerprint) {
 		d.addRow(q, in.Report, same)
 	}
 	return d, nil
 }
 
 // addRow adds the row and the runs of equivalent workloads. The result is valid until the next call.
-func (d *draft) addRow(q Request, checked *findings.Report, same []*subject) *draftRow {
-	s := same[0]
-	s.findRejections()
-	row := draftRow{Workload: scorecard.Workload{WorkloadRef: s.Ref, Kind: s.GetKind()}}
+func (d *draft) addRow(q Request, checked *findings.Report, same []*testedWorkload) *draftRow {
+	w := same[0]
+	w.findRejections()
+	row := draftRow{Workload: scorecard.Workload{WorkloadRef: w.Ref, Kind: w.GetKind()}}
 	for _, other := range same[1:] {
 		row.Equivalent = append(row.Equivalent, other.Ref)
 	}
 	for _, question := range lists.Filter(questions, q.asks) {
-		row.entries = append(row.entries, s.ask(question.Question))
+		row.questions = append(row.questions, w.ask(question.Question))
 	}
-	for _, r := range s.runs {
-		r.label = s.label(r.topic)
+	for _, r := range w.runs {
+		r.label = w.label(r.topic)
 	}
-	if s.isRollout() {
+	if w.isRollout() {
 		d.scope.Version, d.scope.VersionSource = checked.ArgoRolloutsVersion, checked.VersionSource
 	}
-	d.rows, d.runs = append(d.rows, row), append(d.runs, s.runs...)
+	d.rows, d.runs = append(d.rows, row), append(d.runs, w.runs...)
 	return &d.rows[len(d.rows)-1]
 }
 
 // scopeOf returns what a test of the selected workloads leaves out.
-func scopeOf(r *findings.Report, selected []*subject) scorecard.Scope {
+func scopeOf(r *findings.Report, selected []*testedWorkload) scorecard.Scope {
 	out := scorecard.Scope{Unread: lists.Filter(r.Findings, func(f findings.Finding) bool {
-		isAbout := func(s *subject) bool { return s.Ref == f.Workload() }
+		isAbout := func(w *testedWorkload) bool { return w.Ref == f.Workload() }
 		return isAboutInput(f) || f.Rule == findings.RuleIDUnchecked && slices.ContainsFunc(selected, isAbout)
 	})}
 	for _, c := range r.Caveats {
 		out.Notes = append(out.Notes, c.Text)
 	}
-	for _, s := range r.Coverage.Hiding() {
-		if s.Risk == findings.RiskExternal {
-			out.Notes = append(out.Notes, "not tested, because it was not rendered: "+s.Finding().Summary)
+	for _, w := range r.Coverage.Hiding() {
+		if w.Risk == findings.RiskExternal {
+			out.Notes = append(out.Notes, "not tested, because it was not rendered: "+w.Finding().Summary)
 		}
 	}
 	return out
@@ -146,18 +146,18 @@ func scopeOf(r *findings.Report, selected []*subject) scorecard.Scope {
 // isAboutInput reports whether a finding is about a file or source, which may hide any workload.
 func isAboutInput(f findings.Finding) bool { return f.Source != nil || f.WorkloadName == "" }
 
-// sheet returns the sheet. The runs must have been planned.
-func (d *draft) sheet() scorecard.Sheet {
-	out := scorecard.Sheet{Scope: d.scope}
+// scorecardPlan returns the plan of the scorecard. The runs must have been planned.
+func (d *draft) scorecardPlan() scorecard.Plan {
+	out := scorecard.Plan{Scope: d.scope}
 	for _, row := range d.rows {
-		out.Rows = append(out.Rows, scorecard.Row{Workload: row.Workload, Entries: lists.Map(row.entries, entry.planned)})
+		out.Rows = append(out.Rows, scorecard.Row{Workload: row.Workload, Questions: lists.Map(row.questions, draftQuestion.planned)})
 	}
 	return out
 }
 
-func (e entry) planned() scorecard.Entry {
-	out := e.Entry
-	for _, t := range e.trials {
+func (e draftQuestion) planned() scorecard.PlannedQuestion {
+	out := e.PlannedQuestion
+	for _, t := range e.runs {
 		if t.run.problem != "" {
 			out.NotTested = joinPhrases(out.NotTested, t.run.problem)
 			continue
@@ -169,7 +169,7 @@ func (e entry) planned() scorecard.Entry {
 		if t.run.sendsRequests() {
 			t.Assumption = t.run.assumption
 		}
-		out.Trials = append(out.Trials, t.Trial)
+		out.Runs = append(out.Runs, t.PlannedRun)
 	}
 	return out
 }

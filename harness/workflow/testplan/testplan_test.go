@@ -82,13 +82,13 @@ func mustGenerate(t testing.TB, q Request) *Generated {
 }
 
 // describeEntry returns all that an entry says, and the guards that its runs are predicted to exceed.
-func describeEntry(t *testing.T, g *Generated, e scorecard.Entry) string {
+func describeEntry(t *testing.T, g *Generated, e scorecard.PlannedQuestion) string {
 	out := []string{e.NotApplicable, e.NotTested}
-	for _, d := range e.Defects {
-		out = append(out, "defect "+d.Rule)
+	for _, d := range e.CertainProblems {
+		out = append(out, "defect "+string(d.Rule))
 	}
-	for _, trial := range e.Trials {
-		cell := g.Plan.CellsNamed([]string{trial.Cell})[0]
+	for _, plannedRun := range e.Runs {
+		cell := g.Plan.CellsNamed([]string{plannedRun.Cell})[0]
 		s, params, err := cell.LoadScenario()
 		if err != nil {
 			t.Fatal(err)
@@ -99,7 +99,7 @@ func describeEntry(t *testing.T, g *Generated, e scorecard.Entry) string {
 			t.Fatal(err)
 		}
 		exceeded := lists.Map(lists.Filter(p.Guards, judge.Guard.IsPredictedUnsafe), func(g judge.Guard) string { return g.ID })
-		out = append(out, trial.Cell, strings.Join(trial.Args, " "), trial.Caveat, trial.Assumption, fmt.Sprint("exceeds ", exceeded))
+		out = append(out, plannedRun.Cell, strings.Join(plannedRun.Args, " "), plannedRun.Caveat, plannedRun.Assumption, fmt.Sprint("exceeds ", exceeded))
 	}
 	return strings.Join(out, "\n")
 }
@@ -160,9 +160,9 @@ func TestQuestions(t *testing.T) {
 			q := inRepository(t, map[string]string{"app.yaml": c.manifests})
 			q.All = true
 			g := mustGenerate(t, q)
-			entries := g.Sheet.Rows[0].Entries
+			entries := g.Scorecard.Rows[0].Questions
 			for question, parts := range c.want {
-				got := describeEntry(t, g, entries[slices.IndexFunc(entries, func(e scorecard.Entry) bool { return e.Question == question })])
+				got := describeEntry(t, g, entries[slices.IndexFunc(entries, func(e scorecard.PlannedQuestion) bool { return e.Question == question })])
 				for _, part := range parts {
 					if !strings.Contains(got, part) {
 						t.Errorf("%s: missing %q in:\n%s", question, part, got)
@@ -190,12 +190,12 @@ func TestSelection(t *testing.T) {
 	} {
 		q.Workloads, q.All = c.patterns, c.all
 		g := mustGenerate(t, q)
-		rows := lists.Map(g.Sheet.Rows, func(r scorecard.Row) string { return fmt.Sprint(r.Name, "+", len(r.Equivalent)) })
-		if got := fmt.Sprintf("%v, %d not selected", rows, g.Sheet.NotSelected); got != c.want || len(g.Plan.Cells) != len(rows) {
+		rows := lists.Map(g.Scorecard.Rows, func(r scorecard.Row) string { return fmt.Sprint(r.Name, "+", len(r.Equivalent)) })
+		if got := fmt.Sprintf("%v, %d not selected", rows, g.Scorecard.NotSelected); got != c.want || len(g.Plan.Cells) != len(rows) {
 			t.Errorf("%v: got %s in %d runs, want %s", c.patterns, got, len(g.Plan.Cells), c.want)
 		}
-		if g.Sheet.IsSelectedByName != (c.patterns != nil) {
-			t.Errorf("%v: IsSelectedByName is %t", c.patterns, g.Sheet.IsSelectedByName)
+		if g.Scorecard.IsSelectedByName != (c.patterns != nil) {
+			t.Errorf("%v: IsSelectedByName is %t", c.patterns, g.Scorecard.IsSelectedByName)
 		}
 	}
 	q.Workloads = []string{"carts"}
@@ -224,7 +224,7 @@ func TestTheTextAloneGivesTheSamePlan(t *testing.T) {
 			t.Errorf("%s differs from %s", cell.Name, want.Name)
 		}
 	}
-	if args := strings.Join(g.Sheet.Rows[0].Entries[0].Trials[0].Args, " "); !strings.Contains(args, "--kubernetes v1.33.4 --real-time") {
+	if args := strings.Join(g.Scorecard.Rows[0].Questions[0].Runs[0].Args, " "); !strings.Contains(args, "--kubernetes v1.33.4 --real-time") {
 		t.Errorf("the command omits the overrides: %s", args)
 	}
 }
@@ -238,14 +238,14 @@ func TestNamesakesGetRunsOfTheirOwn(t *testing.T) {
 	q.Questions = []scorecard.Question{scorecard.QuestionUpdate}
 	g := mustGenerate(t, q)
 	if len(g.Plan.Cells) != 3 {
-		t.Errorf("got %d runs, want 3: %+v", len(g.Plan.Cells), g.Sheet.Rows)
+		t.Errorf("got %d runs, want 3: %+v", len(g.Plan.Cells), g.Scorecard.Rows)
 	}
 }
 
 func TestAnIngressFromElsewhereCanRejectTheRollout(t *testing.T) {
 	g := mustGenerate(t, inRepository(t, map[string]string{"rollouts/web.yaml": routedYAML(""),
 		"base/kustomization.yaml": "resources: [ingress.yaml]\n", "base/ingress.yaml": ingressYAML("other")}))
-	if got := describeEntry(t, g, g.Sheet.Rows[0].Entries[0]); len(g.Plan.Cells) > 0 || !strings.Contains(got, "defect broken-reference") {
+	if got := describeEntry(t, g, g.Scorecard.Rows[0].Questions[0]); len(g.Plan.Cells) > 0 || !strings.Contains(got, "defect broken-reference") {
 		t.Errorf("got %d runs and %s", len(g.Plan.Cells), got)
 	}
 }
@@ -257,8 +257,8 @@ func TestRunsDoWithoutAnUnavailableProxy(t *testing.T) {
 		q.WhyNoProxy = func() string { return reason }
 		g := mustGenerate(t, q)
 		hasProxy := g.Plan.Cells[0].Versions[scenario.Traefik] != ""
-		if trial := g.Sheet.Rows[0].Entries[0].Trials[0]; trial.Caveat != caveat || hasProxy != (reason == "") {
-			t.Errorf("reason %q: got %+v with the versions %v", reason, trial, g.Plan.Cells[0].Versions)
+		if plannedRun := g.Scorecard.Rows[0].Questions[0].Runs[0]; plannedRun.Caveat != caveat || hasProxy != (reason == "") {
+			t.Errorf("reason %q: got %+v with the versions %v", reason, plannedRun, g.Plan.Cells[0].Versions)
 		}
 	}
 }
@@ -271,14 +271,14 @@ func TestTheVersionOfPrometheusReachesRunsAndFindings(t *testing.T) {
 	for selected, want := range map[string]string{"": "v3.14.0 [warning]", "v3.5.0": "v3.5.0 [error]", "v2.34.0": "v2.34.0 []"} {
 		q.PrometheusVersion = selected
 		g := mustGenerate(t, q)
-		trial := g.Sheet.Rows[0].Entries[0].Trials[0]
+		plannedRun := g.Scorecard.Rows[0].Questions[0].Runs[0]
 		var severities []string
-		for _, f := range trial.Findings {
+		for _, f := range plannedRun.Findings {
 			severities = append(severities, string(f.Severity))
 		}
 		got := fmt.Sprint(g.Plan.Cells[0].Versions[scenario.Prometheus], " ", severities)
-		if got != want || strings.Contains(strings.Join(trial.Args, " "), "--version prometheus="+selected) != (selected != "") {
-			t.Errorf("got %s and the command %v, want %s", got, trial.Args, want)
+		if got != want || strings.Contains(strings.Join(plannedRun.Args, " "), "--version prometheus="+selected) != (selected != "") {
+			t.Errorf("got %s and the command %v, want %s", got, plannedRun.Args, want)
 		}
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
-// A subject is a workload with its findings, and the runs that have been drafted for it.
-type subject struct {
+// A testedWorkload is a workload with its findings, and the runs that have been drafted for it.
+type testedWorkload struct {
 	check.Workload
 	manifests *manifest.Set
 	// version is that of Argo Rollouts.
@@ -33,7 +33,7 @@ type subject struct {
 	runs        []*run
 }
 
-func subjectsOf(in *check.Inspection) []*subject {
+func workloadsOf(in *check.Inspection) []*testedWorkload {
 	r, found := in.Report, map[findings.WorkloadRef][]findings.Finding{}
 	all := slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories)
 	slices.SortStableFunc(all, func(a, b findings.Finding) int { return a.Severity.Compare(b.Severity) })
@@ -46,34 +46,34 @@ func subjectsOf(in *check.Inspection) []*subject {
 	for _, w := range workloads {
 		namesakes[w.QualifiedName()]++
 	}
-	return lists.Map(workloads, func(w check.Workload) *subject {
-		return &subject{Workload: w, manifests: in.Manifests, version: r.ArgoRolloutsVersion, findings: found[w.Ref],
+	return lists.Map(workloads, func(w check.Workload) *testedWorkload {
+		return &testedWorkload{Workload: w, manifests: in.Manifests, version: r.ArgoRolloutsVersion, findings: found[w.Ref],
 			hasNamesake: namesakes[w.QualifiedName()] > 1}
 	})
 }
 
 // selectFrom returns the workloads that the request selects. Each pattern must match one.
-func (q Request) selectFrom(all []*subject, checked *findings.Report) ([]*subject, error) {
+func (q Request) selectFrom(all []*testedWorkload, checked *findings.Report) ([]*testedWorkload, error) {
 	if len(q.Workloads) == 0 {
-		return lists.Filter(all, func(s *subject) bool {
-			return q.All || s.isRollout() || slices.ContainsFunc(s.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
+		return lists.Filter(all, func(w *testedWorkload) bool {
+			return q.All || w.isRollout() || slices.ContainsFunc(w.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
 		}), nil
 	}
-	isSelected := map[*subject]bool{}
+	isSelected := map[*testedWorkload]bool{}
 	for _, pattern := range q.Workloads {
-		matches, name := wildcard.Compile(pattern, wildcard.Braces), func(s *subject) string { return s.GetName() }
+		matches, name := wildcard.Compile(pattern, wildcard.Braces), func(w *testedWorkload) string { return w.GetName() }
 		if strings.Contains(pattern, "/") {
-			name = func(s *subject) string { return s.QualifiedName() }
+			name = func(w *testedWorkload) string { return w.QualifiedName() }
 		}
-		found := lists.Filter(all, func(s *subject) bool { return matches(name(s)) })
+		found := lists.Filter(all, func(w *testedWorkload) bool { return matches(name(w)) })
 		if len(found) == 0 {
 			return nil, noMatchError(pattern, lists.Unique(lists.Map(all, name)), checked)
 		}
-		for _, s := range found {
-			isSelected[s] = true
+		for _, w := range found {
+			isSelected[w] = true
 		}
 	}
-	return lists.Filter(all, func(s *subject) bool { return isSelected[s] }), nil
+	return lists.Filter(all, func(w *testedWorkload) bool { return isSelected[w] }), nil
 }
 
 // noMatchError names an unreadable input if there is one, because the workload may be in it.
@@ -89,22 +89,22 @@ func describeUnread(f findings.Finding) string {
 	return fmt.Sprintf("%s: %s", cmp.Or(f.FixLocation, f.Manifest), f.Sentence())
 }
 
-func (s *subject) isRollout() bool { return s.GetKind() == "Rollout" }
+func (w *testedWorkload) isRollout() bool { return w.GetKind() == "Rollout" }
 
 // spec returns a map in the workload's spec, or nil.
-func (s *subject) spec(path ...string) map[string]any {
-	return tree.MapAt(s.Object.Object, append([]string{"spec"}, path...)...)
+func (w *testedWorkload) spec(path ...string) map[string]any {
+	return tree.MapAt(w.Object.Object, append([]string{"spec"}, path...)...)
 }
 
 // findingsOf returns the findings of the given rules.
-func (s *subject) findingsOf(rules ...findings.RuleID) []findings.Finding {
-	return lists.Filter(s.findings, func(f findings.Finding) bool { return slices.Contains(rules, f.Rule) })
+func (w *testedWorkload) findingsOf(rules ...findings.RuleID) []findings.Finding {
+	return lists.Filter(w.findings, func(f findings.Finding) bool { return slices.Contains(rules, f.Rule) })
 }
 
 // explanations returns the findings that can explain the harm in a question's run, apart from those of
 // the unrelated rules.
-func (s *subject) explanations(q scorecard.Question, unrelated ...findings.RuleID) []findings.Finding {
-	return lists.Filter(s.findings, func(f findings.Finding) bool {
+func (w *testedWorkload) explanations(q scorecard.Question, unrelated ...findings.RuleID) []findings.Finding {
+	return lists.Filter(w.findings, func(f findings.Finding) bool {
 		return check.RuleOf(f).CanExplain(q) && !slices.Contains(unrelated, f.Rule)
 	})
 }
@@ -118,12 +118,12 @@ var unfitForLabel = regexp.MustCompile(`[^\w./-]`)
 
 // label returns the label of a run, such as "shop/checkout rollback". A name that is ambiguous or too
 // long ends with a digest of the workload's identity, which stays the same from one test to the next.
-func (s *subject) label(topic string) string {
-	name, room := unfitForLabel.ReplaceAllString(s.QualifiedName(), "-"), maxLabelLength-len(topic)-1
-	if !s.hasNamesake && name == s.QualifiedName() && len(name) <= room {
+func (w *testedWorkload) label(topic string) string {
+	name, room := unfitForLabel.ReplaceAllString(w.QualifiedName(), "-"), maxLabelLength-len(topic)-1
+	if !w.hasNamesake && name == w.QualifiedName() && len(name) <= room {
 		return name + " " + topic
 	}
-	digest := "~" + manifest.DigestOf(s.String(), render.SourceOf(s.Object), topic)[:5]
+	digest := "~" + manifest.DigestOf(w.String(), render.SourceOf(w.Object), topic)[:5]
 	topic = topic[max(0, len(topic)-(maxLabelLength-len(digest)-1)):]
 	room = maxLabelLength - len(topic) - len(digest) - 1
 	if len(name) > room {
