@@ -15,8 +15,6 @@ const (
 	ExitNotRun        = 8 // only for gate --allow-not-run: a version needs a newer Go
 )
 
-const exitAborted = ExitAborted
-
 // CommandExit is the exit code of check, gate, compare, bisect or search. An interruption or a failed
 // cleanup sets the code regardless of the command's result.
 type CommandExit struct {

@@ -21,18 +21,12 @@ type scorecardView struct {
 	names map[findings.WorkloadRef]string
 }
 
-// exitCleanupFailed is the documented exit code for a resource that could not be removed.
-const exitCleanupFailed = 7
-
-// exitInconclusive is the documented exit code for too little evidence, which includes missing runs.
-const exitInconclusive = 3
-
 // newScorecardView sorts the rows that need attention to the top.
 func newScorecardView(s scorecard.Scorecard, exitCode int) scorecardView {
 	s.Rows = slices.Clone(s.Rows)
 	slices.SortStableFunc(s.Rows, func(a, b scorecard.Scores) int { return compareAnswers(a.Worst(), b.Worst()) })
 	v := scorecardView{Scorecard: s, names: map[findings.WorkloadRef]string{},
-		exit: CommandExit{Code: exitCode, Interrupted: exitCode == exitAborted, CleanupFailed: exitCode == exitCleanupFailed}}
+		exit: CommandExit{Code: exitCode, Interrupted: exitCode == ExitAborted, CleanupFailed: exitCode == ExitCleanupFailed}}
 	for _, same := range lists.GroupBy(s.Rows, func(r scorecard.Scores) string { return r.Name }) {
 		for _, r := range same {
 			v.names[r.WorkloadRef] = r.Name
@@ -165,7 +159,7 @@ func (v scorecardView) lead() lead {
 
 // isUnfinished reports whether the test is inconclusive only because runs are missing, as after a kill.
 func (v scorecardView) isUnfinished() bool {
-	return v.exit.Code == exitInconclusive && v.Count(scorecard.Inconclusive) == 0
+	return v.exit.Code == ExitInconclusive && v.Count(scorecard.Inconclusive) == 0
 }
 
 // reservations counts the answers that neither fail the test nor are safe.
