@@ -32,7 +32,7 @@ var errDiffers = errors.New("the outputs differ")
 func main() {
 	base := flag.String("base", "", "the commit to compare the working tree with")
 	only := flag.String("only", "", "run only the commands that match this regular expression")
-	every := flag.Int("every", 1, "run reckon report for only every Nth recording, and reckon judge only as JSON")
+	every := flag.Int("every", 1, "run reckon report for only every Nth recording, and reckon judge only as JSON; 0 skips both")
 	into := flag.String("record", "", "write this build's missing outputs to a directory, and compare nothing")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -40,8 +40,8 @@ func main() {
 	pattern, err := regexp.Compile(*only)
 	switch selected := (selection{pattern, *every}); {
 	case err != nil:
-	case *every < 1:
-		err = errors.New("EVERY must be at least 1")
+	case *every < 0:
+		err = errors.New("EVERY must not be negative")
 	case *into != "":
 		err = record(ctx, *into, selected)
 	case *base == "":
@@ -88,7 +88,7 @@ func compareWith(ctx context.Context, base string, selected selection) error {
 
 // digestOfInputs changes with the files that the commands read, and with this program.
 func digestOfInputs(ctx context.Context) (string, error) {
-	names, err := git(ctx, "ls-files", "--cached", "--others", "--exclude-standard", "--", recordingsDir+"/*/*", examplesDir, sourceDir)
+	names, err := git(ctx, "ls-files", "--cached", "--others", "--exclude-standard", "--", recordingsDir+"/*/*", manifestsDir, sourceDir)
 	if err != nil {
 		return "", err
 	}
