@@ -184,7 +184,8 @@ baselines-rollouts: build
 	rm -rf bin/baselines
 	for drill in rollback-versions rollback-controls rollouts-noop rollouts-reports rollouts-moves rollouts-catalogue-a rollouts-catalogue-b; do \
 	  $(RECKON) run $$drill --parallel 4 --results bin/baselines || exit 1; done
-	$(RECKON) run rollouts-mid-flight --results bin/baselines
+	for drill in rollouts-mid-flight analysis rollback-proxy; do \
+	  $(RECKON) run $$drill --results bin/baselines || exit 1; done
 	$(KEEP)
 
 # These compare Kubernetes versions (results/kubernetes.yaml). All others run on the default.
@@ -193,7 +194,7 @@ baselines-kubernetes: build
 	for version in v1.37.2 v1.34.2; do \
 	  for drill in single-replica-restart deployments revisions statefulsets evictions autoscaled-update; do \
 	    $(RECKON) run $$drill --kubernetes $$version --results bin/baselines || exit 1; done; done
-	for drill in applies kubernetes-upgrade; do \
+	for drill in applies kubernetes-upgrade workload-moves; do \
 	  $(RECKON) run $$drill --results bin/baselines || exit 1; done
 	$(KEEP)
 
