@@ -12,11 +12,13 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/harness/workflow/upgradegate"
+	"reckon.dev/reckon/scenarios/istiod/istioconfig"
 )
 
 // envOutput is the output format that prints the resolved version queries as an environment variable.
@@ -176,4 +178,20 @@ func resourceNotes(p *plan.Plan) []string {
 		}
 	}
 	return append(out, "No other cluster or kubeconfig is changed.")
+}
+
+// planVersionNotes returns a warning for each component version in the plan that Reckon's
+// controller models have not been verified against.
+func planVersionNotes(p *plan.Plan) []string {
+	used := scenario.VersionSet{}
+	for _, c := range p.Cells {
+		if c.Scenario == istioconfig.Name { // it uses no model
+			continue
+		}
+		for component, version := range c.Versions {
+			used.Add(component, version)
+			used.Add(component, c.UpgradeVersions[component]...)
+		}
+	}
+	return used.CoverageNotes()
 }

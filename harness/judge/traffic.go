@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/text"
 )
@@ -153,4 +154,33 @@ type WeightDelay struct {
 	AtSec   float64 `json:"atSeconds"`
 	// Seconds is the time until every proxy had these weights or later ones. It is nil if one never did.
 	Seconds *float64 `json:"seconds"`
+}
+
+// RequestCount is the outcome of the real requests that were sent through a proxy during a script. Unlike
+// the guards, it includes the requests that were sent late.
+type RequestCount struct {
+	Sent   int64               `json:"sent"`
+	Failed int64               `json:"failed"`
+	Causes []series.CauseCount `json:"causes,omitempty"`
+	// Stalled is the part of Failed that a stall of the machine explains. It counts against no limit.
+	Stalled int64 `json:"stalled,omitempty"`
+}
+
+// RequestPanels returns three panels for the series of series.RequestDefinitions: each version's
+// share with its confidence interval and the given weight lines, failures by cause, and latency.
+func RequestPanels(client string, versions []string, weights ...Line) []Panel {
+	shares := Panel{Title: "Share of successful requests by version", Unit: "% per second, with 95 % confidence interval", Lines: weights}
+	for _, version := range versions {
+		name := series.ShareSeriesName(client, version)
+		shares.Lines = append(shares.Lines,
+			Line{Series: name, Label: version, Band: &ConfidenceBand{LowerBoundSeries: name + ".low", UpperBoundSeries: name + ".high"}})
+	}
+	failures := Panel{Title: "Failures", Unit: "requests per second, by cause", AllZeroText: "no request failed"}
+	for _, cause := range recording.FailureCauses() {
+		failures.Lines = append(failures.Lines, Line{Series: series.FailureRateSeriesName(client, cause), Label: string(cause), Kind: SparseArea})
+	}
+	latency := Panel{Title: "Latency", Unit: "ms since the scheduled send time, per second", Lines: []Line{
+		{Series: series.P99LatencySeriesName(client), Label: "p99"}, {Series: series.MedianLatencySeriesName(client), Label: "median"},
+	}}
+	return []Panel{shares, failures, latency}
 }

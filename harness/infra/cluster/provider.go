@@ -5,8 +5,10 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
 	"reckon.dev/reckon/harness/infra/process"
@@ -168,4 +170,11 @@ type RemovedResource struct {
 	Cluster     string `json:"cluster"`
 	Kind        string `json:"kind"` // "process", "directory", "container", "network" or "image"
 	Description string `json:"what"`
+}
+
+// IsPodReady reports whether a pod's Ready condition is true. A terminating pod can still be ready.
+func IsPodReady(pod corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
 }

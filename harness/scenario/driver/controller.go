@@ -20,3 +20,10 @@ type Controller interface {
 	// It returns nil while every instance that was started and not stopped is running.
 	CheckRunning() error
 }
+
+// Kubernetes lets a script replace the cluster's control plane components with other releases.
+type Kubernetes interface {
+	// Replace kills a control plane component, starts the given release of it at the same address,
+	// and waits until it is ready.
+	Replace(ctx context.Context, part, version string) error
+}

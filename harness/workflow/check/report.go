@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -152,4 +153,22 @@ func describeGuards(known map[string]string, version string, f findings.Finding)
 			known[h.Guard] = cmp.Or(known[h.Guard], p.SeriesDescription(p.Guards[at].Series), p.Guards[at].Sentence)
 		}
 	}
+}
+
+// ruleFinding is a finding whose fixes are not verified yet.
+type ruleFinding struct {
+	findings.Finding
+	workload manifest.Object
+	// related lists further objects that the finding or its fixes depend on.
+	related []manifest.Object
+	// proposed lists alternative fixes, the least drastic first.
+	proposed []proposedFix
+	// hidesErrors is set if other rules cannot apply before a fix, so that it may reveal errors.
+	hidesErrors bool
+}
+
+// proposedFix is a change to rendered objects that should remove a finding.
+type proposedFix struct {
+	description, cost string
+	edits             []render.Edit
 }

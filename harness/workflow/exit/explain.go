@@ -2,6 +2,7 @@ package exit
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -130,3 +131,12 @@ func hasOutcome(o judge.Outcome) func(judge.Verdict) bool {
 
 func isUnsafe(v judge.Verdict) bool       { return report.HeadlineOf(v).Word == report.WordUnsafe }
 func isMispredicted(v judge.Verdict) bool { return report.HeadlineOf(v).Mispredicted }
+
+// Summarize returns the most severe of the codes, with the circumstances that a report must mention
+// to explain it.
+func Summarize(codes []int) report.CommandExit {
+	return report.CommandExit{
+		Code:        MostSevereCode(codes),
+		Interrupted: slices.Contains(codes, CodeAborted), CleanupFailed: slices.Contains(codes, CodeCleanupFailed),
+	}
+}

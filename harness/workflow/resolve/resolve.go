@@ -1,6 +1,7 @@
 package resolve
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -9,10 +10,15 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios"
 )
 
 // ResolvedEnvVar passes the releases that one command resolved to other commands, such as shards.
@@ -74,4 +80,40 @@ func ResolveOnce(r plan.Resolver, announce func(plan.Resolution)) plan.Resolver 
 		}
 		return got.release, got.err
 	}
+}
+
+// CoverageNotes returns a warning for each component version in the runs that Reckon's controller
+// models have not been verified against.
+func CoverageNotes(runs []report.RunData) []string {
+	used := scenario.VersionSet{}
+	for _, r := range runs {
+		for _, c := range r.Header.Components {
+			used.Add(c.Name, cmp.Or(c.BaseRelease, c.Version))
+		}
+	}
+	return used.CoverageNotes()
+}
+
+// PlanDrill finds the drill file, shipped drill or scenario that arg names, and plans it.
+func PlanDrill(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
+	return exit.CallInterruptibly(ctx, func() (*plan.Plan, error) {
+		d, err := drills.Find(arg)
+		if err != nil {
+			return nil, exit.UsageError(err)
+		}
+		p, err := plan.New(d, o, rolloutvalidation.Validator)
+		return p, exit.UsageError(suggestScenario(arg, o, err))
+	})
+}
+
+// suggestScenario extends a drill's planning error if the scenario of the same name accepts the
+// overrides. Usually the user meant the scenario.
+func suggestScenario(arg string, o plan.Overrides, err error) error {
+	if err == nil || !slices.Contains(drills.BuiltInNames(), arg) || !slices.Contains(scenarios.Names(), arg) {
+		return err
+	}
+	if _, alone := plan.New(drills.ForScenario(arg), o, rolloutvalidation.Validator); alone != nil {
+		return err
+	}
+	return fmt.Errorf("%w; %s is both a drill and a scenario: to use the scenario, pass %s%s", err, arg, drills.ScenarioPrefix, arg)
 }

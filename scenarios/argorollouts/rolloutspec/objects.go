@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -154,4 +155,19 @@ func (s *UserRollout) OmitsNamedRoute() bool {
 		vs := s.Objects.Find("VirtualService", stringAt(ro, ref+".name"))
 		return vs != nil && len(userobjects.Items(ro, ref+".routes")) == 0 && stringAt(vs, "spec.http[0].name") != ""
 	})
+}
+
+// ReadObjects reads a Rollout and the objects that are deployed with it, for an apply move. It does not
+// validate the Rollout, because the run shows how the API server and the controller treat it.
+func ReadObjects(reference, dir string, plugins ...Plugin) (*userobjects.Set, error) {
+	found, err := render.LoadWorkload("Rollout", reference, dir)
+	if err != nil {
+		return nil, err
+	}
+	return CollectObjects(found.Manifests, found.Object, plugins...), nil
+}
+
+// IsPaused reports whether the manifest that a run applies sets spec.paused. s may be nil.
+func (s *UserRollout) IsPaused() bool {
+	return s != nil && s.Objects != nil && userobjects.Get(s.Objects.Workload(), "spec.paused") == true
 }

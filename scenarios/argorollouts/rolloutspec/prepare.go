@@ -12,6 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
 )
 
@@ -172,4 +174,15 @@ func (r *manifestReader) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 		b.PreviewService = b.ActiveService + "-preview"
 		r.noteReplaced(noteNoPreviewService, at+"previewService")
 	}
+}
+
+// LoadParsed is like Load for a Rollout among manifests that are parsed already.
+func LoadParsed(v rolloutproblem.Validator, params ManifestHolder, f *manifest.Set, ro manifest.Object) error {
+	source := params.Source()
+	source.File = ro.Location()
+	if err := applyRollout(v, params, f, ro, func(string) (string, bool) { return "", false }); err != nil {
+		return err
+	}
+	source.UserRollout.loadedSet, source.UserRollout.loadedRollout, source.UserRollout.validator = f, ro, v
+	return nil
 }

@@ -9,8 +9,11 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
@@ -124,4 +127,48 @@ func decidedBy(r *rollouts.Row, moved bool) string {
 		by = append(by, "subset update blocked: "+held)
 	}
 	return strings.Join(by, "; ")
+}
+
+// workloadName returns the namespace and name of the user's Rollout, or describes the built-in one.
+func (p *RolloutPlan) workloadName() string {
+	for _, ro := range []*rolloutspec.UserRollout{p.UserRollout, p.paramSource} {
+		if ro != nil {
+			return ro.Name
+		}
+	}
+	return fmt.Sprintf("sample Rollout (%s)", plural.Count(p.Spec.Replicas, "replica"))
+}
+
+// summary returns the numbers from which the impact of a predicted violation is described.
+func (l *trafficLoad) summary() routing.Load {
+	out := routing.Load{
+		Replicas: l.replicas, Withdrawn: l.withdrawn, ReadyPods: l.totalAvailable(), ServingPods: l.replicas - l.withdrawn - l.missingPods(),
+		Busiest: routing.Share{Percent: 100, Pods: l.totalAvailable()}, Canary: routing.Share{Percent: l.weight, Pods: l.available[0]},
+		NoEndpointPercent: l.noReadyPodTraffic(), Outage: l.outage,
+	}
+	if !l.spreadsEvenly {
+		busiest := 0
+		for i := range l.share {
+			if l.loadPerPod(i) > l.loadPerPod(busiest) {
+				busiest = i
+			}
+		}
+		out.Busiest = routing.Share{Percent: l.share[busiest], Pods: l.available[busiest]}
+	}
+	return out
+}
+
+// DescribeControllerChange names the replacement of the controller as a noun phrase, such as "a
+// controller upgrade from v1.8.3 to v1.9.2".
+func DescribeControllerChange(from, to string) string {
+	kind := "change" // for example, to a fork of the same release
+	switch {
+	case from == to:
+		return "a controller restart"
+	case scenario.IsNewerRelease(to, from):
+		kind = "upgrade"
+	case scenario.IsNewerRelease(from, to):
+		kind = "downgrade"
+	}
+	return fmt.Sprintf("a controller %s from %s to %s", kind, from, to)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
@@ -71,4 +72,21 @@ func (f MeshParams) estimateDuration(settled time.Duration) time.Duration {
 // it, that is the time that the simulated connections need to rebalance, plus a margin.
 func (f MeshParams) watchTime(settle time.Duration) time.Duration {
 	return cmp.Or(f.WatchDuration.AsTimeDuration(), settle+margin)
+}
+
+// Steps that all connection scenarios share.
+const (
+	StepDeploy             = "start istiod"
+	StepConnectProxies     = "connect the proxies"
+	StepObserveSteadyState = "steady"
+	StepObserveAfterChange = "watch"
+)
+
+// window returns the part of the run that the model simulates. With StartTogether it includes the
+// initial connects. An equilibrium does not change over time, so it starts at the steady step.
+func (f MeshParams) window() series.Window {
+	if f.InitialDistribution == StartTogether {
+		return series.Window{FirstStep: StepConnectProxies, LastStep: StepObserveAfterChange}
+	}
+	return series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveAfterChange}
 }

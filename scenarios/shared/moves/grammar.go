@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -263,4 +264,33 @@ func (g *Grammar[M]) Pattern() string {
 	}
 	suffixed := "(" + strings.Join(phrases, "|") + ")(" + by + "(" + strings.Join(externalActors(), "|") + "))?(" + atOnce + ")?"
 	return "^(" + strings.Join(append([]string{suffixed}, plain...), "|") + ")$"
+}
+
+// A Group is a heading in the list of moves. It names what the moves act on.
+type Group string
+
+// The groups of moves.
+const (
+	GroupRelease    Group = "release"
+	GroupAnalysis   Group = "analysis"
+	GroupPod        Group = "pod"
+	GroupNode       Group = "node"
+	GroupController Group = "controller"
+	GroupAPI        Group = "API"
+	GroupMesh       Group = "mesh"
+	GroupTiming     Group = "timing"
+)
+
+var groupOrder = []Group{GroupRelease, GroupAnalysis, GroupPod, GroupNode, GroupController, GroupAPI, GroupMesh, GroupTiming}
+
+// Describe returns an example and a description of each move, ordered by group.
+func (g *Grammar[M]) Describe() (out []scenario.MoveHelp) {
+	for _, group := range groupOrder {
+		for _, s := range g.Moves {
+			if s.Group == group {
+				out = append(out, scenario.MoveHelp{Group: string(group), Example: cmp.Or(s.Example, s.Name), Doc: s.Help})
+			}
+		}
+	}
+	return out
 }
