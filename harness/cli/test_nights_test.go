@@ -86,8 +86,8 @@ func TestHistoryOfTestsOverNights(t *testing.T) {
 
 func TestHistoryShowsThatHarmIsAccepted(t *testing.T) {
 	t.Parallel()
-	results := recordedTest(t, rollbackSheet(func(trial *scorecard.PlannedRun) {
-		plannedRun.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
+	results := recordedTest(t, rollbackSheet(func(run *scorecard.PlannedRun) {
+		run.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
 	}), 0)
 	inProcess(t, "test", "--resume", "--results", results)
 	editTest(t, results, func(m *campaign.Manifest) { m.Test.Selection = strings.Fields(". --workload checkout --from --to") })

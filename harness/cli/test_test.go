@@ -41,12 +41,12 @@ const (
 	ordersRollback   = "rollback-window[argo-rollouts=v1.9.2,routing=services]"
 )
 
-// rollbackSheet asks one question of two workloads. Only the trial of shop/checkout counts the overload.
-// change may alter that trial.
+// rollbackSheet asks one question of two workloads. Only the run of shop/checkout counts the overload.
+// change may alter that run.
 func rollbackSheet(change func(*scorecard.PlannedRun)) scorecard.Plan {
-	row := func(name string, plannedRun scorecard.PlannedRun) scorecard.Row {
+	row := func(name string, run scorecard.PlannedRun) scorecard.Row {
 		return scorecard.Row{Workload: scorecard.Workload{WorkloadRef: findings.WorkloadRef{Name: name}, Kind: "Rollout"},
-			Questions: []scorecard.PlannedQuestion{{Question: scorecard.QuestionRollback, Runs: []scorecard.PlannedRun{trial}}}}
+			Questions: []scorecard.PlannedQuestion{{Question: scorecard.QuestionRollback, Runs: []scorecard.PlannedRun{run}}}}
 	}
 	checkout := scorecard.PlannedRun{Cell: checkoutRollback, Guards: []string{"overload"}}
 	if change != nil {
@@ -124,7 +124,7 @@ func expectPlainWords(t *testing.T, texts ...string) {
 
 func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
 	t.Parallel()
-	unread := rollbackSheet(func(trial *scorecard.PlannedRun) { plannedRun.Guards = []string{"stuck"} })
+	unread := rollbackSheet(func(run *scorecard.PlannedRun) { run.Guards = []string{"stuck"} })
 	unread.Unread = []findings.Finding{{Summary: "charts/web cannot be rendered."}}
 	for name, c := range map[string]struct {
 		planned scorecard.Plan
@@ -133,13 +133,13 @@ func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
 		answers string
 	}{
 		"harm": {rollbackSheet(nil), 0, exit.CodeFail, "unsafe safe"},
-		"accepted harm": {rollbackSheet(func(trial *scorecard.PlannedRun) {
-			plannedRun.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
+		"accepted harm": {rollbackSheet(func(run *scorecard.PlannedRun) {
+			run.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
 		}), 0, exit.CodePass, "accepted safe"},
 		"an unread input":         {unread, 0, exit.CodeFail, "safe safe"},
 		"the shard with the harm": {rollbackSheet(nil), 1, exit.CodeFail, "unsafe not-tested"},
 		"the other shard":         {rollbackSheet(nil), 2, exit.CodePass, "not-tested safe"},
-		"a shard without the old side": {rollbackSheet(func(trial *scorecard.PlannedRun) { plannedRun.OldCell = ordersRollback }), 1,
+		"a shard without the old side": {rollbackSheet(func(run *scorecard.PlannedRun) { run.OldCell = ordersRollback }), 1,
 			exit.CodePass, "not-tested not-tested"},
 	} {
 		t.Run(name, func(t *testing.T) {
