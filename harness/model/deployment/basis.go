@@ -27,7 +27,6 @@ const (
 	RuleNewReplicaSetSize        Rule = "newSize"
 	RuleMaxUnavailable           Rule = "maxUnavailable"
 	RuleScalingEvent             Rule = "scalingEvent"
-	RuleReplicaSetScalingShare   Rule = "fraction"
 	RuleMaxScaledDown            Rule = "maxScaledDown"
 	RuleProgressing              Rule = "progressing"
 	RuleRolloutComplete          Rule = "complete"

@@ -10,3 +10,11 @@ func (m *Machine) SetSurgeAndUnavailable(surge, unavailable IntOrPercent) {
 
 // HoldPodsInTerminating keeps deleted pods in the terminating state until FinishTermination.
 func (m *Machine) HoldPodsInTerminating() { m.slow = true }
+
+// FinishTermination removes all terminating pods.
+func (m *Machine) FinishTermination() {
+	for i := range m.sets {
+		m.sets[i].ExistingPods = m.sets[i].StatusReplicas
+	}
+	m.record("terminated", nil)
+}

@@ -15,7 +15,7 @@ type Machine struct {
 	spec   Spec
 	sets   []ReplicaSet   // oldest first
 	limits map[string]int // maximum available pods by version; unlimited if absent
-	slow   bool           // terminating pods stay until FinishTermination
+	slow   bool           // terminating pods stay until a test removes them
 	trace  Trace
 	clock  int64
 }
@@ -85,14 +85,6 @@ func (m *Machine) Resume() { m.change("resume", func(s *Spec) { s.Paused = false
 func (m *Machine) change(event string, edit func(*Spec)) {
 	edit(&m.spec)
 	m.record(event, nil)
-}
-
-// FinishTermination removes all terminating pods.
-func (m *Machine) FinishTermination() {
-	for i := range m.sets {
-		m.sets[i].ExistingPods = m.sets[i].StatusReplicas
-	}
-	m.record("terminated", nil)
 }
 
 // Reconcile runs the Deployment controller once, then the ReplicaSet controller. It reports whether

@@ -18,7 +18,6 @@ const (
 	RuleUnreadyPodsCount        Rule = "ready"      // for memory, unready pods count too
 	RuleTolerance               Rule = "tolerance"  // a ratio near 1 changes nothing
 	RuleUsageRatioTimesPodCount Rule = "multiple"   // outside the tolerance, the usage ratio is multiplied by the existing pods
-	RuleMissingMetrics          Rule = "missing"    // pods without metrics are assumed to be at the target
 	RuleKeepScaleDirection      Rule = "direction"  // assumed metrics must not reverse the direction
 	RuleStabilizationWindow     Rule = "stabilized" // the highest recommendation of the last five minutes wins
 	RuleReplicaLimits           Rule = "bounds"     // maxReplicas, and not more than twice the size
