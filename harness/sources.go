@@ -14,8 +14,8 @@ import "embed"
 //go:embed infra/traffic/load/bins.go infra/traffic/load/classify.go infra/traffic/load/config.go infra/traffic/load/grpc.go infra/traffic/load/http.go
 //go:embed infra/traffic/load/load.go infra/traffic/load/schedule.go infra/traffic/load/watch.go
 //go:embed infra/traffic/xdsfleet/response.go infra/traffic/xdsfleet/backoff.go infra/traffic/xdsfleet/config.go infra/traffic/xdsfleet/control.go
-//go:embed infra/traffic/xdsfleet/files.go infra/traffic/xdsfleet/fleet.go infra/traffic/xdsfleet/goaway.go infra/traffic/xdsfleet/weights.go
-//go:embed infra/traffic/xdsfleet/resources.go infra/traffic/xdsfleet/journal.go infra/traffic/xdsfleet/picker.go infra/traffic/xdsfleet/proxy.go infra/traffic/xdsfleet/stream.go
+//go:embed infra/traffic/xdsfleet/fleet.go infra/traffic/xdsfleet/goaway.go infra/traffic/xdsfleet/weights.go
+//go:embed infra/traffic/xdsfleet/resources.go infra/traffic/xdsfleet/journal.go infra/traffic/xdsfleet/proxy.go infra/traffic/xdsfleet/stream.go
 //go:embed infra/traffic/reckon-traffic/main.go util/protofield/protofield.go
 var sources embed.FS
 
