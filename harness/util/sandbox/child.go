@@ -66,6 +66,7 @@ func Serve[Request, Response any](name string, handle func(Request) (Response, e
 	// Collect rarely while there is room, and before garbage counts against the limit.
 	debug.SetGCPercent(400)
 	debug.SetMemoryLimit(MaxChildMemoryBytes * 3 / 4)
+	limitAddressSpace()
 	requests, replies := decoding.NewDecoder(os.Stdin), cbor.NewEncoder(os.Stdout)
 	parent := os.Getppid()
 	for {
@@ -91,9 +92,19 @@ func Serve[Request, Response any](name string, handle func(Request) (Response, e
 	}
 }
 
+// limitAddressSpace makes a huge allocation fail at once. While a call fills one, a collection can
+// keep watch from running for minutes. It works only on Linux.
+func limitAddressSpace() {
+	statm, _ := os.ReadFile("/proc/self/statm")
+	var pages uint64
+	if _, err := fmt.Sscan(string(statm), &pages); err == nil {
+		limit := pages*uint64(os.Getpagesize()) + 4*MaxChildMemoryBytes
+		_ = syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: limit, Max: limit}) // fails if a lower limit is set
+	}
+}
+
 // watch exits the child process if the current call exceeds its CPU or memory limit, or if the
-// parent has exited. Go counts memory when it reserves it, so a huge allocation is caught before
-// its pages are touched. Kernel limits are not used, because they differ between Linux and macOS
+// parent has exited. Kernel limits alone are not enough, because they differ between Linux and macOS
 // and cannot be reset for each call.
 func watch(parent int, deadline time.Duration, done <-chan struct{}) {
 	tick := time.NewTicker(10 * time.Millisecond)

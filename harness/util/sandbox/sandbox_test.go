@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"reflect"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -40,6 +41,9 @@ func handle(m message) (message, error) {
 		for {
 			sink = append(sink, make([]byte, 64<<20))
 		}
+	case "reserve": // invisible to Go's memory statistics
+		_, err := syscall.Mmap(-1, 0, 8*MaxChildMemoryBytes, syscall.PROT_NONE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
+		return m, err
 	case "recurse":
 		return message{PID: recurse(0)}, nil
 	case "panic":
@@ -74,6 +78,18 @@ func TestLimitsEndOnlyTheCall(t *testing.T) {
 	// Waiting, as on a busy machine, does not count against the limit.
 	if _, _, err := pool.Call(message{Action: "sleep"}, 100*time.Millisecond); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestKernelRefusesAHugeAllocation(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux limits the address space")
+	}
+	pool := NewPool[message, message](t.Context(), "test")
+	defer pool.Close()
+	if _, _, err := pool.Call(message{Action: "reserve"}, time.Hour); err == nil || err.Error() != syscall.ENOMEM.Error() {
+		t.Errorf("got %v, want %v", err, syscall.ENOMEM)
 	}
 }
 
