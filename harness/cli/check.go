@@ -79,6 +79,9 @@ defaults to the current directory.
 				return a.explainRule(f.explain)
 			}
 			if len(args) == 0 {
+				if isPipeOrFile(os.Stdin) {
+					return exit.UsageError(errors.New("no PATH is given, and standard input is redirected; pass - to check it, or . to check the current directory"))
+				}
 				args = []string{"."}
 			}
 			return a.check(cmd, args, f)
@@ -275,4 +278,10 @@ func (f *inputFlags) validatePaths(paths []string) error {
 		}
 	}
 	return nil
+}
+
+// isPipeOrFile reports whether input may hold manifests, unlike a terminal or /dev/null.
+func isPipeOrFile(input *os.File) bool {
+	info, err := input.Stat()
+	return err == nil && (info.Mode().IsRegular() || info.Mode()&os.ModeNamedPipe != 0)
 }

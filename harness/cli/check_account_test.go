@@ -3,6 +3,7 @@ package cli_test
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -155,6 +156,23 @@ func TestOnlySourcesNearAWorkloadMayAffectIt(t *testing.T) {
 		code, stdout, stderr := inProcess(t, "predict", "rollout", "--rollout", ".#shop/pay")
 		if code != exit.CodePass || strings.Contains(unwrap(stdout+stderr), "may affect the result") != affects {
 			t.Errorf("%s: exit code %d:\n%s%s", namespace, code, stdout, stderr)
+		}
+	}
+}
+
+func TestCheckWithoutAPathDoesNotIgnoreItsInput(t *testing.T) {
+	inTree(t, map[string]string{"app.yaml": bystander})
+	stdin := os.Stdin
+	t.Cleanup(func() { os.Stdin = stdin })
+	for input, want := range map[string]int{os.DevNull: exit.CodePass, "app.yaml": exit.CodeUsage} {
+		file, err := os.Open(input)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer file.Close()
+		os.Stdin = file
+		if code, _, stderr := inProcess(t, "check"); code != want {
+			t.Errorf("check < %s: exit code %d, want %d: %s", input, code, want, stderr)
 		}
 	}
 }

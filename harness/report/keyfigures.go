@@ -67,11 +67,11 @@ func formatKeyTime(r judge.Reconvergence) string {
 	case r.Seconds == nil || r.Predicted == nil:
 		return text
 	case r.WasStarved:
-		return text + " (busy machine)"
+		return text + " (busy machine; not judged)"
 	case *r.Seconds > r.Predicted.Max:
-		return text + " (slower)"
+		return text + " (slower; not judged)"
 	case *r.Seconds < r.Predicted.Min:
-		return text + " (faster)"
+		return text + " (faster; not judged)"
 	}
 	return text
 }
@@ -88,7 +88,7 @@ func reconvergenceTables(v judge.Verdict) []judge.Table {
 	if len(v.Reconvergence) == 0 {
 		return nil
 	}
-	t := judge.Table{Title: "Time to reconverge", Head: []string{"move", "settled after", "state"}}
+	t := judge.Table{Title: "Time until the controller was idle", Head: []string{"move", "idle after", "state"}}
 	for _, r := range v.Reconvergence {
 		t.Rows = append(t.Rows, []string{r.Move, formatSettlingTime(r), r.State})
 	}

@@ -30,9 +30,9 @@ func TestKeyFigureRows(t *testing.T) {
 		"many values": {weights([]float64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}, nil), nil,
 			[]string{"Weight", "0 → 1 → 2 → 3 → 4 → 5 → 6 → ... → 9 %", "not predicted"}},
 		"in range":       {times(took("evict", 7)), nil, []string{"Time to reconverge (evict)", "7 s", "5 to 13 s"}},
-		"too fast":       {times(took("evict", 2)), nil, []string{"Time to reconverge (evict)", "2 s (faster)", "5 to 13 s"}},
-		"too slow":       {times(took("evict", 40)), nil, []string{"Time to reconverge (evict)", "40 s (slower)", "5 to 13 s"}},
-		"a busy machine": {times(starved), nil, []string{"Time to reconverge (evict)", "40 s (busy machine)", "5 to 13 s"}},
+		"too fast":       {times(took("evict", 2)), nil, []string{"Time to reconverge (evict)", "2 s (faster; not judged)", "5 to 13 s"}},
+		"too slow":       {times(took("evict", 40)), nil, []string{"Time to reconverge (evict)", "40 s (slower; not judged)", "5 to 13 s"}},
+		"a busy machine": {times(starved), nil, []string{"Time to reconverge (evict)", "40 s (busy machine; not judged)", "5 to 13 s"}},
 		"many moves": {times(took("a", 6), judge.Reconvergence{Move: "b"}, took("c", 9), took("d", 7)), nil,
 			[]string{"Longest time to reconverge (b)", "not settled", "not predicted"}},
 	} {

@@ -42,7 +42,7 @@ func TestTamperedEvictionIsNotAsPredicted(t *testing.T) {
 	for name, available := range map[string]int{"the budget is ignored": 0, "one eviction too few": 2} {
 		enginetest.AssertTamperingBreaks(t, name, massEviction, func(rec *enginetest.Recording) {
 			for i := rec.IndexOfStepStart("2: evict 100% stable"); i < len(rec.Records); i++ {
-				if rec.ObjectMatches(i, func(o *recording.Object, v *series.ObjectView) bool {
+				if rec.Records[i].Object != nil && rec.ObjectMatches(i, func(o *recording.Object, v *series.ObjectView) bool {
 					return o.Resource == recording.ResourceReplicaSets && v.Status.AvailableReplicas == 1
 				}) {
 					rec.SetObjectField(i, available, "status", "availableReplicas")

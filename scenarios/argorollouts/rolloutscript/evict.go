@@ -44,7 +44,7 @@ func (c *Simulation) evict(move ScriptMove) {
 	case len(budgets) > 1:
 		c.note("the API server refuses every eviction, because more than one PodDisruptionBudget selects the pods")
 	case granted < requested:
-		c.note("PodDisruptionBudget %s allows %d of the %d evictions", budgets[0].Name, granted, requested)
+		c.note("PodDisruptionBudget %s allows %d of the %d evictions at once", budgets[0].Name, granted, requested)
 	}
 	c.do(rollouts.EvictPods(rs.Version, granted))
 	if startup := c.params.startupAfter(c.currentPhase); startup > 0 && granted > 0 {
