@@ -107,7 +107,7 @@ func unresolvedTags(field, text string, declared []string) (tags []string, cause
 	})
 	cause.Field = field
 	if len(meant) > 0 && !slices.Contains(meant, "") {
-		cause.Fix, cause.Changes = "refer to {{args."+strings.Join(lists.Unique(meant), "}} and {{args.")+"}}", []Change{{field, corrected}}
+		cause.Fix, cause.Changes = "refer to {{args."+strings.Join(lists.Unique(meant), "}} and {{args.")+"}}", []Change{{Field: field, Value: corrected}}
 	}
 	return lists.Unique(tags), cause
 }

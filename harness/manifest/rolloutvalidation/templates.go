@@ -156,7 +156,7 @@ func wrongType(fields map[string]any, at string, into any) (Cause, string) {
 }
 
 func settingField(field string, value any) Cause {
-	return Cause{Field: field, Changes: []Change{{field, value}},
+	return Cause{Field: field, Changes: []Change{{Field: field, Value: value}},
 		Fix: fmt.Sprintf("set %s to %#v", field[strings.LastIndexByte(field, '.')+1:], value)}
 }
 
