@@ -60,7 +60,7 @@ func compareTimes(a, b judge.Reconvergence) int {
 	return cmp.Compare(seconds(a), seconds(b))
 }
 
-// formatKeyTime formats an observed time, and marks one outside its predicted range.
+// formatKeyTime formats an observed time, and marks one that is outside its predicted range or was measured on a busy machine.
 func formatKeyTime(r judge.Reconvergence) string {
 	text := formatSettlingTime(r)
 	switch {
@@ -83,7 +83,7 @@ func formatSecondsRange(r *judge.SecondsRange) string {
 	return fmt.Sprintf("%.0f to %.0f s", r.Min, r.Max)
 }
 
-// reconvergenceTables returns the table of the time to reconverge after each move, if it was measured.
+// reconvergenceTables returns the table of how soon the controller was idle after each move, if that was measured.
 func reconvergenceTables(v judge.Verdict) []judge.Table {
 	if len(v.Reconvergence) == 0 {
 		return nil

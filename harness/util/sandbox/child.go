@@ -92,8 +92,8 @@ func Serve[Request, Response any](name string, handle func(Request) (Response, e
 	}
 }
 
-// limitAddressSpace makes a huge allocation fail at once. While a call fills one, a collection can
-// keep watch from running for minutes. It works only on Linux.
+// limitAddressSpace makes a huge allocation fail at once, on Linux only. The function watch is not
+// enough: it can stall for minutes while a call fills such an allocation.
 func limitAddressSpace() {
 	statm, _ := os.ReadFile("/proc/self/statm")
 	var pages uint64
