@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
@@ -43,8 +44,18 @@ type Options struct {
 	ReferenceTo func(o manifest.Object) render.WorkloadReference
 	// FixSource is where the manifests were read. If it is nil, fixes are not verified and have no diffs.
 	FixSource *render.Result
+	// AssumptionsByWorkload, if not nil, returns what the settings file states about a workload.
+	AssumptionsByWorkload func(o manifest.Object) settingsfile.Assumptions
 	// Progress, if not nil, receives the steps of the check.
 	Progress *parallel.Progress
+}
+
+// assumptions returns what the user has stated about a workload.
+func (o Options) assumptions(workload manifest.Object) settingsfile.Assumptions {
+	if o.AssumptionsByWorkload == nil {
+		return settingsfile.Assumptions{}
+	}
+	return o.AssumptionsByWorkload(workload)
 }
 
 // rolloutEntry is one Rollout to check.

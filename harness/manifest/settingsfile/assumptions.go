@@ -1,0 +1,29 @@
+// Package settingsfile reads .reckon.yaml, the file in which a team keeps its settings.
+package settingsfile
+
+import (
+	"time"
+
+	"reckon.dev/reckon/harness/model/podstop"
+)
+
+// Assumptions holds what Reckon cannot read from a workload's manifests. An unset field is unknown, and
+// a result that depends on it names the default that it assumes.
+type Assumptions struct {
+	// Shutdown is what the application does with requests in flight when it stops listening.
+	Shutdown podstop.Shutdown
+	// ShutdownDelay is for how long the application still accepts requests after SIGTERM.
+	ShutdownDelay *time.Duration
+	// StartupTime is the time from a container's start until the application answers requests.
+	StartupTime *time.Duration
+	// ProxyDelay is the time that the proxy or load balancer needs to see a change of endpoints or weights.
+	ProxyDelay *time.Duration
+	// Nodes is the number of nodes on which the workload's pods can run.
+	Nodes int
+}
+
+// DescribesShutdown reports whether the settings state when the application stops accepting requests.
+// With only Shutdown, it stops at SIGTERM.
+func (a Assumptions) DescribesShutdown() bool {
+	return a.Shutdown != "" || a.ShutdownDelay != nil
+}
