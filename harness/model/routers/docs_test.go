@@ -12,8 +12,10 @@ func markdown() (behaviors, sources string) {
 	effects := map[Effect]string{LosesShare: "its share fails", LosesAll: "**all requests fail**", FallsBack: "its share goes to stable"}
 	defaultBackend := Of(NGINX).WithDefaultBackend()
 	defaultBackend.Title += " with `default-backend`"
+	serviceUpstream := Of(NGINX).WithServiceUpstream()
+	serviceUpstream.Title += " with `service-upstream`"
 	seen := map[string]bool{}
-	for _, r := range append(table[:len(table):len(table)], defaultBackend, Of(Traefik).WithoutEmptyServices(), ThroughTraefik(NGINX)) {
+	for _, r := range append(table[:len(table):len(table)], defaultBackend, serviceUpstream, Of(Traefik).WithoutEmptyServices(), ThroughTraefik(NGINX)) {
 		behaviors += fmt.Sprintf("| %s | %s | %s | %g s |\n", r.Title, effects[r.EmptyStable.Effect], effects[r.EmptyCanary.Effect], r.Delay.Seconds())
 		stable := "Empty stable"
 		if r.EmptyStable == r.EmptyCanary {

@@ -22,8 +22,10 @@ var table = []Router{
 	withEmptyServiceBehavior(Router{Kind: None, Title: "kube-proxy", Delay: time.Second,
 		DelaySource: "read: kube-proxy syncs its rules at most once a second (`minSyncPeriod`)"},
 		LosesShare, "read: kube-proxy rejects connections to a Service without endpoints"),
+	// Istio's retries do not hide a stopped application. Its sidecar drains gracefully, so it still accepts the
+	// request and answers 503 (DrainListeners in pkg/envoy/admin.go). The default policy has not retried
+	// that status since Istio 1.24 (defaultRetryOn in pilot/pkg/networking/core/route/retry/retry.go).
 	withEmptyServiceBehavior(Router{Kind: Istio, Title: "Istio", Delay: time.Second,
-		Attempts:    3, // the default retry policy has two retries
 		DelaySource: "assumed: istiod waits 100 ms to 10 s before a push (`PILOT_DEBOUNCE_AFTER`, `PILOT_DEBOUNCE_MAX`)"},
 		LosesShare, "read: Envoy picks a cluster by weight, and answers 503 if it is empty (argo-rollouts#4828)"),
 	{
@@ -93,6 +95,15 @@ func (r Router) DropsEmptyServices() bool {
 func (r Router) WithDefaultBackend() Router {
 	if r.Kind == NGINX && r.EmptyStable.Effect == LosesAll {
 		r.EmptyStable = Behavior{LosesShare, "read: the controller replaces only the endpoints of an empty stable backend (`getBackendServers`)"}
+	}
+	return r
+}
+
+// WithServiceUpstream returns the row for an Ingress that has the annotation service-upstream. Only
+// ingress-nginx changes its behavior.
+func (r Router) WithServiceUpstream() Router {
+	if r.Kind == NGINX && r.EmptyStable.Effect == LosesAll {
+		r.EmptyStable = Behavior{LosesShare, "read: the stable backend is the Service's cluster IP, so it is never empty (`createUpstreams`)"}
 	}
 	return r
 }

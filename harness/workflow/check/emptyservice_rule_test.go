@@ -41,6 +41,8 @@ func TestEmptyServices(t *testing.T) {
 		"NGINX has a default backend":  {dynamicCart(nginx, pausesAt100, "nginx.ingress.kubernetes.io/default-backend: canary"), "", ""},
 		"a missing default backend":    {dynamicCart(nginx, pausesAt100, "x/default-backend: nope"), fails, ""},
 		"stable as default backend":    {dynamicCart(nginx, pausesAt100, "x/default-backend: stable"), fails, ""},
+		"the cluster IP as upstream":   {dynamicCart(nginx, pausesAt100, "x/service-upstream: 'true'"), "", ""},
+		"the pods as upstream":         {dynamicCart(nginx, pausesAt100, "x/service-upstream: 'false'"), fails, ""},
 		"a separate default backend": {dynamicCart(nginx, pausesAt100, "x/default-backend: errors") +
 			blockObject("v1", "Service", "errors", "selector: {app: errors}"), "", ""},
 		"SMI":                  {dynamicCart("smi: {}", pausesAt100, ""), "", ""},

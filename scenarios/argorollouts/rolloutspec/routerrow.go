@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -27,6 +28,8 @@ type RouterSetup struct {
 	HasDefaultBackend bool `json:"defaultBackend,omitempty"`
 	// IgnoresDefaultBackend is true if they all have that annotation, but one names no usable Service.
 	IgnoresDefaultBackend bool `json:"ignoresDefaultBackend,omitempty"`
+	// HasServiceUpstream is true if every stable Ingress of NGINX sends requests to the Service's cluster IP.
+	HasServiceUpstream bool `json:"serviceUpstream,omitempty"`
 	// Traefik is zero if the router is not Traefik, or if the manifests do not show its option.
 	Traefik manifest.TraefikSetting `json:"traefik,omitzero"`
 }
@@ -51,18 +54,22 @@ func readRouter(f *manifest.Set, ro manifest.Object) (field string, setup Router
 	}
 	switch field {
 	case "nginx":
-		backends := defaultBackends(ro, func(name string) *unstructured.Unstructured {
+		findIngress := func(name string) *unstructured.Unstructured {
 			if o := f.ResolveReference(ro, "Ingress", name); o != nil {
 				return o.Unstructured
 			}
 			return nil
-		})
+		}
+		backends := ingressAnnotations(ro, "default-backend", findIngress)
 		// ingress-nginx ignores a default backend without endpoints, so the stable Service cannot be its own.
 		stable := tree.StringAt(ro.Object, "spec", "strategy", "canary", "stableService")
 		setup.IgnoresDefaultBackend = slices.ContainsFunc(backends, func(name string) bool {
 			return name == stable || f.ResolveReference(ro, "Service", name) == nil
 		})
 		setup.HasDefaultBackend = len(backends) > 0 && !setup.IgnoresDefaultBackend
+		service := f.ResolveReference(ro, "Service", stable)
+		isHeadless := service != nil && tree.StringAt(service.Object, "spec", "clusterIP") == "None"
+		setup.HasServiceUpstream = !isHeadless && areAllTrue(ingressAnnotations(ro, "service-upstream", findIngress))
 	case "traefik":
 		setup.Traefik = f.TraefikSettingFor(ro)
 	case "plugins":
@@ -71,27 +78,35 @@ func readRouter(f *manifest.Set, ro manifest.Object) (field string, setup Router
 	return field, setup
 }
 
-// defaultBackends returns the Services that a Rollout's Ingresses name in the annotation default-backend.
-// It returns nil unless each Ingress has the annotation.
-func defaultBackends(ro manifest.Object, findIngress func(name string) *unstructured.Unstructured) (out []string) {
+// areAllTrue reports whether there are values, and ingress-nginx reads each as true.
+func areAllTrue(values []string) bool {
+	return len(values) > 0 && !slices.ContainsFunc(values, func(value string) bool {
+		isTrue, _ := strconv.ParseBool(value)
+		return !isTrue
+	})
+}
+
+// ingressAnnotations returns the values of an annotation in a Rollout's Ingresses. It returns nil unless
+// each Ingress has the annotation.
+func ingressAnnotations(ro manifest.Object, annotation string, findIngress func(name string) *unstructured.Unstructured) (out []string) {
 	for _, ref := range manifest.RolloutReferences(ro) {
 		if ref.Kind != "Ingress" {
 			continue
 		}
 		ingress := findIngress(ref.Name)
-		if ingress == nil || defaultBackendOf(ingress) == "" {
+		if ingress == nil || annotationOf(ingress, annotation) == "" {
 			return nil
 		}
-		out = append(out, defaultBackendOf(ingress))
+		out = append(out, annotationOf(ingress, annotation))
 	}
 	return out
 }
 
-// defaultBackendOf accepts the annotation with any prefix, because users can choose it.
-func defaultBackendOf(ingress *unstructured.Unstructured) string {
+// annotationOf accepts the annotation with any prefix, because users can choose it.
+func annotationOf(ingress *unstructured.Unstructured, name string) string {
 	annotations := ingress.GetAnnotations()
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
-		if strings.HasSuffix(key, "/default-backend") && annotations[key] != "" {
+		if strings.HasSuffix(key, "/"+name) && annotations[key] != "" {
 			return annotations[key]
 		}
 	}
@@ -107,6 +122,8 @@ func (s RouterSetup) row(field string) routers.Router {
 		return routers.Of(routers.GatewayAPI)
 	case s.HasDefaultBackend:
 		return routers.Of(kind).WithDefaultBackend()
+	case s.HasServiceUpstream:
+		return routers.Of(kind).WithServiceUpstream()
 	case kind == routers.Traefik:
 		return traefikRow(s.Traefik)
 	default:
@@ -139,7 +156,7 @@ func (s *UserRollout) Router() routers.Router {
 	}
 	setup := s.RouterSetup
 	if objects := s.Objects; objects != nil && !setup.IgnoresDefaultBackend { // older recordings have no RouterSetup
-		setup.HasDefaultBackend = setup.HasDefaultBackend || defaultBackends(manifest.Object{Unstructured: objects.Workload()},
+		setup.HasDefaultBackend = setup.HasDefaultBackend || ingressAnnotations(manifest.Object{Unstructured: objects.Workload()}, "default-backend",
 			func(name string) *unstructured.Unstructured { return objects.Find("Ingress", name) }) != nil
 	}
 	return setup.row(s.routerField())

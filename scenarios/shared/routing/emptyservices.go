@@ -53,6 +53,9 @@ func (n *network) routerOf(r route) routers.Router {
 	out := n.router
 	if t := n.workload.Spec.Strategy.Canary.TrafficRouting; out.Kind == "" || t == nil || t.hasSeveralRouters() {
 		out = routers.Of(n.kindOf(r))
+		if in := n.ingresses[r.name]; r.kind == kindIngress && in != nil && in.annotation("service-upstream") == "true" {
+			out = out.WithServiceUpstream()
+		}
 	}
 	if in := n.ingresses[r.name]; r.kind == kindIngress && in != nil && n.hasDefaultBackend(in) {
 		return out.WithDefaultBackend()
