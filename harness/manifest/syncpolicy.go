@@ -12,6 +12,9 @@ import (
 // (https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/#respect-ignore-differences-configs).
 const RespectIgnoreDifferences = "RespectIgnoreDifferences=true"
 
+// ApplyOutOfSyncOnly makes a sync of Argo CD skip the objects that do not differ from their manifests.
+const ApplyOutOfSyncOnly = "ApplyOutOfSyncOnly=true"
+
 // SyncPolicy describes how a GitOps tool applies one object. It is zero if no tool is known to.
 type SyncPolicy struct {
 	// SelfHeals is set if the tool applies the object again whenever the live object differs.
@@ -61,7 +64,7 @@ func argoSyncPolicy(o Object) SyncPolicy {
 	}
 	return SyncPolicy{
 		SelfHeals: isAutomated && automated["selfHeal"] == true, SyncsEveryCommit: isAutomated,
-		SkipsSyncedObjects: slices.Contains(options, "ApplyOutOfSyncOnly=true"),
+		SkipsSyncedObjects: slices.Contains(options, ApplyOutOfSyncOnly),
 		KeepsIgnoredFields: slices.Contains(options, RespectIgnoreDifferences),
 		AppliesServerSide:  isOn("ServerSideApply"), Replaces: isOn("Replace"),
 	}

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
@@ -34,7 +35,40 @@ func canIgnoreReplicas(o manifest.Object) bool {
 // ignoreReplicasFix returns the fix that makes a workload's deployer keep the live spec.replicas.
 func ignoreReplicasFix(o manifest.Object) proposedFix {
 	field := liveField{object: o, path: manifest.ReplicasPath, ignoring: manifest.IgnoreRulesOf(o).IgnoresReplicas(o)}
-	return ignoreFix([]liveField{field}, "/spec/replicas", "changes to spec.replicas in Git no longer take effect")
+	cost := "changes to spec.replicas in Git no longer take effect"
+	if !manifest.SyncPolicyOf(o).KeepsIgnoredFields && slices.ContainsFunc(ignoredKinds(o), hasRoutedLists) {
+		cost += ", nor do changes to the lists of routes or subsets in which the Application ignores a field"
+	}
+	return ignoreFix([]liveField{field}, "/spec/replicas", manifest.RespectIgnoreDifferences, cost)
+}
+
+// ignoredKinds returns the kinds in the ignoreDifferences of an object's Application.
+func ignoredKinds(o manifest.Object) []string {
+	if o.Application == nil {
+		return nil
+	}
+	return namesAt(o.Application.Object, "spec.ignoreDifferences.*.kind")
+}
+
+// hasRoutedLists reports whether Argo Rollouts writes into the lists of a kind of custom resource.
+func hasRoutedLists(kind string) bool {
+	return kind == "DestinationRule" || routelayout.OfKind(kind).HasWeights()
+}
+
+// frozenList returns the list that Argo CD never updates if it keeps the field's live value, or "". It
+// copies the live values of a custom resource with a JSON merge patch, which replaces whole lists
+// (controller/sync.go:508, v3.5.1).
+func (f liveField) frozenList() string {
+	i := slices.IndexFunc(f.path, isListIndex)
+	if i < 0 || f.object.Application == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s of %s %s", yamlpos.JoinPath(f.path[:i]), f.object.GetKind(), f.object.GetName())
+}
+
+// frozenLists returns the distinct results of frozenList.
+func frozenLists(fields []liveField) []string {
+	return lists.Filter(lists.Unique(lists.Map(fields, liveField.frozenList)), func(list string) bool { return list != "" })
 }
 
 // applyDoubt returns why an apply may not reset the autoscaler's count, or "".
@@ -61,8 +95,8 @@ func argoCDSettingsNote(o manifest.Object) string {
 }
 
 // ignoreFix returns the fix that adds the missing settings to the deployers of the fields, which
-// what describes.
-func ignoreFix(fields []liveField, what, cost string) proposedFix {
+// what describes. syncOption is the option with which Argo CD spares the fields in a sync.
+func ignoreFix(fields []liveField, what, syncOption, cost string) proposedFix {
 	fix := proposedFix{cost: cost}
 	var descriptions []string
 	for _, same := range lists.GroupBy(fields, func(f liveField) *manifest.Object { return f.object.Deployer() }) {
@@ -78,8 +112,8 @@ func ignoreFix(fields []liveField, what, cost string) proposedFix {
 		switch deployer.GetKind() {
 		case "Application":
 			add("ignoreDifferences for "+what, "spec.ignoreDifferences", lists.Map(byObject, argoIgnoreEntry))
-			if !manifest.SyncPolicyOf(same[0].object).KeepsIgnoredFields {
-				add("the sync option "+manifest.RespectIgnoreDifferences, "spec.syncPolicy.syncOptions", []any{manifest.RespectIgnoreDifferences})
+			if !slices.Contains(tree.StringsAt(deployer.Object, "spec", "syncPolicy", "syncOptions"), syncOption) {
+				add("the sync option "+syncOption, "spec.syncPolicy.syncOptions", []any{syncOption})
 			}
 		case "HelmRelease":
 			add("driftDetection.ignore for "+what, "spec.driftDetection.ignore", lists.Map(byObject, fluxIgnoreEntry))

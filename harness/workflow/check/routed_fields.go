@@ -112,14 +112,18 @@ func (r routedRollout) services() []string {
 // objects that hold the weights for NGINX, SMI and Ambassador itself, so nothing resets those.
 func (r routedRollout) fields() (out []routedField) {
 	for _, router := range weightedRouters {
-		for _, o := range r.routerObjects(router) {
+		for _, o := range deployedByGitOps(r.routerObjects(router)) {
 			out = append(out, r.routeFields(router, o)...)
 		}
 	}
 	return slices.Concat(out, r.albFields(), r.selectorFields(), r.subsetFields())
 }
 
-// find returns the objects with the given names that a GitOps tool deploys.
+func deployedByGitOps(objects []manifest.Object) []manifest.Object {
+	return lists.Filter(objects, func(o manifest.Object) bool { return o.Deployer() != nil })
+}
+
+// find returns the objects with the given names.
 func (r routedRollout) find(kind, namespace string, names []string) (out []manifest.Object) {
 	for _, name := range lists.Unique(names) {
 		ref := manifest.Reference{Kind: kind, Namespace: cmp.Or(namespace, r.GetNamespace()), Name: name}
@@ -128,7 +132,7 @@ func (r routedRollout) find(kind, namespace string, names []string) (out []manif
 		} else if parts := strings.Split(name, "."); kind == "VirtualService" && len(parts) > 1 {
 			ref.Namespace, ref.Name = parts[1], parts[0]
 		}
-		if o := r.set.Find(r.Object, ref); o != nil && o.Deployer() != nil {
+		if o := r.set.Find(r.Object, ref); o != nil {
 			out = append(out, *o)
 		}
 	}
@@ -143,9 +147,11 @@ func (r routedRollout) routerObjects(router routelayout.Layout) []manifest.Objec
 	names := namesAt(settings, router.Objects...)
 	// The Gateway API plugin can also select routes by label, as with httpRouteSelector.
 	selector := tree.MapAt(settings, strings.ToLower(strings.TrimSuffix(router.Kind, "Route"))+"RouteSelector")
-	for _, o := range r.set.DeployedWith(r.Object, router.Kind) {
-		if router.Objects == nil || selector != nil && selectorMatches(selector, o.GetLabels()) {
-			names = append(names, o.GetName())
+	if router.Objects == nil || selector != nil {
+		for _, o := range r.set.DeployedWith(r.Object, router.Kind) {
+			if router.Objects == nil || selectorMatches(selector, o.GetLabels()) {
+				names = append(names, o.GetName())
+			}
 		}
 	}
 	return r.find(router.Kind, tree.StringAt(settings, "namespace"), names)
@@ -216,13 +222,23 @@ func (r routedRollout) ownBackends(router routelayout.Layout, object string, con
 			}
 			backends = lists.Filter(backends, isOwn)
 			// A list with only one of the two Services, such as a route to the canary for testers, has no split.
-			isSplit := len(backends) > 1 || router.Kind == "Route"
-			if isSplit && isNamedRoute(content, list.Path, routes) {
+			// The Gateway API plugin sets the weight of the stable Service even there.
+			isWeighted := len(backends) > 1 || router.Kind == "Route" ||
+				router.Router == routelayout.GatewayAPIPlugin && slices.ContainsFunc(backends, r.isStableBackend)
+			if isWeighted && isNamedRoute(content, list.Path, routes) {
 				out = append(out, backends...)
 			}
 		}
 	}
 	return out
+}
+
+// isStableBackend reports whether a backend of a route is the stable Service or the stable subset.
+func (r routedRollout) isStableBackend(backend tree.Node) bool {
+	stable := namesAt(r.canary, "stableService", "trafficRouting.istio.destinationRule.stableSubsetName")
+	return slices.ContainsFunc(backendNames(backend.Map()), func(name string) bool {
+		return slices.Contains(stable, manifest.ServiceNameOfHost(name))
+	})
 }
 
 // isNamedRoute reports whether a path in spec.http is in one of the named routes. Without names, and
@@ -243,7 +259,7 @@ func (r routedRollout) albFields() (out []routedField) {
 	settings := alb.Settings(r.Object.Object)
 	key := cmp.Or(tree.StringAt(settings, "annotationPrefix"), "alb.ingress.kubernetes.io") + "/actions." +
 		cmp.Or(tree.StringAt(settings, "rootService"), tree.StringAt(r.canary, "stableService"))
-	for _, o := range r.find("Ingress", "", namesAt(settings, alb.Objects...)) {
+	for _, o := range deployedByGitOps(r.routerObjects(alb)) {
 		if r.hasStep("setWeight") {
 			out = append(out, routedField{liveField: controllerField(o, "metadata", "annotations", key), role: weightsRole,
 				differs: o.GetAnnotations()[key] != ""})
@@ -257,7 +273,7 @@ func (r routedRollout) albFields() (out []routedField) {
 
 // selectorFields returns the hash that the controller adds to the selector of each Service.
 func (r routedRollout) selectorFields() []routedField {
-	return lists.Map(r.find("Service", "", r.services()), func(o manifest.Object) routedField {
+	return lists.Map(deployedByGitOps(r.find("Service", "", r.services())), func(o manifest.Object) routedField {
 		return routedField{liveField: controllerField(o, "spec", "selector", podTemplateHashLabel), role: selectorRole,
 			differs: tree.MapAt(o.Object, "spec", "selector")[podTemplateHashLabel] != nil, isAtomic: true}
 	})
@@ -266,7 +282,7 @@ func (r routedRollout) selectorFields() []routedField {
 // subsetFields returns the hash that the controller adds to two subsets of a DestinationRule.
 func (r routedRollout) subsetFields() (out []routedField) {
 	settings := tree.MapAt(r.canary, "trafficRouting", "istio")
-	for _, o := range r.find("DestinationRule", "", namesAt(settings, "destinationRule.name")) {
+	for _, o := range deployedByGitOps(r.find("DestinationRule", "", namesAt(settings, "destinationRule.name"))) {
 		for _, subset := range tree.Select(o.Object, "spec.subsets.*") {
 			if slices.Contains(subsetNames(settings), tree.StringAt(subset.Map(), "name")) {
 				out = append(out, routedField{liveField: controllerField(o, append(subset.Path, "labels", podTemplateHashLabel)...),

@@ -5,15 +5,22 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/util/text"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
 const selfHealRuleID findings.RuleID = "self-heal"
+
+const unknownIgnoreRuleNote = "self-heal is not checked, because ignoreDifferences has a jq expression or a field manager " +
+	"that Reckon cannot evaluate"
 
 func init() { register(Rule{ID: selfHealRuleID, Kinds: onlyRollouts}) }
 
@@ -48,12 +55,12 @@ func (w *reportBuilder) selfHealFindings(f *manifest.Set) (out []ruleFinding) {
 			w.markPartial(ro, "self-heal is not checked for the weights of the plugin "+strings.Join(plugins, " and "))
 		}
 		var reset []routedField
-		for _, field := range r.fields() {
+		fields := r.fields()
+		for _, field := range fields {
 			switch {
 			case !field.isHealed() && !field.isResetBySyncs():
 			case field.ignoring == manifest.MaybeIgnored:
-				w.markPartial(ro, "self-heal is not checked, because ignoreDifferences has a jq expression or a field manager "+
-					"that Reckon cannot evaluate")
+				w.markPartial(ro, unknownIgnoreRuleNote)
 			default:
 				reset = append(reset, field)
 			}
@@ -61,6 +68,8 @@ func (w *reportBuilder) selfHealFindings(f *manifest.Set) (out []ruleFinding) {
 		if len(reset) > 0 {
 			out = append(out, w.selfHealFinding(ro, reset))
 		}
+		out = append(out, w.restoredDeploymentFindings(r)...)
+		out = append(out, w.frozenRouteFindings(ro, fields)...)
 	}
 	return out
 }
@@ -101,10 +110,25 @@ func (f routedField) String() string {
 	return fmt.Sprintf("%s of %s %s", f.role.name, f.object.GetKind(), f.object.GetName())
 }
 
+// ignoreRoutedFixes returns the fixes that make the deployers ignore the fields. One that freezes a list
+// of routes comes last, and is the only one if an Application already keeps ignored fields.
+func ignoreRoutedFixes(fields []liveField, what string) []proposedFix {
+	frozen := frozenLists(fields)
+	if len(frozen) == 0 {
+		return []proposedFix{ignoreFix(fields, what, manifest.RespectIgnoreDifferences, "changes to these fields in Git no longer take effect")}
+	}
+	freeze := ignoreFix(fields, what, manifest.RespectIgnoreDifferences, "with "+manifest.RespectIgnoreDifferences+
+		", Argo CD applies no later change to "+strings.Join(frozen, " or ")+", and the Application then stays out of sync")
+	if slices.ContainsFunc(fields, liveField.freezesIfIgnored) {
+		return []proposedFix{freeze}
+	}
+	return []proposedFix{ignoreFix(fields, what, manifest.ApplyOutOfSyncOnly,
+		"a commit that changes one of these objects during an update still resets "+what+" until the controller corrects that"), freeze}
+}
+
 func selfHealFixes(reset []routedField) []proposedFix {
 	what := strings.Join(lists.Unique(lists.Map(reset, func(f routedField) string { return f.role.name })), " and ")
-	out := []proposedFix{ignoreFix(lists.Map(reset, func(f routedField) liveField { return f.liveField }), what,
-		"changes to these fields in Git no longer take effect")}
+	out := ignoreRoutedFixes(lists.Map(reset, func(f routedField) liveField { return f.liveField }), what)
 	if slices.ContainsFunc(reset, func(f routedField) bool { return f.object.Deployer().GetKind() != "Kustomization" }) {
 		return out
 	}
@@ -117,4 +141,51 @@ func selfHealFixes(reset []routedField) []proposedFix {
 	}
 	fix.description = fmt.Sprintf("annotate %s with %s: IfNotPresent", strings.Join(names, " and "), manifest.FluxApplyPolicyKey)
 	return append(out, fix)
+}
+
+// restoredDeploymentFindings reports a deployer that undoes workloadRef.scaleDown. The controller scales
+// the Deployment down only in the Rollout's first revision (rollout/sync.go:1040 and
+// rollout/replicaset.go:178, v1.9.1), so the restored pods stay.
+func (w *reportBuilder) restoredDeploymentFindings(r routedRollout) []ruleFinding {
+	ref := tree.MapAt(r.Object.Object, "spec", "workloadRef")
+	if mode := tree.StringAt(ref, "scaleDown"); mode != v1alpha1.ScaleDownOnSuccess && mode != v1alpha1.ScaleDownProgressively {
+		return nil
+	}
+	found := deployedByGitOps(r.find("Deployment", "", namesAt(ref, "name")))
+	if len(found) == 0 {
+		return nil
+	}
+	o := found[0]
+	field, policy := controllerField(o, manifest.ReplicasPath...), manifest.SyncPolicyOf(o)
+	replicas, _ := tree.Field(o.Object, manifest.ReplicasPath...).(int64)
+	severity, when := findings.SeverityWarning, "At its next sync"
+	switch {
+	case replicas == 0: // an apply also leaves the field alone if the manifest omits it
+		return nil
+	case policy.SelfHeals && field.ignoring == manifest.NotIgnored:
+		severity, when = findings.SeverityError, "After workloadRef.scaleDown"
+	case policy.KeepsIgnoredFields && field.ignoring == manifest.MaybeIgnored:
+		w.markPartial(r.Object, unknownIgnoreRuleNote)
+		return nil
+	case o.Application == nil || policy.KeepsIgnoredFields && field.ignoring == manifest.Ignored:
+		return nil // ApplyOutOfSyncOnly does not help, because each release changes the Deployment
+	}
+	out := ruleFinding{workload: r.Object, related: found, Finding: findings.Finding{
+		Rule: selfHealRuleID, TriggerEvent: "it is updated", Severity: severity,
+		Summary: fmt.Sprintf("%s, %s %s scales Deployment %s back up to %s. Argo Rollouts scales it down only once, so "+
+			"each later release updates these pods without the Rollout's strategy.%s",
+			when, o.Deployer().GetKind(), o.Deployer().GetName(), o.GetName(), plural.Count(int(replicas), "pod"), argoCDSettingsNote(o)),
+		Violations:       []findings.Violation{{BadOutcome: "a sync resets the replicas of Deployment " + o.GetName()}},
+		AcceptAnnotation: o.GetAnnotations()[findings.AcceptAnnotation],
+	}}
+	if canIgnoreReplicas(o) {
+		keep := ignoreReplicasFix(o)
+		keep.cost += "; if the pods are already back, scale the Deployment to 0 once"
+		out.proposed = append(out.proposed, keep)
+	}
+	out.proposed = append(out.proposed, proposedFix{description: "set spec.replicas of Deployment " + o.GetName() + " to 0",
+		cost:  "its pods stop at once, so the Rollout must already be healthy",
+		edits: []render.Edit{{Object: o, Field: "spec.replicas", Value: int64(0)}}})
+	w.locate(&out.Finding, o, "spec.replicas")
+	return []ruleFinding{out}
 }

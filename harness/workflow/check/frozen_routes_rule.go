@@ -1,0 +1,61 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
+	"reckon.dev/reckon/harness/util/tree"
+	"reckon.dev/reckon/harness/util/yamledit"
+)
+
+const frozenRoutesRuleID findings.RuleID = "frozen-routes"
+
+// selfHealFindings evaluates this rule, because both need the routed fields.
+func init() { register(Rule{ID: frozenRoutesRuleID, Kinds: onlyRollouts}) }
+
+// freezesIfIgnored reports whether Argo CD stops updating the field's list once it ignores the field.
+func (f liveField) freezesIfIgnored() bool {
+	return f.frozenList() != "" && manifest.SyncPolicyOf(f.object).KeepsIgnoredFields
+}
+
+// frozenRouteFindings warns about lists of routes that Argo CD no longer updates. It is not an error,
+// because it depends on the release of Argo CD and harms only a later change.
+func (w *reportBuilder) frozenRouteFindings(ro manifest.Object, fields []routedField) []ruleFinding {
+	var frozen []liveField
+	for _, f := range fields {
+		if f.ignoring == manifest.Ignored && f.freezesIfIgnored() {
+			frozen = append(frozen, f.liveField)
+		}
+	}
+	if len(frozen) == 0 {
+		return nil
+	}
+	names, o := frozenLists(frozen), frozen[0].object
+	out := ruleFinding{workload: ro, related: lists.Map(frozen, func(f liveField) manifest.Object { return f.object }), Finding: findings.Finding{
+		Rule: frozenRoutesRuleID, TriggerEvent: "a route changes in Git", Severity: findings.SeverityWarning,
+		Summary: fmt.Sprintf("Application %s applies no change to %s%s: with %s, Argo CD keeps the whole live list if it ignores a field in it "+
+			"(as of v3.5).", o.Application.GetName(), names[0], text.AndMore(len(names)), manifest.RespectIgnoreDifferences),
+		Violations: lists.Map(names, func(name string) findings.Violation {
+			return findings.Violation{BadOutcome: "a sync does not update " + name}
+		}),
+	}}
+	options := tree.StringsAt(o.Application.Object, "spec", "syncPolicy", "syncOptions")
+	field := fmt.Sprintf("spec.syncPolicy.syncOptions[%d]", slices.Index(options, manifest.RespectIgnoreDifferences))
+	w.locate(&out.Finding, *o.Application, field)
+	// Other ignored fields, such as an autoscaler's replicas, may need the option.
+	if kinds := ignoredKinds(o); len(kinds) > 0 && lists.Count(kinds, hasRoutedLists) == len(kinds) {
+		edit := render.Edit{Object: *o.Application, Field: field, Value: manifest.ApplyOutOfSyncOnly}
+		if manifest.SyncPolicyOf(o).SkipsSyncedObjects {
+			edit.Op = yamledit.Delete
+		}
+		out.proposed = []proposedFix{{description: "use " + manifest.ApplyOutOfSyncOnly + " without " + manifest.RespectIgnoreDifferences,
+			cost:  "a commit that changes the route during an update resets its ignored fields until the controller corrects that",
+			edits: []render.Edit{edit}}}
+	}
+	return []ruleFinding{out}
+}
