@@ -44,6 +44,7 @@ type checkFlags struct {
 	inputFlags
 	explain string
 	outputs []string
+	fix     fixFlags
 }
 
 func newCheck(a *app) *cobra.Command {
@@ -67,7 +68,8 @@ defaults to the current directory.
 		}.help(exit.CodeAborted),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
-			"reckon check . --from v1.8.3 --to v1.9.2", "reckon check --explain rollback"),
+			"reckon check . --from v1.8.3 --to v1.9.2", "reckon check --explain rollback",
+			"reckon check . --fix", "reckon check . --diff --rule rollback=2 --workload prod/pay"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("explain") && len(args) > 0 {
 				return fmt.Errorf("--explain describes a rule and checks nothing; remove %q", args[0])
@@ -96,6 +98,7 @@ defaults to the current directory.
 	cmd.Flag("deep").NoOptDefVal = "30s"
 	flags.StringVar((*string)(&f.FailOn), "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
 	flags.StringVar(&f.explain, "explain", "", "describe the rule with this ID, or all rules, and exit")
+	f.fix.register(cmd)
 	complete(cmd, "fail-on", failingSeverities)
 	complete(cmd, "explain", append(lists.Strings(findings.RuleIDs()), allRules))
 	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two time-limited searches may reach different depths
@@ -169,11 +172,16 @@ func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
 	if f.FaultSearchDuration < 0 {
 		err = fmt.Errorf("--deep: %s is negative, expected a duration such as --deep=5m", f.FaultSearchDuration)
 	}
-	if err != nil {
+	selection, selectionErr := f.fix.selection(cmd)
+	if err := cmp.Or(err, selectionErr); err != nil {
 		return exit.UsageError(err)
 	}
 	if err := f.resolve(cmd, paths, a.newResolver(ctx, false)); err != nil {
 		return exit.UsageError(err)
+	}
+	fixes, err := a.applyFixes(ctx, f, selection, outputs)
+	if err != nil {
+		return err
 	}
 	stopWatching := a.newStatus().Watch(f.Render.Progress)
 	r, err := check.Repository(ctx, f.Request)
@@ -182,6 +190,11 @@ func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
 		return err
 	}
 	r.RepositoryPath, r.RulesURL = repositoryPaths(paths[0]), a.Getenv(rulesURLEnvVar)
+	if f.fix.diff { // standard output holds the patch
+		outputs = lists.Filter(outputs, func(o output) bool { return o.file != "" })
+	} else if f.fix.write {
+		r.Fixed, r.NotFixed = fixes.Fixed, fixes.NotFixed
+	}
 	code := checkExitCode(r)
 	render := func(w io.Writer, format string, o report.TextOptions) error {
 		return renderCheck(w, format, r, code, o)

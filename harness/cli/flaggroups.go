@@ -21,6 +21,7 @@ const (
 	renderingFlags flagGroup = "Rendering"
 	versionFlags   flagGroup = "Version"
 	decisionFlags  flagGroup = "Pass or fail"
+	fixingFlags    flagGroup = "Fix"
 	searchingFlags flagGroup = "Search"
 	faultFlags     flagGroup = "Fault"
 	executionFlags flagGroup = "Execution"
@@ -45,6 +46,7 @@ var flagGroups = []struct {
 	{versionFlags, false, []string{"version", "kubernetes", "from", "to", "component", "good", "bad", "source", "baselines", "recorded"}},
 	{decisionFlags, false, []string{"fail-on", "guard", "against", "known-findings", "strict", requireCompleteFlag,
 		"allow-not-run"}},
+	{fixingFlags, false, nil},
 	{searchingFlags, false, []string{"deep", "search", "moves", "most", "confirm"}},
 	{faultFlags, false, []string{"chaos", "faults", "budget", "seed"}},
 	{executionFlags, false, []string{"parallel", "repeat", "real-time", resumeFlag, "shard", "label-filter", "sem-ver-filter", "plan",

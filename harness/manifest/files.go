@@ -136,6 +136,10 @@ func (r *reader) open(name string) error {
 	if slices.Contains(kustomizationFiles, filepath.Base(name)) {
 		r.kustomizations = append(r.kustomizations, filepath.ToSlash(filepath.Dir(name)))
 	}
+	if text, ok := r.repo.Replacement(name); ok {
+		r.add(filepath.Clean(name), real, text)
+		return nil
+	}
 	file, err := os.Open(r.repo.AbsPath(name))
 	if err != nil {
 		return repofs.UnwrapPathError(err)

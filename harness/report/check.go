@@ -247,6 +247,9 @@ func (p *checkPage) hint() string {
 	if len(hidden) > 0 && !p.o.Verbose {
 		out = append(out, "Use -v to see "+joinWithAnd(hidden)+".")
 	}
+	if p.Diff == nil && len(p.NotFixed) == 0 && slices.ContainsFunc(slices.Concat(p.failing, p.warnings), hasApplicableFix) {
+		out = append(out, "To apply the first fix of each finding, add --fix; --diff shows the patch.")
+	}
 	if len(p.failing)+len(p.warnings) > 0 {
 		out = append(out, "To explain a rule: reckon check --explain RULE")
 	}

@@ -158,6 +158,18 @@ type Fix struct {
 	Unverified bool `json:"unverified,omitempty"`
 }
 
+// A FixOutcome tells what --fix did about one finding.
+type FixOutcome struct {
+	Rule        RuleID      `json:"situation"`
+	Workload    WorkloadRef `json:"workload"`
+	Description string      `json:"description,omitempty"`
+	Cost        string      `json:"cost,omitempty"`
+	// Files lists the files that the fix changes.
+	Files []string `json:"files,omitempty"`
+	// Obstacle tells why the fix was not applied.
+	Obstacle string `json:"obstacle,omitempty"`
+}
+
 // Edit is a suggested change to one field of a manifest.
 type Edit struct {
 	// Field is a path such as "spec.strategy.canary.steps", and CurrentValue is its value.

@@ -36,6 +36,9 @@ type Report struct {
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Diff is the difference from another revision or version, or nil if none was compared.
 	Diff *ReportDiff `json:"change,omitempty"`
+	// Fixed lists the fixes that --fix applied before this check, and NotFixed those that it left out.
+	Fixed    []FixOutcome `json:"fixed,omitempty"`
+	NotFixed []FixOutcome `json:"notFixed,omitempty"`
 	// RepositoryPath returns a file's path from the top of its Git repository, which is how code review
 	// tools name files. If it is nil, files keep their names.
 	RepositoryPath func(file string) string `json:"-"`

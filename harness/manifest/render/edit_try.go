@@ -25,6 +25,7 @@ type Patch struct {
 	SharedFiles []string
 	// Objects are rendered from the changed files.
 	Objects EditedObjects
+	changes []fileChange
 }
 
 // maxRendersPerPatch limits how many changes of existing lines TryEdits renders.
@@ -114,7 +115,7 @@ func (t *patchSearch) try(changes []fileChange, effects []Edit) (Patch, error) {
 	if err != nil || t.renders > maxRendersPerPatch {
 		return Patch{}, errNoPatch
 	}
-	out := Patch{Objects: EditedObjects{}}
+	out := Patch{Objects: EditedObjects{}, changes: changes}
 	for _, e := range effects {
 		if _, done := out.Objects[e.Object.Unstructured]; !done {
 			if err := t.readAgain(e.Object, files, out.Objects); err != nil {

@@ -66,6 +66,8 @@ type Options struct {
 	// RenderCPULimit is the CPU time that one release or one Kustomize build may take. Zero selects a
 	// default, which depends on the size of a chart.
 	RenderCPULimit time.Duration
+	// Edited holds files whose new texts are read in place of those on disk.
+	Edited EditedFiles
 	// Progress, if not nil, receives the steps of reading.
 	Progress *parallel.Progress
 }
@@ -146,6 +148,7 @@ func newResult(ctx context.Context, paths []string, o Options) (*Result, error) 
 	if err != nil {
 		return nil, err
 	}
+	repo.Replace(o.Edited.texts())
 	for _, path := range paths {
 		repo.AllowRepository(path)
 	}

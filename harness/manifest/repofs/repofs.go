@@ -33,6 +33,8 @@ type FS struct {
 	base  string // absolute, without symbolic links
 	roots []*os.Root
 	named map[string]bool // the absolute paths of single files that the user named
+	// replaced holds texts that are read in place of files, by real path.
+	replaced map[string][]byte
 }
 
 // New returns an FS that can read the allowed directories and those in AllowedDirsEnvVar. Relative
@@ -90,12 +92,38 @@ func (f *FS) AllowRepository(name string) {
 	if _, inside := below(f.base, f.RealPath(name)); !inside && err == nil && info.IsDir() {
 		return
 	}
-	home := cmp.Or(os.Getenv("HOME"), "/")
 	if top, ok := f.GitRoot("."); ok {
 		f.AllowPath(top)
-	} else if f.base != filepath.Dir(f.base) && f.base != f.RealPath(home) {
+	} else if f.baseMayBeRepository() {
 		f.AllowPath(".")
 	}
+}
+
+func (f *FS) baseMayBeRepository() bool {
+	return f.base != filepath.Dir(f.base) && f.base != f.RealPath(cmp.Or(os.Getenv("HOME"), "/"))
+}
+
+// RepositoryOf returns the real path of the repository that contains a path that the user named.
+// Without Git, that is the base directory or, if the path lies elsewhere, the path itself.
+func (f *FS) RepositoryOf(name string) string {
+	if top, ok := f.GitRoot(name); ok {
+		return f.RealPath(top)
+	}
+	if _, inside := below(f.base, f.AbsPath(name)); inside && f.baseMayBeRepository() {
+		return f.base
+	}
+	return f.RealPath(name)
+}
+
+// Replace makes the FS read texts in place of existing files. The keys are real paths.
+func (f *FS) Replace(texts map[string][]byte) { f.replaced = texts }
+
+// Replacement returns the text that replaces a file, if there is one.
+func (f *FS) Replacement(name string) (text []byte, ok bool) {
+	if len(f.replaced) > 0 { // resolving links takes time
+		text, ok = f.replaced[f.RealPath(name)]
+	}
+	return slices.Clone(text), ok
 }
 
 // Contains reports whether name itself lies in a readable directory, without regard to where a
@@ -231,6 +259,9 @@ func (f *FS) ReadFile(name string, limit bounded.Size) ([]byte, error) {
 	defer file.Close()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
 		return nil, errors.New("not a regular file")
+	}
+	if text, ok := f.Replacement(name); ok {
+		return text, nil
 	}
 	content, err := bounded.ReadAll(file, "the file", limit)
 	return content, UnwrapPathError(err)

@@ -17,7 +17,7 @@ func WriteFile(path string, text []byte) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return os.WriteFile(path, text, 0o644)
 	}
-	temp, err := writeBeside(path, text)
+	temp, err := writeBeside(path, text, 0o644)
 	if err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
 	}
@@ -37,14 +37,14 @@ func WriteJSON(path string, value any) error {
 }
 
 // writeBeside writes and syncs a temporary file in the directory of path.
-func writeBeside(path string, text []byte) (string, error) {
+func writeBeside(path string, text []byte, mode os.FileMode) (string, error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
 		return "", err
 	}
 	_, err = f.Write(text)
 	if err == nil {
-		err = f.Chmod(0o644)
+		err = f.Chmod(mode)
 	}
 	if err == nil {
 		err = f.Sync()

@@ -10,8 +10,12 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 )
 
-// contextLines is the number of unchanged lines around a change.
-const contextLines = 3
+// A change has minContext unchanged lines around it. It gets more, up to maxContext, until the lines
+// occur only once in the file. Otherwise the diff could apply at another place after lines have moved.
+const (
+	minContext = 3
+	maxContext = 48
+)
 
 // Diff returns the changes to one file, or "" if the texts are equal.
 func Diff(file, before, after string) string {
@@ -35,20 +39,36 @@ func Diff(file, before, after string) string {
 	}
 	var out strings.Builder
 	fmt.Fprintf(&out, "--- %s\n+++ %s\n", quote("a/"+file), quote("b/"+file))
-	for len(codes) > 0 {
-		n := 1
-		for n < len(codes) && codes[n].I1-codes[n-1].I2 <= 2*contextLines {
-			n++
-		}
-		writeHunk(&out, a, b, codes[:n])
-		codes = codes[n:]
+	context := minContext
+	isAmbiguous := func(changes []difflib.OpCode) bool {
+		from, to := max(0, changes[0].I1-context), min(len(a), changes[len(changes)-1].I2+context)
+		lines := strings.Join(a[from:to], "")
+		return strings.Index(before, lines) != strings.LastIndex(before, lines)
+	}
+	for context < maxContext && slices.ContainsFunc(hunks(codes, context), isAmbiguous) {
+		context += minContext
+	}
+	for _, changes := range hunks(codes, context) {
+		writeHunk(&out, a, b, changes, context)
 	}
 	return out.String()
 }
 
-func writeHunk(out *strings.Builder, a, b []string, changes []difflib.OpCode) {
+// hunks groups the changes whose context lines touch.
+func hunks(codes []difflib.OpCode, context int) (out [][]difflib.OpCode) {
+	for len(codes) > 0 {
+		n := 1
+		for n < len(codes) && codes[n].I1-codes[n-1].I2 <= 2*context {
+			n++
+		}
+		out, codes = append(out, codes[:n]), codes[n:]
+	}
+	return out
+}
+
+func writeHunk(out *strings.Builder, a, b []string, changes []difflib.OpCode, context int) {
 	first, last := changes[0], changes[len(changes)-1]
-	above, below := min(contextLines, first.I1), min(contextLines, len(a)-last.I2)
+	above, below := min(context, first.I1), min(context, len(a)-last.I2)
 	fmt.Fprintf(out, "@@ -%s +%s @@\n", lineRange(first.I1-above, last.I2+below), lineRange(first.J1-above, last.J2+below))
 	at := first.I1 - above
 	for _, c := range changes {

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -110,7 +112,20 @@ func ApplyMasked(text, masked []byte, c Change) ([]byte, error) {
 	if err := d.verify(s.applyTo(masked), c); err != nil {
 		return nil, err
 	}
-	return s.applyTo(text), nil
+	edited := s.applyTo(text)
+	if len(text) > 0 && !bytes.HasSuffix(text, []byte("\n")) {
+		return withoutFinalNewline(edited), nil
+	}
+	return edited, nil
+}
+
+// withoutFinalNewline removes the last line break, unless it is a part of a block scalar's value.
+func withoutFinalNewline(text []byte) []byte {
+	trimmed := bytes.TrimSuffix(bytes.TrimSuffix(text, []byte("\n")), []byte("\r"))
+	if reflect.DeepEqual(ValueAt(text, math.MaxInt, nil), ValueAt(trimmed, math.MaxInt, nil)) {
+		return trimmed
+	}
+	return text
 }
 
 var errUnsupported = errors.New("the field is written in a form that cannot be edited")

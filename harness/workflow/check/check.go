@@ -48,6 +48,8 @@ type Options struct {
 	AssumptionsByWorkload func(o manifest.Object) settingsfile.Assumptions
 	// Progress, if not nil, receives the steps of the check.
 	Progress *parallel.Progress
+	// proposals, if not nil, receives the findings, and their fixes are not verified.
+	proposals *proposals
 }
 
 // assumptions returns what the user has stated about a workload.
@@ -71,7 +73,11 @@ type rolloutEntry struct {
 func Run(f *manifest.Set, o Options) *findings.Report {
 	w := newReportBuilder(o, &evaluator{version: o.ArgoRolloutsVersion})
 	found := w.evaluateRules(f)
-	w.verifyFixes(f, found)
+	if o.proposals != nil {
+		*o.proposals = proposals{newFixVerifier(w, f), found}
+	} else {
+		w.verifyFixes(f, found)
+	}
 	return w.buildReport(f, found)
 }
 

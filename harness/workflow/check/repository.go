@@ -40,6 +40,8 @@ type Request struct {
 	// FailOn and Strict are as in Options.
 	FailOn findings.Severity
 	Strict bool
+	// proposals is as in Options. If it is set, the caller must close the source of the Inspection.
+	proposals *proposals
 }
 
 // Repository renders and checks the requested files, accepts the known findings, and compares the
@@ -84,7 +86,9 @@ func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, 
 	if err != nil {
 		return nil, err
 	}
-	defer now.close()
+	if q.proposals == nil {
+		defer now.close()
+	}
 	var old *revision
 	if oldDir != "" {
 		if old, err = q.readOldRevision(ctx, oldDir); err != nil {
@@ -186,6 +190,7 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 	o := Options{ArgoRolloutsVersion: selected.version, VersionSource: selected.source, PrometheusVersion: q.PrometheusVersion,
 		FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
 		IsWholeRepository: q.coversRepository(), FixSource: fixSource, Progress: q.Render.Progress}
+	o.proposals = q.proposals
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 		o.TraefikGroups = v.source.TraefikGroups

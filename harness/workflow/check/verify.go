@@ -45,25 +45,33 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 		trials, byKey, skipped = w.planTrials(found)
 		if skipped > 0 {
 			w.report.Notes = append(w.report.Notes, fmt.Sprintf(
-				"fixes that were not verified and have no diff: %d; check fewer paths at a time to get them", skipped))
+				"fixes that were not verified and have no diff: %d; --fix and --diff have no such limit", skipped))
 		}
 	}
-	v := &fixVerifier{w, f, sync.OnceValue(func() pdbIndex { return workloadsByPDB(f) })}
+	v := newFixVerifier(w, f)
 	w.Progress.For("verifying fixes", len(trials), func(i int) { v.run(trials[i]) })
 	for i, one := range found {
 		for _, p := range one.proposed {
-			fix := findings.Fix{Description: p.description, Cost: p.cost}
-			switch t := byKey[trialKey(one, p)]; {
-			case t == nil || t.err == nil && !t.reproduces(one):
-				fix.Unverified = true
-			case t.err != nil || !t.removes(one) || len(t.newErrors()) > 0 && !revealsErrors(one):
-				continue
-			default:
-				fix.Diff, fix.Cost = t.patch.Diff, t.costOf(one, p.cost)
+			if fix, ok := byKey[trialKey(one, p)].offer(one, p); ok {
+				found[i].Fixes = append(found[i].Fixes, fix)
 			}
-			found[i].Fixes = append(found[i].Fixes, fix)
 		}
 	}
+}
+
+// offer returns a proposed fix as a report shows it, or false if its trial failed. The trial is nil if
+// none has run.
+func (t *fixTrial) offer(f ruleFinding, p proposedFix) (findings.Fix, bool) {
+	fix := findings.Fix{Description: p.description, Cost: p.cost}
+	switch {
+	case t == nil || t.err == nil && !t.reproduces(f):
+		fix.Unverified = true
+	case t.err != nil || !t.removes(f) || len(t.newErrors()) > 0 && !revealsErrors(f):
+		return fix, false
+	default:
+		fix.Diff, fix.Cost = t.patch.Diff, t.costOf(f, p.cost)
+	}
+	return fix, true
 }
 
 // planTrials selects the fixes to verify: errors before warnings, and within a severity the best fix
@@ -169,6 +177,10 @@ type fixVerifier struct {
 	*reportBuilder
 	objects *manifest.Set
 	byPDB   func() pdbIndex
+}
+
+func newFixVerifier(w *reportBuilder, f *manifest.Set) *fixVerifier {
+	return &fixVerifier{w, f, sync.OnceValue(func() pdbIndex { return workloadsByPDB(f) })}
 }
 
 func (v *fixVerifier) run(t *fixTrial) {

@@ -1,0 +1,215 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/exit"
+)
+
+// maxFixRounds ends a sequence of fixes that never repeats itself. docs/limits.md lists it.
+const maxFixRounds = 100
+
+// PlanFixes applies the selected fixes in memory and checks again, until nothing changes. It writes
+// nothing. The request must not compare states or versions. Errors carry an exit code.
+//
+// A round depends only on the files that it starts with, so a second call ends where the first did.
+func PlanFixes(ctx context.Context, q Request, selection FixSelection) (*FixPlan, error) {
+	ctx, cancel := context.WithCancel(ctx) // ends the child processes of a check that failed
+	defer cancel()
+	area, err := newFixArea(q)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	x := &fixer{request: q, selection: selection, area: area}
+	plan, err := exit.CallInterruptibly(ctx, func() (*FixPlan, error) { return x.run(ctx) })
+	if ctx.Err() != nil { // an interrupted check looks like a fix that breaks the files
+		return nil, exit.ErrInterrupted
+	}
+	return plan, err
+}
+
+// fixer holds the state of PlanFixes.
+type fixer struct {
+	request   Request
+	selection FixSelection
+	area      fixArea
+	// now is the check with all fixes so far. whole is the report on the whole repository in that state.
+	// It is nil if the request covers that, and before the first fix is tried.
+	now   *checkedState
+	whole *findings.Report
+}
+
+func (x *fixer) run(ctx context.Context) (_ *FixPlan, err error) {
+	if x.now, err = x.request.checkEdited(ctx, nil); err != nil {
+		return nil, err
+	}
+	defer func() { x.now.close() }()
+	type milestone struct {
+		counts map[findingKind]int
+		files  render.EditedFiles
+		fixed  int
+	}
+	var history []milestone
+	var fixed []findings.FixOutcome
+	for range maxFixRounds {
+		history = append(history, milestone{x.now.counts, x.now.files, len(fixed)})
+		applied, refused, err := x.round(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if len(applied) == 0 {
+			return x.area.plan(x.now.files, fixed, refused), nil
+		}
+		fixed = append(fixed, applied...)
+		// If the findings repeat, go back to their first state. Another run then returns to it too.
+		if i := slices.IndexFunc(history, func(m milestone) bool { return maps.Equal(m.counts, x.now.counts) }); i >= 0 {
+			for _, undone := range fixed[history[i].fixed:] {
+				undone.Obstacle = "it and another fix undo each other"
+				refused = append(refused, undone)
+			}
+			return x.area.plan(history[i].files, fixed[:history[i].fixed], refused), nil
+		}
+	}
+	return nil, exit.UsageError(fmt.Errorf("the fixes still cause new findings after %d rounds, so no file was changed; "+
+		"select fewer with --rule or --workload", maxFixRounds))
+}
+
+// fixRound applies at most one fix to each workload, because it may remove the other findings too.
+type fixRound struct {
+	*fixer
+	// start is the state that the patches refer to.
+	start   *checkedState
+	applied []*candidate
+}
+
+func (x *fixer) round(ctx context.Context) (applied, refused []findings.FixOutcome, err error) {
+	all, err := x.selection.candidates(x.now)
+	if err != nil {
+		return nil, nil, exit.UsageError(err)
+	}
+	r := &fixRound{fixer: x, start: x.now}
+	queues := lists.GroupBy(all, func(c *candidate) findings.WorkloadRef { return c.Workload })
+	for len(queues) > 0 && ctx.Err() == nil {
+		next := lists.Map(queues, func(queue []*candidate) *candidate { return queue[0] })
+		x.request.Render.Progress.For("verifying fixes", len(next), func(i int) {
+			c := next[i]
+			r.start.verifier.choose(c, max(1, x.selection.Rules[c.Rule]))
+			c.Obstacle = cmp.Or(c.Obstacle, x.area.obstacle(c.Files))
+		})
+		r.apply(ctx, lists.Filter(next, func(c *candidate) bool { return c.Obstacle == "" }))
+		var waiting [][]*candidate
+		for _, queue := range queues {
+			if c := queue[0]; c.Obstacle != "" {
+				refused = append(refused, c.FixOutcome)
+				waiting = append(waiting, queue[1:])
+			}
+		}
+		queues = lists.Filter(waiting, func(queue []*candidate) bool { return len(queue) > 0 })
+	}
+	if x.now != r.start {
+		r.start.close()
+	}
+	return lists.Map(r.applied, func(c *candidate) findings.FixOutcome { return c.FixOutcome }), refused, ctx.Err()
+}
+
+// apply checks the fixes together, and bisects them if that fails. It sets the Obstacle of those that do
+// harm. A fix that conflicts with an applied one waits for the next round.
+func (r *fixRound) apply(ctx context.Context, fixes []*candidate) {
+	batch := r.start.source.NewBatch()
+	for _, c := range r.applied {
+		batch.Add(c.patch)
+	}
+	var added []*candidate
+	for _, c := range fixes {
+		fits := batch.Add(c.patch)
+		if fits {
+			added = append(added, c)
+		}
+	}
+	if len(added) == 0 || ctx.Err() != nil {
+		return
+	}
+	switch err := r.advance(ctx, batch, added); {
+	case err == nil:
+		r.applied = append(r.applied, added...)
+	case len(fixes) == 1:
+		fixes[0].Obstacle = err.Error()
+	default:
+		r.apply(ctx, fixes[:len(fixes)/2])
+		r.apply(ctx, fixes[len(fixes)/2:])
+	}
+}
+
+// advance makes the batch the current state, or returns why it must not be applied.
+func (r *fixRound) advance(ctx context.Context, batch *render.Batch, added []*candidate) error {
+	files, err := batch.Apply()
+	if err != nil {
+		return err
+	}
+	next, err := r.request.checkEdited(ctx, files)
+	if err != nil {
+		return fmt.Errorf("with it, the check fails: %w", err)
+	}
+	whole, err := r.admit(ctx, next, added)
+	if err != nil {
+		next.close()
+		return err
+	}
+	if r.now != r.start {
+		r.now.close()
+	}
+	r.now, r.whole = next, whole
+	return nil
+}
+
+// admit returns an error unless the fixes remove their findings and add no error anywhere in the
+// repository. It returns the new value of r.whole.
+func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candidate) (_ *findings.Report, err error) {
+	if harm := regression(r.now.Report, next.Report); harm != "" {
+		return nil, errors.New(harm)
+	}
+	if slices.ContainsFunc(added, func(c *candidate) bool { return next.counts[c.kind] >= r.start.counts[c.kind] }) {
+		return nil, errors.New("the finding remains with it")
+	}
+	if r.area.isCovered {
+		return nil, nil
+	}
+	if r.whole == nil {
+		if r.whole, err = r.checkWhole(ctx, r.now.files); err != nil {
+			return nil, err
+		}
+	}
+	whole, err := r.checkWhole(ctx, next.files)
+	if err != nil {
+		return nil, err
+	}
+	if harm := regression(r.whole, whole); harm != "" {
+		return nil, errors.New(harm)
+	}
+	return whole, nil
+}
+
+// checkWhole checks the repositories of the requested paths. It leaves out the requested values files,
+// which would hide the charts' other releases.
+func (x *fixer) checkWhole(ctx context.Context, files render.EditedFiles) (*findings.Report, error) {
+	q := x.request
+	q.Paths, q.BaselineFile, q.Strict = x.area.paths(), "", true
+	q.Render.ValuesFiles, q.Render.ReleaseName = nil, ""
+	s, err := q.checkEdited(ctx, files)
+	if errors.As(err, new(manifest.NoWorkloadError)) {
+		return &findings.Report{}, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("the rest of the repository cannot be checked: %w", err)
+	}
+	s.close()
+	return s.Report, nil
+}

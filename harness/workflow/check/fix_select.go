@@ -1,0 +1,121 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/wildcard"
+)
+
+// A FixSelection chooses findings and their fixes. The zero value selects the first fix of every error
+// and warning.
+type FixSelection struct {
+	// Rules maps each selected rule to the number of its fix, from 1.
+	Rules map[findings.RuleID]int
+	// Workloads holds patterns for NAME or NAMESPACE/NAME.
+	Workloads []string
+}
+
+// proposals holds the findings of a check whose fixes are verified on demand.
+type proposals struct {
+	verifier *fixVerifier
+	found    []ruleFinding
+}
+
+// A candidate is a selected finding with its selected fix.
+type candidate struct {
+	finding ruleFinding
+	kind    findingKind
+	findings.FixOutcome
+	patch render.Patch
+}
+
+// selectWorkloads returns the workloads that the patterns match. Each pattern must match one.
+func (s FixSelection) selectWorkloads(f *manifest.Set) (map[findings.WorkloadRef]bool, error) {
+	all, out := workloadsOf(f), map[findings.WorkloadRef]bool{}
+	for _, pattern := range s.Workloads {
+		matches, name := wildcard.Compile(pattern, wildcard.Braces), func(o manifest.Object) string { return o.GetName() }
+		if strings.Contains(pattern, "/") {
+			name = manifest.Object.QualifiedName
+		}
+		found := lists.Filter(all, func(o manifest.Object) bool { return matches(name(o)) })
+		if len(found) == 0 {
+			names := lists.Unique(lists.Map(all, name))
+			return nil, fmt.Errorf("--workload %s: no workload matches%s; the files contain %s", pattern,
+				suggest.DidYouMean(pattern, names), cmp.Or(suggest.List(names, 8), "none"))
+		}
+		for _, o := range found {
+			out[rolloutOf(o)] = true
+		}
+	}
+	return out, nil
+}
+
+// candidates returns the selected findings that the report shows and that propose a fix, errors first.
+// The report has no finding that is accepted or whose rule is off.
+func (s FixSelection) candidates(in *checkedState) ([]*candidate, error) {
+	workloads, err := s.selectWorkloads(in.Manifests)
+	if err != nil {
+		return nil, err
+	}
+	type key struct {
+		rule     findings.RuleID
+		workload findings.WorkloadRef
+		sentence string
+	}
+	keyOf := func(f findings.Finding) key { return key{f.Rule, f.Workload(), f.Sentence()} }
+	proposed := lists.IndexBy(in.found, func(f ruleFinding) key { return keyOf(f.Finding) })
+	shown := in.shown()
+	slices.SortStableFunc(shown, func(a, b findings.Finding) int { return a.Severity.Compare(b.Severity) })
+	var out []*candidate
+	for _, f := range shown {
+		isSelected := s.Rules[f.Rule] > 0 || len(s.Rules) == 0 && f.Severity != findings.SeverityInfo
+		same := proposed[keyOf(f)]
+		if !isSelected || len(s.Workloads) > 0 && !workloads[f.Workload()] || len(same) == 0 {
+			continue
+		}
+		proposed[keyOf(f)] = same[1:]
+		if one := same[0]; one.workload.Unstructured != nil && slices.ContainsFunc(one.proposed, proposedFix.hasEdits) {
+			out = append(out, &candidate{finding: one, kind: kindOf(f),
+				FixOutcome: findings.FixOutcome{Rule: f.Rule, Workload: f.Workload()}})
+		}
+	}
+	return out, nil
+}
+
+func (p proposedFix) hasEdits() bool { return len(p.edits) > 0 }
+
+// choose verifies a finding's fixes up to the one that a report shows under a number, and stores that
+// one in c. It never falls back to a later fix, because those are more drastic.
+func (v *fixVerifier) choose(c *candidate, number int) {
+	f, offered := c.finding, len(c.finding.Fixes)
+	for _, p := range f.proposed {
+		var t *fixTrial
+		if p.hasEdits() {
+			t = &fixTrial{workload: f.workload, related: f.related, edits: p.edits}
+			v.run(t)
+		}
+		fix, ok := t.offer(f, p)
+		if !ok {
+			continue
+		}
+		offered++
+		if offered < number {
+			continue
+		}
+		if offered > number || fix.Diff == "" {
+			c.Obstacle = fmt.Sprintf("fix %d must be made by hand", number)
+			return
+		}
+		c.Description, c.Cost, c.Files, c.patch = fix.Description, fix.Cost, t.patch.Files(), t.patch
+		return
+	}
+	c.Obstacle = fmt.Sprintf("the finding has no fix %d that works", number)
+}
