@@ -183,6 +183,33 @@ func TestFixEditsTheRightApplication(t *testing.T) {
 	}
 }
 
+// TestFixOfSharedBaseIsMadeOnce has two overlays with different first fixes. One of them is enough.
+func TestFixOfSharedBaseIsMadeOnce(t *testing.T) {
+	files := map[string]string{"base/kustomization.yaml": "resources: [all.yaml]\n", "base/all.yaml": `apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata: {name: web}
+spec:
+  replicas: 12
+  rollbackWindow: {revisions: 3}
+  selector: {matchLabels: {app: web}}
+  template: {metadata: {labels: {app: web}}, spec: {containers: [{name: app, image: web}]}}
+  strategy:
+    canary:
+      stableService: stable
+      canaryService: canary
+      trafficRouting: {nginx: {stableIngress: web}}
+      steps: [{setWeight: 10}, {pause: {duration: 5m}}, {setWeight: 50}, {pause: {duration: 5m}}, {setWeight: 100}]
+`,
+		"prod/kustomization.yaml": "namespace: prod\nresources: [../base]\n",
+		"dev/kustomization.yaml": "namespace: dev\nresources: [../base]\npatches:\n- target: {kind: Rollout}\n" +
+			"  patch: '[{op: add, path: /spec/replicas, value: 3}]'\n"}
+	enterTree(t, files)
+	_, patch, stderr := inProcess(t, "check", ".", "--diff", "--rule", "rollback")
+	if !strings.Contains(patch, "-  rollbackWindow") || strings.Contains(patch, "\n+ ") {
+		t.Errorf("%s%s", patch, stderr)
+	}
+}
+
 func autoscalerYAML(name string) string {
 	return strings.ReplaceAll(blockYAML(autoscalerOf(fields{"apiVersion": "apps/v1", "kind": "Deployment"})), "name: web", "name: "+name)
 }

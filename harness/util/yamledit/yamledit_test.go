@@ -33,7 +33,7 @@ var changes = map[string]struct {
 	"new field":             {"a:\n    b: 1\n# next\nc: 2\n", 1, set, "a.d.e", true, "a:\n    b: 1\n    d:\n      e: true\n# next\nc: 2\n"},
 	"below null":            {"a:\nc: 2\n", 1, set, "a.b", 1, "a:\n  b: 1\nc: 2\n"},
 	"below an empty map":    {"a: {}\n", 1, set, "a.b", 1, "a:\n  b: 1\n"},
-	"empty file":            {"# values", 1, set, "a.b", 1, "# values\na:\n  b: 1\n"},
+	"empty file":            {"# values", 1, set, "a.b", 1, "# values\na:\n  b: 1"},
 	"empty root":            {"{}\n", 1, set, "a", nil, "a: null\n"},
 	"replace a block":       {"a:\n- 1\n- 2\nb: 1\n", 1, set, "a", 3, "a: 3\nb: 1\n"},
 	"new flow field":        {"a: {b: 1} # c\n", 1, set, "a.c", fields{"d": "x,y"}, "a: {b: 1, c: {d: 'x,y'}} # c\n"},

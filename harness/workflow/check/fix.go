@@ -125,13 +125,17 @@ func (x *fixer) round(ctx context.Context) (applied, refused []findings.FixOutco
 // harm. A fix that conflicts with an applied one waits for the next round.
 func (r *fixRound) apply(ctx context.Context, fixes []*candidate) {
 	batch := r.start.source.NewBatch()
-	for _, c := range r.applied {
-		batch.Add(c.patch)
-	}
+	byManifest := map[findings.Location][]*candidate{}
 	var added []*candidate
-	for _, c := range fixes {
+	for i, c := range slices.Concat(r.applied, fixes) {
+		if c.mayBeNeedlessAfter(byManifest[c.Workload.Manifest]) {
+			continue
+		}
 		fits := batch.Add(c.patch)
 		if fits {
+			byManifest[c.Workload.Manifest] = append(byManifest[c.Workload.Manifest], c)
+		}
+		if fits && i >= len(r.applied) {
 			added = append(added, c)
 		}
 	}
@@ -147,6 +151,16 @@ func (r *fixRound) apply(ctx context.Context, fixes []*candidate) {
 		r.apply(ctx, fixes[:len(fixes)/2])
 		r.apply(ctx, fixes[len(fixes)/2:])
 	}
+}
+
+// mayBeNeedlessAfter reports whether fixes for the same manifest in other overlays or releases could
+// remove c's finding too, or the other way round, because one of them changes a shared file.
+func (c *candidate) mayBeNeedlessAfter(others []*candidate) bool {
+	interacts := func(other *candidate) bool {
+		return len(c.patch.SharedFiles)+len(other.patch.SharedFiles) > 0 && other.finding.workload.RenderingID != c.finding.workload.RenderingID
+	}
+	return slices.ContainsFunc(others, interacts) &&
+		!slices.ContainsFunc(others, func(other *candidate) bool { return other.patch.Diff == c.patch.Diff })
 }
 
 // advance makes the batch the current state, or returns why it must not be applied.

@@ -58,7 +58,7 @@ func (s FixSelection) selectWorkloads(f *manifest.Set) (map[findings.WorkloadRef
 	return out, nil
 }
 
-// candidates returns the selected findings that the report shows and that propose a fix, errors first.
+// candidates returns the selected findings that the report shows and that propose a fix, worst first.
 // The report has no finding that is accepted or whose rule is off.
 func (s FixSelection) candidates(in *checkedState) ([]*candidate, error) {
 	workloads, err := s.selectWorkloads(in.Manifests)
@@ -73,7 +73,9 @@ func (s FixSelection) candidates(in *checkedState) ([]*candidate, error) {
 	keyOf := func(f findings.Finding) key { return key{f.Rule, f.Workload(), f.Sentence()} }
 	proposed := lists.IndexBy(in.found, func(f ruleFinding) key { return keyOf(f.Finding) })
 	shown := in.shown()
-	slices.SortStableFunc(shown, func(a, b findings.Finding) int { return a.Severity.Compare(b.Severity) })
+	slices.SortStableFunc(shown, func(a, b findings.Finding) int {
+		return cmp.Or(a.Severity.Compare(b.Severity), cmp.Compare(b.Magnitude(), a.Magnitude()))
+	})
 	var out []*candidate
 	for _, f := range shown {
 		isSelected := s.Rules[f.Rule] > 0 || len(s.Rules) == 0 && f.Severity != findings.SeverityInfo
