@@ -112,7 +112,7 @@ var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisrup
 	"PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet",
 	"HelmRelease", "Kustomization", "GitRepository", "HelmRepository", "OCIRepository", "Bucket", "HelmChart",
 	"Service", "DestinationRule", "AnalysisTemplate",
-	"ClusterAnalysisTemplate"}
+	"ClusterAnalysisTemplate", "ResourceQuota", "LimitRange", "PersistentVolumeClaim"}
 
 // isKeptWhole reports whether objects of a kind are always parsed in full.
 func isKeptWhole(kind string) bool {

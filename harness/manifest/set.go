@@ -156,6 +156,8 @@ type Set struct {
 	filesByName map[string][]string
 	// referable indexes the objects that Rollouts and autoscalers can refer to.
 	referable referableIndex
+	// objects returns the index of all kinds. It is nil in an empty Set.
+	objects func() *objectIndex
 }
 
 // Read reads a directory, a file or standard input, keeping the order of files and documents.
@@ -273,6 +275,7 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 	f.classify(objects, namespace)
 	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)
 	f.indexWorkloads(objects, namespace)
+	f.indexObjects(objects, namespace)
 	f.TraefikSettings = slices.Concat(traefikSettingsIn(objects), found.TraefikSettings)
 	if len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
 		return nil, NoWorkloadError{f.containsNo("Rollout, Deployment or StatefulSet")}

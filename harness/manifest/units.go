@@ -25,7 +25,7 @@ func isFlaggerCanary(o Object) bool {
 
 // isReadOnDemand reports whether a rule may read the spec of an object of which only the metadata is parsed at first.
 func isReadOnDemand(o Object) bool {
-	return isRouterKind(o.GetKind()) || isFlaggerCanary(o) || o.GetKind() == "ArgoCD" ||
+	return isRouterKind(o.GetKind()) || slices.Contains(neighborKinds, o.GetKind()) || isFlaggerCanary(o) || o.GetKind() == "ArgoCD" ||
 		o.GroupVersionKind().Group == "monitoring.coreos.com" && slices.Contains(monitoringKinds, o.GetKind())
 }
 

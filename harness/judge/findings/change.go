@@ -13,7 +13,7 @@ type ReportDiff struct {
 	AddedAdvisories []Finding `json:"comeAside,omitempty"`
 	// CheckedBefore is the number of workloads that were checked in the old revision or version.
 	CheckedBefore int `json:"-"`
-	// EditedRollouts lists the Rollouts whose manifests changed.
+	// EditedRollouts lists the Rollouts whose manifests changed, and the other workloads that were removed.
 	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
 	UpgradeEffects []UpgradeEffect `json:"touched,omitempty"`

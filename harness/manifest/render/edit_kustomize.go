@@ -28,7 +28,11 @@ func (s *Result) overlayPatch(edits []Edit) (fileChange, bool) {
 	text := s.editableText(built.root.file)
 	kustomization, ok := yamledit.ValueAt(text, math.MaxInt, nil).(map[string]any)
 	// Patches apply before the kustomization's own prefix and suffix.
-	target := strings.TrimPrefix(o.GetName(), tree.StringAt(kustomization, "namePrefix"))
+	target := o.GetName()
+	if o.GetKind() == "ConfigMap" || o.GetKind() == "Secret" {
+		target = manifest.WithoutHash(target)
+	}
+	target = strings.TrimPrefix(target, tree.StringAt(kustomization, "namePrefix"))
 	target = strings.TrimSuffix(target, tree.StringAt(kustomization, "nameSuffix"))
 	patches := tree.ListAt(kustomization, "patches")
 	_, _, line := yamledit.DocumentBounds(text, math.MaxInt)

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 )
 
@@ -63,6 +65,54 @@ func addChangeFindings(old, now *revision, before, after *findings.Report, stric
 			}
 		}
 	}
+	for _, f := range objectChangeFindings(old, now, after.MayHideObjectsOf(before)) {
+		f.identify()
+		addFinding(after, f, strict)
+	}
+}
+
+// objectChange is an object of any kind in the newer of two revisions.
+type objectChange struct {
+	// was is the zero value if the object is new.
+	was, now                 manifest.Object
+	wasRevision, nowRevision *revision
+	// mayHideObjects is set if only the newer revision has a source that is not rendered.
+	mayHideObjects bool
+	// generators returns the result of possibleGenerators.
+	generators func() []manifest.Object
+}
+
+func objectChangeFindings(old, now *revision, mayHideObjects bool) (out []ruleFinding) {
+	c := objectChange{wasRevision: old, nowRevision: now, mayHideObjects: mayHideObjects,
+		generators: sync.OnceValue(func() []manifest.Object { return possibleGenerators(old.objects, now.objects) })}
+	for _, o := range now.objects.Objects() {
+		c.was, c.now = previousVersion(old.objects, now.objects, o), o
+		for _, r := range rules {
+			if r.checkObjectChange != nil {
+				out = append(out, r.checkObjectChange(c)...)
+			}
+		}
+	}
+	return out
+}
+
+// previousVersion returns the object with o's name that the same source deployed, or else the only one
+// that both revisions have, or the zero value.
+func previousVersion(old, now *manifest.Set, o manifest.Object) manifest.Object {
+	candidates := old.Definitions(referenceTo(o))
+	same := lists.Filter(candidates, func(was manifest.Object) bool {
+		return was.DeployedAs == o.DeployedAs && (o.DeployedAs != "" || was.File == o.File)
+	})
+	if len(same) == 1 {
+		return same[0]
+	} else if len(candidates) == 1 && len(now.Definitions(referenceTo(o))) == 1 {
+		return candidates[0]
+	}
+	return manifest.Object{}
+}
+
+func referenceTo(o manifest.Object) manifest.Reference {
+	return manifest.Reference{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName()}
 }
 
 // diffSide holds the objects of one of two revisions.
@@ -73,8 +123,8 @@ type diffSide struct {
 }
 
 // diffRollouts returns the Rollouts that differ between two revisions of the manifests, grouped by
-// identical changes. before and after are the check reports of the revisions, which show whether a
-// change affects the findings.
+// identical changes, and the other workloads that were removed. before and after are the check reports
+// of the revisions, which show whether a change affects the findings.
 func diffRollouts(old, now *revision, before, after *findings.Report) []findings.EditedRollouts {
 	was, is := diffSide{Set: old.objects}, diffSide{Set: now.objects}
 	if old.isUnreadable || before.MayHideObjectsOf(after) {
@@ -92,6 +142,9 @@ func diffRollouts(old, now *revision, before, after *findings.Report) []findings
 			return
 		}
 		key := fmt.Sprintf("%t %q", matters, fields)
+		if fields[0].Old == findings.Present && fields[0].New == "" { // each removed workload is named
+			key += fmt.Sprint(rolloutOf(ro))
+		}
 		i, seen := groups[key]
 		if !seen {
 			i, groups[key] = len(out), len(out)
@@ -109,6 +162,15 @@ func diffRollouts(old, now *revision, before, after *findings.Report) []findings
 	for _, ro := range previous {
 		if _, removed := unpaired[rolloutOf(ro)]; removed {
 			add(ro, differences(was, is, ro, manifest.Object{}), changedBefore.Has(rolloutOf(ro)))
+		}
+	}
+	for _, o := range was.Objects() {
+		isWorkload := o.GetKind() != "Rollout" && slices.Contains(podKinds, o.GetKind())
+		if !isWorkload || len(is.Definitions(referenceTo(o))) >= len(was.Definitions(referenceTo(o))) {
+			continue
+		}
+		if previousVersion(is.Set, was.Set, o).Unstructured == nil {
+			add(o, differences(was, is, o, manifest.Object{}), changedBefore.Has(rolloutOf(o)))
 		}
 	}
 	return out
@@ -132,7 +194,7 @@ func differences(was, is diffSide, then, now manifest.Object) []findings.FieldCh
 	case then.Unstructured == nil:
 		return []findings.FieldChange{{Path: "the Rollout", Old: was.absent, New: findings.Present}}
 	case now.Unstructured == nil:
-		return []findings.FieldChange{{Path: "the Rollout", Old: findings.Present, New: is.absent}}
+		return []findings.FieldChange{{Path: "the " + then.GetKind(), Old: findings.Present, New: is.absent}}
 	}
 	out := diffValues("", then.Object, now.Object)
 	if a, b := bounds(was.Set, then), bounds(is.Set, now); a != b {

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
@@ -22,6 +23,8 @@ type reportBuilder struct {
 	coverageGaps
 	// report receives notes and caveats while rules are evaluated.
 	report *findings.Report
+	// quotaUsages holds a *quotaUsage for each ResourceQuota.
+	quotaUsages sync.Map
 }
 
 // newReportBuilder returns a builder for one set of manifests. Builders may share an evaluator.
@@ -102,7 +105,7 @@ func (f *ruleFinding) identify() {
 }
 
 func nameOf(o manifest.Object) string {
-	return workloadName(manifest.Reference{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName()})
+	return workloadName(referenceTo(o))
 }
 
 // workloadName returns the name that identifies a workload in findings. Only a Rollout's has no kind.

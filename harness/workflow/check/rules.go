@@ -28,6 +28,8 @@ type Rule struct {
 	checkRollout  func(*reportBuilder, *manifest.Set, manifest.Object) []ruleFinding
 	checkWorkload func(*reportBuilder, *manifest.Set, podOwner) []ruleFinding
 	checkChange   func(workloadChange) []ruleFinding
+	// checkObjectChange gets each object of any kind in the newer of two revisions.
+	checkObjectChange func(objectChange) []ruleFinding
 }
 
 // Values of Rule.Kinds.

@@ -46,6 +46,8 @@ func changedSelectorFinding(c workloadChange) []ruleFinding {
 // selectorOutcome returns what happens when a workload is applied with another selector.
 func selectorOutcome(o manifest.Object, version string) (findings.Severity, string) {
 	switch options := o.GetAnnotations()["argocd.argoproj.io/sync-options"]; {
+	case o.Flux != nil && manifest.SyncPolicyOf(o).Recreates && o.GetKind() != "Rollout":
+		return findings.SeverityWarning, "Flux deletes the " + o.GetKind() + " and creates it again"
 	case strings.Contains(options, "Force=true") && strings.Contains(options, "Replace=true"):
 		return findings.SeverityWarning, "Argo CD deletes the " + o.GetKind() + " and creates it again"
 	case o.GetKind() == "Rollout" && semver.Compare(semver.MajorMinor(version), immutableSelectorSince) < 0:

@@ -93,6 +93,12 @@ func changeScope(against string, in *check.Inspection, selected []*testedWorkloa
 			out.Notes = append(out.Notes, "not tested, because it cannot be read: "+describeUnread(f))
 		}
 	}
+	workloads := sets.New(slices.Concat(in.Report.Rollouts, in.Report.Workloads)...)
+	for _, f := range in.Report.Diff.Added {
+		if !isAboutInput(f) && !workloads.Has(f.Workload()) {
+			out.Notes = append(out.Notes, fmt.Sprintf("not tested, but check reports a new error for %s: %s", f.WorkloadName, f.Sentence()))
+		}
+	}
 	if gone := removedWorkloads(in); len(gone) > 0 {
 		out.Notes = append(out.Notes, fmt.Sprintf("not tested, because only %s has them: %s", against, suggest.List(gone, 8)))
 	}

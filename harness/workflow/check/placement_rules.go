@@ -1,0 +1,173 @@
+package check
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/tree"
+)
+
+const surgeNodesRuleID, surgeVolumeRuleID findings.RuleID = "surge-nodes", "surge-volume"
+
+func init() {
+	register(Rule{ID: surgeNodesRuleID, Kinds: surgingKinds, checkWorkload: (*reportBuilder).checkSurgeNodes},
+		Rule{ID: surgeVolumeRuleID, Kinds: surgingKinds, checkWorkload: (*reportBuilder).checkSurgeVolume})
+}
+
+// exclusion is a part of a pod spec that allows only one pod on each node, or in each domain of a topology.
+type exclusion struct {
+	cause, field, topologyKey string
+	isHostPort                bool
+}
+
+// checkSurgeNodes reports an update whose additional pods need nodes of their own.
+func (w *reportBuilder) checkSurgeNodes(_ *manifest.Set, o podOwner) []ruleFinding {
+	e, isExclusive := o.exclusion()
+	if !isExclusive {
+		return nil
+	}
+	nodes := w.nodesFor(o)
+	for i, s := range o.surges() {
+		needed, severity := s.replicas+s.extraPods, findings.SeverityWarning
+		var outcome string
+		switch {
+		case s.extraPods == 0:
+			continue
+		case nodes > 0 && nodes < needed:
+			outcome = fmt.Sprintf("It never finishes on %s.", plural.Count(nodes, "node"))
+			if i == 0 {
+				severity = findings.SeverityError
+			}
+		case e.topologyKey != corev1.LabelHostname:
+			outcome = fmt.Sprintf("It never finishes if the nodes have fewer than %d values of that label.", needed)
+		case nodes > 0 || needed == 2 && !e.isHostPort: // a user who keeps pods apart has a second node
+			continue
+		default:
+			outcome = fmt.Sprintf("It never finishes if fewer than %d nodes can run them and none is added.", needed)
+		}
+		out := ruleFinding{workload: o.Object, proposed: s.replaceFixes(o), Finding: findings.Finding{
+			Rule: surgeNodesRuleID, TriggerEvent: updateEvent, Severity: severity, Replicas: s.replicas,
+			Summary:    fmt.Sprintf("%s, but %s. %s", s.describe(o), e.cause, outcome),
+			Violations: []findings.Violation{{BadOutcome: "new pods stay Pending"}},
+		}}
+		if s.replicas == 1 {
+			out.proposed = s.recreateFixes(o)
+		}
+		w.locate(&out.Finding, o.templateSource, e.field)
+		return []ruleFinding{out}
+	}
+	return nil
+}
+
+// nodesFor returns the number of nodes on which a workload's pods can run, or 0 if that is unknown.
+func (w *reportBuilder) nodesFor(o podOwner) int {
+	if o.PodSpec.NodeName != "" || o.PodSpec.NodeSelector[corev1.LabelHostname] != "" {
+		return 1
+	}
+	return w.assumptions(o.Object).Nodes
+}
+
+func (o podOwner) exclusion() (exclusion, bool) {
+	for i, c := range o.PodSpec.Containers {
+		for k, p := range c.Ports {
+			if o.PodSpec.HostNetwork {
+				p.HostPort = p.ContainerPort
+			}
+			if p.HostPort > 0 {
+				return exclusion{cause: fmt.Sprintf("host port %d allows one pod per node", p.HostPort), topologyKey: corev1.LabelHostname,
+					field: fmt.Sprintf("spec.template.spec.containers[%d].ports[%d]", i, k), isHostPort: true}, true
+			}
+		}
+	}
+	anti := ptr.Deref(ptr.Deref(o.PodSpec.Affinity, corev1.Affinity{}).PodAntiAffinity, corev1.PodAntiAffinity{})
+	for i, term := range anti.RequiredDuringSchedulingIgnoredDuringExecution {
+		if o.selectsOtherVersions(term) {
+			return exclusion{cause: "required anti-affinity allows one pod per " + term.TopologyKey, topologyKey: term.TopologyKey,
+				field: fmt.Sprintf("spec.template.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[%d]", i)}, true
+		}
+	}
+	return exclusion{}, false
+}
+
+// selectsOtherVersions reports whether a term selects the workload's pods of the previous version. Label
+// keys limit a term to one version, as with pod-template-hash.
+func (o podOwner) selectsOtherVersions(term corev1.PodAffinityTerm) bool {
+	selector, err := metav1.LabelSelectorAsSelector(term.LabelSelector)
+	podLabels, own := tree.MapAt(o.templateSource.Object, "spec", "template", "metadata", "labels"), labels.Set{}
+	for name := range podLabels {
+		own[name] = tree.StringAt(podLabels, name)
+	}
+	isInNamespace := slices.Contains(term.Namespaces, o.GetNamespace()) ||
+		len(term.Namespaces) == 0 && (term.NamespaceSelector == nil || term.NamespaceSelector.Size() == 0)
+	return err == nil && selector.Matches(own) && isInNamespace && len(term.MatchLabelKeys)+len(term.MismatchLabelKeys) == 0
+}
+
+// checkSurgeVolume reports an update whose new pod needs a volume that an old pod holds.
+func (w *reportBuilder) checkSurgeVolume(f *manifest.Set, o podOwner) []ruleFinding {
+	for i, volume := range o.PodSpec.Volumes {
+		if volume.PersistentVolumeClaim == nil {
+			continue
+		}
+		claim, exists := f.Neighbor(o.Object, manifest.Reference{Kind: "PersistentVolumeClaim", Namespace: o.GetNamespace(),
+			Name: volume.PersistentVolumeClaim.ClaimName})
+		s := o.surges()[0]
+		if !exists || !s.overlaps {
+			continue
+		}
+		severity, outcome := findings.SeverityWarning, ""
+		switch modes := tree.StringsAt(claim.Object.Object, "spec", "accessModes"); {
+		case slices.Equal(modes, []string{string(corev1.ReadWriteOncePod)}):
+			outcome = "An update never finishes: the new pod cannot use the ReadWriteOncePod claim"
+			if claim.IsCertain {
+				severity = findings.SeverityError
+			}
+		case slices.Equal(modes, []string{string(corev1.ReadWriteOnce)}) && w.nodesFor(o) != 1 && !o.choosesItsNode() && isAttachedDisk(f, claim.Object):
+			outcome = "If the volume is a disk and a new pod lands on another node, an update never finishes: that node cannot attach the ReadWriteOnce claim"
+		default:
+			continue
+		}
+		out := ruleFinding{workload: o.Object, related: []manifest.Object{claim.Object}, proposed: s.recreateFixes(o), Finding: findings.Finding{
+			Rule: surgeVolumeRuleID, TriggerEvent: updateEvent, Severity: severity, Replicas: s.replicas,
+			Summary:    fmt.Sprintf("%s %s, and the old pod keeps it until the new one is ready.", outcome, claim.GetName()),
+			Violations: []findings.Violation{{BadOutcome: "the new pod never starts"}},
+		}}
+		w.locate(&out.Finding, o.templateSource, fmt.Sprintf("spec.template.spec.volumes[%d]", i))
+		return []ruleFinding{out}
+	}
+	return nil
+}
+
+// choosesItsNode reports whether a required affinity names nodes, or puts the pod on the node of another.
+func (o podOwner) choosesItsNode() bool {
+	const required = ".requiredDuringSchedulingIgnoredDuringExecution"
+	keys := tree.SelectInLists(tree.MapAt(o.templateSource.Object, "spec", "template", "spec", "affinity"),
+		"podAffinity"+required+".*.topologyKey", "nodeAffinity"+required+".nodeSelectorTerms.*.matchExpressions.*.key")
+	return slices.ContainsFunc(keys, func(key tree.Node) bool { return key.Value == corev1.LabelHostname })
+}
+
+// unattachedClass matches the usual names of storage classes whose volumes keep all pods on one node, or are
+// network file systems, which ignore the access mode.
+var unattachedClass = regexp.MustCompile(`local|host-?path|^manual$|lvm|zfs|nfs|efs|cephfs|smb|cifs|file`)
+
+// isAttachedDisk reports whether a claim's volume may be one that is attached to one node at a time.
+func isAttachedDisk(f *manifest.Set, claim manifest.Object) bool {
+	for _, namespace := range []string{"", claim.GetNamespace()} { // rendering may give a cluster's object a namespace
+		ref := manifest.Reference{Kind: "PersistentVolume", Namespace: namespace, Name: tree.StringAt(claim.Object, "spec", "volumeName")}
+		for _, volume := range f.Definitions(ref) {
+			whole, _ := volume.Whole() // an unreadable volume may be a disk
+			if len(tree.Select(whole.Object, "spec.hostPath", "spec.local", "spec.nfs")) > 0 {
+				return false
+			}
+		}
+	}
+	return !unattachedClass.MatchString(tree.StringAt(claim.Object, "spec", "storageClassName"))
+}

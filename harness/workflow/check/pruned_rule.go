@@ -1,0 +1,63 @@
+package check
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/tree"
+)
+
+const prunedConfigRuleID findings.RuleID = "pruned-config"
+
+func init() {
+	register(Rule{ID: prunedConfigRuleID, Kinds: onlyRollouts, checkWorkload: (*reportBuilder).checkPrunedConfig})
+}
+
+// checkPrunedConfig reports each generated ConfigMap or Secret that is pruned at the start of an update,
+// while the stable version still runs and an abort returns to it.
+func (w *reportBuilder) checkPrunedConfig(f *manifest.Set, o podOwner) (out []ruleFinding) {
+	strategy := tree.MapAt(o.Object.Object, "spec", "strategy")
+	if o.Deployer() == nil || o.IsPlainManifest || strategy["blueGreen"] == nil && len(tree.ListAt(strategy, "canary", "steps")) == 0 {
+		return nil
+	}
+	for _, need := range f.PodNeeds(o.Object) {
+		if need.Key != "" || need.Kind != "ConfigMap" && need.Kind != "Secret" || manifest.WithoutHash(need.Name) == need.Name {
+			continue
+		}
+		config, exists := f.Neighbor(o.Object, need.Reference)
+		if !exists || !config.IsDeployedWith(o.Object) {
+			continue
+		}
+		if policy := manifest.SyncPolicyOf(config.Object); !policy.Prunes || policy.PrunesLast {
+			continue
+		}
+		name := need.Kind + " " + manifest.WithoutHash(need.Name)
+		found := ruleFinding{workload: o.Object, related: []manifest.Object{config.Object}, Finding: findings.Finding{
+			Rule: prunedConfigRuleID, TriggerEvent: "its generated configuration changes", Severity: findings.SeverityWarning,
+			Summary: fmt.Sprintf("When %s changes, it gets a new name and %s %s prunes the old one as the update starts. If the stable "+
+				"version then needs a new pod, as after an abort or an eviction, that pod cannot start.", name, o.Deployer().GetKind(), o.Deployer().GetName()),
+			Violations: []findings.Violation{{BadOutcome: "stable pods cannot start without " + name}},
+		}}
+		found.proposed = []proposedFix{keepFix(config.Object, name)}
+		out = append(out, found)
+	}
+	return out
+}
+
+// keepFix returns the fix that exempts an object from pruning.
+func keepFix(o manifest.Object, name string) proposedFix {
+	annotations := map[string]any{}
+	maps.Copy(annotations, tree.MapAt(o.Object, "metadata", "annotations"))
+	key, value := manifest.KeepAnnotation(o)
+	if o.Application != nil {
+		annotations["argocd.argoproj.io/compare-options"] = "IgnoreExtraneous" // or else the Application stays OutOfSync
+		value = strings.TrimPrefix(tree.StringAt(annotations, key)+","+value, ",")
+	}
+	annotations[key] = value
+	return proposedFix{description: fmt.Sprintf("annotate %s with %s: %s", name, key, value), cost: "old copies stay until you delete them",
+		edits: []render.Edit{{Object: o, Field: "metadata.annotations", Value: annotations}}}
+}

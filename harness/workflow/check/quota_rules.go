@@ -1,0 +1,116 @@
+package check
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+const surgeQuotaRuleID, quotaResourcesRuleID findings.RuleID = "surge-quota", "quota-resources"
+
+func init() {
+	register(Rule{ID: surgeQuotaRuleID, Kinds: surgingKinds, checkWorkload: (*reportBuilder).checkSurgeQuota},
+		Rule{ID: quotaResourcesRuleID, checkWorkload: (*reportBuilder).checkQuotaResources})
+}
+
+// maxQuotaObjects limits the objects that the trial of a fix checks because they share a quota.
+const maxQuotaObjects = 200
+
+func (w *reportBuilder) usageOf(f *manifest.Set, quota manifest.Object) *quotaUsage {
+	return once(&w.quotaUsages, fmt.Sprintf("%p", quota.Unstructured), func() *quotaUsage { return readQuotaUsage(f, quota) })
+}
+
+// checkSurgeQuota reports each ResourceQuota that has no room for the pods that an update must add.
+func (w *reportBuilder) checkSurgeQuota(f *manifest.Set, o podOwner) (out []ruleFinding) {
+	for _, quota := range f.Neighbors(o.Object, "ResourceQuota") {
+		for i, s := range o.surges() {
+			found, isFull := quotaFinding(o, s, quota, w.usageOf(f, quota.Object))
+			if !isFull {
+				continue
+			}
+			if i > 0 { // only when the autoscaler has scaled up
+				found.Severity = findings.SeverityWarning
+			}
+			w.locate(&found.Finding, o.Object, "spec.strategy")
+			out = append(out, found)
+			break
+		}
+	}
+	return out
+}
+
+func quotaFinding(o podOwner, s surge, quota manifest.Neighbor, u *quotaUsage) (ruleFinding, bool) {
+	charge, added := u.chargeOf(u.admitted(o.PodSpec)), s.replicas-u.replicas[o.String()]+s.extraPods
+	raise := proposedFix{cost: "the namespace may use that much, and the nodes need room for it"}
+	var shortages, raised []string
+	isCertain, fitsWithoutSurge := false, true
+	for _, name := range slices.Sorted(maps.Keys(u.spec.Hard)) {
+		hard, each := u.spec.Hard[name], charge[name]
+		needed := plusTimes(u.used[name], each, added)
+		if s.extraPods == 0 || each.IsZero() || needed.Cmp(hard) <= 0 {
+			continue
+		}
+		certainlyNeeded, atRest := plusTimes(u.certainlyUsed[name], each, added), plusTimes(needed, each, -s.extraPods)
+		own := plusTimes(each, each, s.replicas+s.extraPods-1)
+		// Workloads that exceed the quota without an update are probably not all deployed.
+		isCertain = isCertain || own.Cmp(hard) > 0 || certainlyNeeded.Cmp(hard) > 0 && atRest.Cmp(hard) <= 0
+		fitsWithoutSurge = fitsWithoutSurge && atRest.Cmp(hard) <= 0
+		shortages = append(shortages, fmt.Sprintf("%s would be %s of %s", name, &needed, &hard))
+		raised = append(raised, fmt.Sprintf("%s to %s", name, &needed))
+		raise.edits = append(raise.edits,
+			render.Edit{Object: quota.Object, Field: yamlpos.JoinPath([]string{"spec", "hard", string(name)}), Value: needed.String()})
+	}
+	if len(shortages) == 0 {
+		return ruleFinding{}, false
+	}
+	out := ruleFinding{workload: o.Object, related: []manifest.Object{quota.Object}, Finding: findings.Finding{
+		Rule: surgeQuotaRuleID, TriggerEvent: updateEvent, Severity: findings.SeverityError, Replicas: s.replicas,
+		Summary: fmt.Sprintf("%s, but ResourceQuota %s has no room (%s), so it never finishes.",
+			s.describe(o), quota.GetName(), strings.Join(shortages, ", ")),
+		Violations: []findings.Violation{{BadOutcome: "ResourceQuota " + quota.GetName() + " refuses new pods"}},
+	}}
+	if !isCertain || !quota.IsCertain || u.hasUncertainDefaults || o.HasOnlyChartDefaults {
+		out.Severity = findings.SeverityWarning
+		out.Summary += " This assumes that everything in the files for this namespace runs in one cluster, as it is written."
+	}
+	if len(u.objects) <= maxQuotaObjects {
+		out.related = append(out.related, u.objects...)
+	}
+	if fitsWithoutSurge {
+		out.proposed = s.replaceFixes(o)
+	}
+	raise.description = "in ResourceQuota " + quota.GetName() + ", raise " + strings.Join(raised, " and ")
+	out.proposed = append(out.proposed, raise)
+	return out, true
+}
+
+// checkQuotaResources reports pods that a quota refuses for an unset request or limit. It is a warning,
+// because a cluster's administrators often add a LimitRange from elsewhere.
+func (w *reportBuilder) checkQuotaResources(f *manifest.Set, o podOwner) []ruleFinding {
+	for _, quota := range f.Neighbors(o.Object, "ResourceQuota") {
+		u := w.usageOf(f, quota.Object)
+		pod := u.admitted(o.PodSpec)
+		container, unset := u.unsetResources(pod)
+		if _, isCharged := u.chargeOf(pod)[corev1.ResourcePods]; !isCharged || len(unset) == 0 {
+			continue
+		}
+		out := ruleFinding{workload: o.Object, Finding: findings.Finding{
+			Rule: quotaResourcesRuleID, TriggerEvent: "a pod is created", Severity: findings.SeverityWarning,
+			Summary: fmt.Sprintf("ResourceQuota %s refuses every new pod, because container %s does not set %s, "+
+				"unless a LimitRange outside these files gives a default.", quota.GetName(), container, strings.Join(unset, " and ")),
+			Violations: []findings.Violation{{BadOutcome: "no pod is created"}},
+			Fixes:      []findings.Fix{{Description: "set these values in each container, or add a LimitRange with defaults", Unverified: true}},
+		}}
+		w.locate(&out.Finding, o.templateSource, "spec.template.spec.containers")
+		return []ruleFinding{out}
+	}
+	return nil
+}

@@ -1,0 +1,173 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
+)
+
+const removedObjectRuleID, staleHashRuleID findings.RuleID = "object-removed", "stale-hash"
+
+func init() {
+	register(Rule{ID: removedObjectRuleID, checkObjectChange: removedObjectFindings},
+		Rule{ID: staleHashRuleID, Kinds: onlyRollouts, checkChange: staleHashFinding})
+}
+
+var podKinds = []string{"Rollout", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"}
+
+// removedObjectFindings reports what a change removes although an object of the new revision needs it.
+func removedObjectFindings(c objectChange) []ruleFinding {
+	o, objects := c.now, c.nowRevision.objects
+	asNeed := func(ref manifest.Reference) manifest.Need { return manifest.Need{Reference: ref} }
+	out := c.removalFinding(lists.Map(manifest.LocalBackends(o), asNeed), "requests that it routes there fail")
+	if !slices.Contains(podKinds, o.GetKind()) || tree.MapAt(o.Object, "spec")["replicas"] == int64(0) {
+		return out
+	}
+	if o.GetKind() == "Rollout" {
+		refs := lists.Filter(manifest.RolloutReferences(o), func(ref manifest.Reference) bool { return !ref.CanBeStubbed })
+		out = c.removalFinding(lists.Map(refs, asNeed), "Argo Rollouts stops updating it")
+	}
+	if whole, err := o.Whole(); err == nil {
+		out = append(out, c.removalFinding(objects.PodNeeds(whole), "its new pods cannot start")...)
+	}
+	return out
+}
+
+// removalFinding returns one finding for those of the needs that the change removes, or none.
+func (c objectChange) removalFinding(needs []manifest.Need, outcome string) []ruleFinding {
+	var names, doubts []string
+	for _, need := range needs {
+		removed, isRemoved := c.removedSource(need)
+		if !isRemoved {
+			continue
+		}
+		name := removed.GetKind() + " " + removed.GetName()
+		if need.Key != "" {
+			name = fmt.Sprintf("key %s of %s %s", need.Key, need.Kind, need.Name)
+		}
+		names, doubts = append(names, name), append(doubts, c.removalDoubt(removed, need))
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	out := ruleFinding{workload: c.now, Finding: findings.Finding{
+		Rule: removedObjectRuleID, TriggerEvent: changeAppliedEvent, Severity: findings.SeverityError,
+		Summary:    fmt.Sprintf("This change removes %s, which the %s still needs, so %s.", suggest.List(names, 4), c.now.GetKind(), outcome),
+		Violations: []findings.Violation{{BadOutcome: outcome}},
+		Fixes:      []findings.Fix{{Description: "keep what is removed, or change the references to it in the same commit", Unverified: true}},
+	}}
+	if !slices.Contains(doubts, "") {
+		out.Severity, out.Summary = findings.SeverityWarning, out.Summary+" "+doubts[0]
+	}
+	return []ruleFinding{out}
+}
+
+// removedSource returns the object that met a need in the old revision, if none does in the new one.
+func (c objectChange) removedSource(need manifest.Need) (manifest.Neighbor, bool) {
+	old, now, user := c.wasRevision.objects, c.nowRevision.objects, cmp.Or(c.was, c.now)
+	current, exists := now.Neighbor(c.now, need.Reference)
+	if exists && need.Key != "" {
+		return c.removedKey(need, current)
+	} else if exists || need.Key != "" {
+		return manifest.Neighbor{}, false
+	}
+	for _, kind := range append([]string{need.Kind}, secretGenerators[need.Kind]...) {
+		ref := manifest.Reference{Kind: kind, Namespace: need.Namespace, Name: need.Name}
+		was, existed := old.Neighbor(user, ref)
+		// An object that has only moved is defined as often as before.
+		if existed && len(now.Definitions(ref)) < len(old.Definitions(ref)) && !c.isGenerated(need.Reference) {
+			return was, true
+		}
+	}
+	return manifest.Neighbor{}, false
+}
+
+// secretGenerators lists the kinds that by default create an object with their own name.
+var secretGenerators = map[string][]string{"Secret": {"SealedSecret", "ExternalSecret"}}
+
+// removedKey compares the keys of a ConfigMap or Secret, whose generated name may have changed.
+func (c objectChange) removedKey(need manifest.Need, current manifest.Neighbor) (manifest.Neighbor, bool) {
+	if keys, isKnown := current.Keys(); !isKnown || keys.Has(need.Key) {
+		return manifest.Neighbor{}, false
+	}
+	for _, was := range c.wasRevision.objects.Neighbors(cmp.Or(c.was, c.now), need.Kind) {
+		if manifest.WithoutHash(was.GetName()) == manifest.WithoutHash(need.Name) {
+			keys, _ := was.Keys()
+			return was, keys.Has(need.Key)
+		}
+	}
+	return manifest.Neighbor{}, false
+}
+
+// isGenerated reports whether a custom resource may now create a ConfigMap or Secret, as when an
+// ExternalSecret replaces a Secret. It must be new and name the object.
+func (c objectChange) isGenerated(ref manifest.Reference) bool {
+	if ref.Kind != "Secret" && ref.Kind != "ConfigMap" {
+		return false
+	}
+	return slices.ContainsFunc(c.generators(), func(o manifest.Object) bool {
+		for value := range tree.All(o.Object) {
+			if value == ref.Name && cmp.Or(o.GetNamespace(), ref.Namespace) == ref.Namespace {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// possibleGenerators returns the custom resources that isGenerated looks at.
+func possibleGenerators(old, now *manifest.Set) (out []manifest.Object) {
+	for _, o := range now.Objects() {
+		group := o.GroupVersionKind().Group
+		isCustom := strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && group != "argoproj.io"
+		if isCustom && len(old.Definitions(referenceTo(o))) < len(now.Definitions(referenceTo(o))) {
+			whole, _ := o.Whole() // the name of an unreadable one still counts
+			out = append(out, whole)
+		}
+	}
+	return out
+}
+
+// removalDoubt returns why a removed object may still be in the cluster, or "".
+func (c objectChange) removalDoubt(removed manifest.Neighbor, need manifest.Need) string {
+	switch {
+	case !removed.IsCertain:
+		return "This assumes that both are deployed to one cluster."
+	case need.Key != "":
+		return ""
+	case c.mayHideObjects || c.now.PartialReason != cmp.Or(c.was, c.now).PartialReason:
+		return "This assumes that it has not moved to a source that is not rendered."
+	case manifest.IsKept(removed.Object) || removed.Deployer() != nil && !manifest.SyncPolicyOf(removed.Object).Prunes:
+		return "It is not pruned automatically, so that happens once it is deleted, and in a new cluster."
+	}
+	return ""
+}
+
+// staleHashFinding reports a Rollout that hands its pods back to the Deployment of its workloadRef by scaling to 0.
+// The controller removes its hash from a Service's selector only when no Rollout names the Service.
+func staleHashFinding(c workloadChange) []ruleFinding {
+	isOff := func(o manifest.Object) bool { return tree.MapAt(o.Object, "spec")["replicas"] == int64(0) }
+	deployment, strategy := c.nowRevision.objects.TemplateSource(c.now), tree.MapAt(c.now.Object, "spec", "strategy")
+	service := cmp.Or(tree.StringAt(strategy, "blueGreen", "activeService"), tree.StringAt(strategy, "canary", "stableService"))
+	if service == "" || isOff(c.was) || !isOff(c.now) || isOff(deployment) {
+		return nil
+	}
+	outcome := "Service " + service + " has no endpoint"
+	out := ruleFinding{workload: c.now, Finding: findings.Finding{
+		Rule: staleHashRuleID, TriggerEvent: changeAppliedEvent, Severity: findings.SeverityError,
+		Summary: fmt.Sprintf("The Rollout scales to 0, so %s: its selector keeps the Rollout's pod template hash, "+
+			"which the pods of Deployment %s do not have.", outcome, deployment.GetName()),
+		Violations: []findings.Violation{{BadOutcome: outcome}},
+		Fixes: []findings.Fix{{Description: "first scale the Deployment up and send traffic to a Service that the Rollout does not name, " +
+			"then scale the Rollout down", Unverified: true}},
+	}}
+	c.locate(&out, "spec.replicas")
+	return []ruleFinding{out}
+}
