@@ -31,17 +31,20 @@ func (w *reportBuilder) usageOf(f *manifest.Set, quota manifest.Object) *quotaUs
 // checkSurgeQuota reports each ResourceQuota that has no room for the pods that an update must add.
 func (w *reportBuilder) checkSurgeQuota(f *manifest.Set, o podOwner) (out []ruleFinding) {
 	for _, quota := range f.Neighbors(o.Object, "ResourceQuota") {
-		for i, s := range o.surges() {
-			found, isFull := quotaFinding(o, s, quota, w.usageOf(f, quota.Object))
+		u, surges := w.usageOf(f, quota.Object), o.surges()
+		found, isFull := quotaFinding(o, surges[0], quota, u)
+		if len(surges) > 1 {
+			atMaximum, isFullAtMaximum := quotaFinding(o, surges[1], quota, u)
 			if !isFull {
-				continue
-			}
-			if i > 0 { // only when the autoscaler has scaled up
+				found, isFull = atMaximum, isFullAtMaximum
 				found.Severity = findings.SeverityWarning
+			} else if isFullAtMaximum { // a fix must work at every size
+				found.proposed = atMaximum.proposed
 			}
+		}
+		if isFull {
 			w.locate(&found.Finding, o.Object, "spec.strategy")
 			out = append(out, found)
-			break
 		}
 	}
 	return out

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -59,7 +59,7 @@ func (c objectChange) removalFinding(needs []manifest.Need, outcome string) []ru
 	}
 	out := ruleFinding{workload: c.now, Finding: findings.Finding{
 		Rule: removedObjectRuleID, TriggerEvent: changeAppliedEvent, Severity: findings.SeverityError,
-		Summary:    fmt.Sprintf("This change removes %s, which the %s still needs, so %s.", suggest.List(names, 4), c.now.GetKind(), outcome),
+		Summary:    fmt.Sprintf("This change removes %s, which the %s still needs, so %s.", text.JoinFirst(names, 4, " and "), c.now.GetKind(), outcome),
 		Violations: []findings.Violation{{BadOutcome: outcome}},
 		Fixes:      []findings.Fix{{Description: "keep what is removed, or change the references to it in the same commit", Unverified: true}},
 	}}

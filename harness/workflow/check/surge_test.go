@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	manifests "reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
@@ -43,6 +46,7 @@ func TestRoomInAQuota(t *testing.T) {
 		"another priority class": {two + quotaOf("{hard: {pods: '2'}, scopeSelector: {matchExpressions: "+
 			"[{scopeName: PriorityClass, operator: In, values: [high]}]}}"), "", 0},
 		"autoscaler's maximum": {cartWorkload("Deployment", "strategy: {rollingUpdate: {maxUnavailable: 0}}") + cartAutoscaler + pods(12), isWarning, 1},
+		"autoscaler's minimum": {cartWorkload("Deployment", "strategy: {rollingUpdate: {maxUnavailable: 0}}") + cartAutoscaler + pods(2), isError, 1},
 		"blue-green":           {rollout("blueGreen: {activeService: stable, previewReplicaCount: 1}") + pods(7), isError, 1},
 		"blue-green fits":      {rollout("blueGreen: {activeService: stable}") + pods(8), "", 0},
 		"routed canary":        {rollout(routed+"}") + pods(7), isError, 0},
@@ -102,6 +106,23 @@ func TestRoomOnNodesAndVolumes(t *testing.T) {
 			t.Parallel()
 			expectRule(t, fileTree{"a.yaml": c.objects}, c.rule, c.want, 1)
 		})
+	}
+}
+
+func TestTheNumberOfNodesDecidesAHostPort(t *testing.T) {
+	t.Parallel()
+	text := withContainerFields(cartWorkload("Deployment", "replicas: 3"), "ports: [{containerPort: 80, hostPort: 80}]")
+	for nodes, want := range map[int]findings.Severity{0: isWarning, 3: isError, 4: ""} {
+		set, err := manifests.Parse("a.yaml", []byte(text)).GroupIntoSet("default")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := check.Run(set, check.Options{ArgoRolloutsVersion: "v1.8.2",
+			LocateField:           func(manifests.Object, string) render.Origin { return render.Origin{} },
+			AssumptionsByWorkload: func(manifests.Object) settingsfile.Assumptions { return settingsfile.Assumptions{Nodes: nodes} }})
+		if got := onlyFinding(t, r, "surge-nodes").Severity; got != want {
+			t.Errorf("%d nodes: got %q, want %q", nodes, got, want)
+		}
 	}
 }
 
