@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -37,6 +38,8 @@ type inputFlags struct {
 	to            string
 	// versionGiven reports that a --version is for Argo Rollouts.
 	versionGiven bool
+	// guardValues holds each --guard.
+	guardValues []string
 }
 
 // checkFlags are the flags of `reckon check`.
@@ -111,6 +114,8 @@ func (f *inputFlags) addRenderFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.Render.ValuesFiles, "values", nil,
 		"Helm values file (repeatable); a pattern with * or {name} creates one release per matching file")
+	addSettingsFileFlag(cmd, &f.SettingsFile)
+	flags.StringArrayVar(&f.Render.Exclude, "exclude", nil, "file or directory to leave out; * matches a name, and ** any path (repeatable)")
 	flags.StringVar(&f.Render.ReleaseName, "release", "", "Helm release name (default: the chart name)")
 	flags.StringVarP(&f.Render.Namespace, "namespace", "n", "",
 		"namespace for objects without one (default: the one used in their file, or default)")
@@ -134,6 +139,7 @@ func (f *inputFlags) addComparisonFlags(cmd *cobra.Command, fromUsage, againstUs
 	flags.StringVar(&f.Against, "against", "", againstUsage)
 	addRenamedFlag(cmd, &f.BaselineFile, "known-findings", "fail only on findings that are not in this file, written by reckon check -o json=FILE")
 	flags.BoolVar(&f.Strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
+	flags.StringArrayVar(&f.guardValues, "guard", nil, "safety limit, such as overload=2, for the guards "+strings.Join(settingsfile.Guards, ", ")+" (repeatable)")
 	cmd.MarkFlagsMutuallyExclusive("to", "against")
 }
 
@@ -143,7 +149,7 @@ func (f *inputFlags) resolve(cmd *cobra.Command, paths []string, resolver plan.R
 		return fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.Render.RenderCPULimit)
 	}
 	given := cmd.Flags().Changed
-	if err := cmp.Or(f.parseVersionValues(given), f.validateVersions(given), f.validatePaths(paths)); err != nil {
+	if err := cmp.Or(f.parseVersionValues(given), f.validateVersions(given), f.validatePaths(paths), f.parseSettingsFlags()); err != nil {
 		return err
 	}
 	if err := resolver.Replace(scenario.ArgoRollouts, &f.FromVersion, &f.Version); err != nil {

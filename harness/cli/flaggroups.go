@@ -42,7 +42,7 @@ var flagGroups = []struct {
 }{
 	{workloadFlags, false, []string{"workload", "all", "question", "manifests", "rollout", "deployment", "statefulset", "drill", "set",
 		"requests", "plugin"}},
-	{renderingFlags, false, []string{"values", "release", "repo", "allow-dir", "render-timeout"}},
+	{renderingFlags, false, []string{"settings-file", "exclude", "values", "release", "repo", "allow-dir", "render-timeout"}},
 	{versionFlags, false, []string{"version", "kubernetes", "from", "to", "component", "good", "bad", "source", "baselines", "recorded"}},
 	{decisionFlags, false, []string{"fail-on", "guard", "against", "known-findings", "strict", requireCompleteFlag,
 		"allow-not-run"}},

@@ -208,7 +208,7 @@ func (f *testFlags) selection(paths []string) []string {
 	for _, given := range []struct {
 		flag   string
 		values []string
-	}{{"--values", f.Render.ValuesFiles}, {"--workload", f.workloads}, {"--question", f.questions}} {
+	}{{"--values", f.Render.ValuesFiles}, {"--exclude", f.Render.Exclude}, {"--workload", f.workloads}, {"--question", f.questions}} {
 		for _, value := range given.values {
 			out = append(out, given.flag, value)
 		}

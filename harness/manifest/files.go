@@ -49,7 +49,8 @@ type reader struct {
 	files []*file
 	size  bounded.Size // of all files
 	// skipped are the files and directories that were not read.
-	skipped []Input
+	skipped    []Input
+	isExcluded Exclusion
 	// skipCharts is set if the caller renders charts, so that their files are not read. See
 	// ReadPaths.
 	skipCharts bool
@@ -226,10 +227,15 @@ func (r *reader) readDirectory(name string) error {
 	hasChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
 	realDir := r.repo.RealPath(name)
 	for _, entry := range entries {
-		if hasChart && r.skipCharts && isChartPart(entry.Name()+map[bool]string{true: "/"}[entry.IsDir()]) {
-			r.skipChartPart(name, filepath.Join(name, entry.Name()), entry)
-		} else {
-			r.visit(filepath.Join(name, entry.Name()), realDir, entry)
+		switch below := filepath.Join(name, entry.Name()); {
+		case r.isExcluded != nil && r.isExcluded(below):
+			r.skip(below, "it is excluded").IsExcluded = true
+		case strings.HasPrefix(entry.Name(), ".") && ResemblesSettingsFile(entry.Name()):
+			r.skip(below, "the file holds settings of Reckon")
+		case hasChart && r.skipCharts && isChartPart(entry.Name()+map[bool]string{true: "/"}[entry.IsDir()]):
+			r.skipChartPart(name, below, entry)
+		default:
+			r.visit(below, realDir, entry)
 		}
 	}
 	if hasChart {

@@ -25,6 +25,8 @@ type Input struct {
 	Chart string
 	// IsExported is set for an object that was exported from a cluster.
 	IsExported bool
+	// IsExcluded is set for a file or directory that the user has excluded.
+	IsExcluded bool
 	// IsEmpty is set for a YAML or JSON file without content. IsUnidentified is set for a document that
 	// cannot be parsed and does not show what it was meant to be. Both may be damaged manifests.
 	IsEmpty, IsUnidentified bool

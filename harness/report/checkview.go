@@ -193,6 +193,9 @@ func (v checkView) remarks(each bool) []checkRemark {
 	for _, w := range v.Warnings {
 		out = append(out, checkRemark{labelNote, w.Location.String() + ": " + w.Text, w.Location, true})
 	}
+	if v.Settings != nil {
+		out = append(out, checkRemark{label: "settings", text: v.Settings.String()})
+	}
 	for _, n := range v.Notes {
 		if !slices.ContainsFunc(v.Caveats, func(c findings.Warning) bool { return c.Text == n }) {
 			out = append(out, checkRemark{label: labelNote, text: n})

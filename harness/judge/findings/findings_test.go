@@ -39,8 +39,9 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 		"of another situation":    {"abort: rare", "", "", "", ""},
 		"without a reason": {"rollback", "", "", "",
 			`annotation of shop/pay: reckon.dev/accept: rollback is ignored because it gives no reason: write "rollback: REASON"`},
-		"with an empty one":       {"", "# reckon.dev/accept: rollback:", "", "", "pay.yaml: reckon.dev/accept: rollback is ignored because it gives no reason"},
-		"of an unknown situation": {"rolback: x", "", "", "", `unknown rule "rolback", did you mean "rollback"?`},
+		"with an empty one":         {"", "# reckon.dev/accept: rollback:", "", "", "pay.yaml: reckon.dev/accept: rollback is ignored because it gives no reason"},
+		"of an unknown situation":   {"rolback: x", "", "", "", `unknown rule "rolback", did you mean "rollback"?`},
+		"of a rule without finding": {"", "# reckon.dev/accept: rollback, drain: x", "", "x", "pay.yaml: reckon.dev/accept of drain matches no finding"},
 		// not a comment, so it applies only to its object
 		"an annotation in a file":    {"", "reckon.dev/accept: 'rollback: x'", "", "", ""},
 		"a word in the middle of it": {"", "# see reckon.dev/accept for more", "", "", ""},
@@ -48,9 +49,9 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 		f := newFinding("rollback", "shop/pay", "pay.yaml", 3)
 		f.AcceptAnnotation, f.FixLocation.File = c.annotation, "base.yaml"
 		r := &Report{Findings: []Finding{f}}
-		r.AcceptAnnotated(func(file string) string {
+		r.AcceptAnnotated(AcceptanceSources{WasEvaluated: func(id RuleID) bool { return id != "abort" }, Text: func(file string) string {
 			return map[string]string{"pay.yaml": c.manifest, "base.yaml": c.decider}[file]
-		})
+		}})
 		got := ""
 		if len(r.AcceptedFindings) > 0 {
 			got = r.AcceptedFindings[0].AcceptReason

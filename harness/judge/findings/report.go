@@ -22,6 +22,12 @@ type Report struct {
 	AcceptedFindings []Finding `json:"accepted,omitempty"`
 	// Advisories lists the findings that are milder than FailOn.
 	Advisories []Finding `json:"aside,omitempty"`
+	// Settings is nil if no settings file was read.
+	Settings *SettingsEffect `json:"settings,omitempty"`
+	// SwitchedOff lists the findings of the rules that the settings turn off. A test accepts their harm.
+	SwitchedOff []Finding `json:"-"`
+	// SettingsNotes are the Notes about acceptances and settings that have no effect. A test repeats them.
+	SettingsNotes []string `json:"-"`
 	// Skipped lists the rules whose scenarios do not support some Rollouts.
 	Skipped []SkippedRule `json:"unasked,omitempty"`
 	// GuardDescriptions describes what each violated guard measures, by guard ID.

@@ -58,6 +58,8 @@ type Scope struct {
 	IsSelectedByName bool `json:"selectedByName,omitempty"`
 	// Unread lists what check could not read. Each item fails the test, as it fails check.
 	Unread []findings.Finding `json:"unread,omitempty"`
+	// Settings is nil if no settings file was read.
+	Settings *findings.SettingsEffect `json:"settings,omitempty"`
 	// Notes are sentences that limit the result without failing it.
 	Notes []string `json:"notes,omitempty"`
 }

@@ -66,6 +66,9 @@ func (p pattern) fixedPart() string {
 	return p.text
 }
 
+// FixedPartOfValues returns the file or directory that becomes readable through an item of Options.ValuesFiles.
+func FixedPartOfValues(pattern string) string { return compilePattern(pattern).fixedPart() }
+
 // files returns the files that match the pattern, sorted, each with its wildcard matches.
 func (p pattern) files(repo *repofs.FS) ([]fileSet, error) {
 	if len(p.groups) == 0 {

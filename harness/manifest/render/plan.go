@@ -120,6 +120,9 @@ func (p *planner) load() {
 	}
 }
 
+// ErrNoChart is the error for Options.ValuesFiles without a chart to render with them.
+var ErrNoChart = errors.New("values files were given, but no Helm chart was found: expected a directory with Chart.yaml")
+
 // planUnclaimed queues the charts that no Argo CD Application deploys and for which the function
 // which returns true. They are rendered with the values files from the command line.
 func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
@@ -130,7 +133,7 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 	}
 	broken := func(dir string) bool { return p.charts.load(dir).err != nil } // load has reported it
 	if len(p.ValuesFiles) > 0 && len(p.free) == 0 && len(p.names) == 0 && !slices.ContainsFunc(p.found.ChartDirs, broken) {
-		return errors.New("values files were given, but no Helm chart was found: expected a directory with Chart.yaml")
+		return ErrNoChart
 	}
 	outside := func(file string) bool { return p.owner(file) == "" }
 	if len(p.free) > 1 && slices.ContainsFunc(all, func(s fileSet) bool { return slices.ContainsFunc(s.matched, outside) }) {

@@ -30,7 +30,7 @@ type WorkloadReference struct {
 
 // referenceOptions are the options of a WorkloadReference. Each has the name of a flag of check, except
 // "path", which adds a path, and "at", which is Options.At.
-var referenceOptions = []string{"path", "values", "release", "namespace", "repo", "allow-dir", "at"}
+var referenceOptions = []string{"path", "values", "exclude", "release", "namespace", "repo", "allow-dir", "at"}
 
 // SourceOf returns the overlay, Application or release that deploys an object, or else its file.
 func SourceOf(o manifest.Object) string { return cmp.Or(o.DeployedAs, o.File) }
@@ -54,6 +54,8 @@ func ParseWorkloadReference(text, dir string) (WorkloadReference, error) {
 			r.Paths = append(r.Paths, resolve(value))
 		case "values":
 			r.Options.ValuesFiles = append(r.Options.ValuesFiles, resolve(value))
+		case "exclude":
+			r.Options.Exclude = append(r.Options.Exclude, manifest.ResolveRelativePath(manifest.QuotePattern(dir), value))
 		case "release":
 			r.Options.ReleaseName = value
 		case "namespace":
@@ -108,6 +110,7 @@ func (r WorkloadReference) query() string {
 	}
 	add("path", r.Paths[1:]...)
 	add("values", r.Options.ValuesFiles...)
+	add("exclude", r.Options.Exclude...)
 	add("release", r.Options.ReleaseName)
 	add("namespace", r.Options.Namespace)
 	add("repo", lists.Map(r.Options.RepoMap, RepoMapping.String)...)

@@ -59,6 +59,8 @@ type Options struct {
 	ReleaseName string
 	// Namespace is for objects without one. Empty means the namespace of their file, or "default".
 	Namespace string
+	// Exclude holds patterns for the files and directories to leave out.
+	Exclude []string
 	// AllowDirs are directories outside the repository that links and dependencies may lead to.
 	AllowDirs []string
 	// RepoMap gives local directories for sources in other repositories. They become readable.
@@ -213,7 +215,8 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 
 // renderAll plans and renders until nothing is left, and returns the planner with its results.
 func (s *Result) renderAll(ctx context.Context, paths []string, o Options) (*planner, error) {
-	found, err := manifest.ReadPaths(s.charts.repo, paths...)
+	isExcluded := manifest.NewExclusion(s.charts.repo, o.Exclude, paths)
+	found, err := manifest.ReadPathsExcept(s.charts.repo, isExcluded, paths...)
 	if err != nil {
 		return nil, err
 	}
@@ -248,6 +251,7 @@ func (s *Result) renderAll(ctx context.Context, paths []string, o Options) (*pla
 	p.reportDisabledRollouts()
 	found.Unrendered = lists.Unique(found.Unrendered)
 	found.Problems = slices.DeleteFunc(found.Problems, p.isAboutValuesFile)
+	s.dropExcluded(found, isExcluded)
 	return p, nil
 }
 

@@ -2,6 +2,7 @@
 package settingsfile
 
 import (
+	"cmp"
 	"time"
 
 	"reckon.dev/reckon/harness/model/podstop"
@@ -26,4 +27,13 @@ type Assumptions struct {
 // With only Shutdown, it stops at SIGTERM.
 func (a Assumptions) DescribesShutdown() bool {
 	return a.Shutdown != "" || a.ShutdownDelay != nil
+}
+
+// over returns a, with its unset fields taken from earlier.
+func (a Assumptions) over(earlier Assumptions) Assumptions {
+	return Assumptions{
+		Shutdown: cmp.Or(a.Shutdown, earlier.Shutdown), ShutdownDelay: cmp.Or(a.ShutdownDelay, earlier.ShutdownDelay),
+		StartupTime: cmp.Or(a.StartupTime, earlier.StartupTime), ProxyDelay: cmp.Or(a.ProxyDelay, earlier.ProxyDelay),
+		Nodes: cmp.Or(a.Nodes, earlier.Nodes),
+	}
 }

@@ -46,6 +46,8 @@ type Options struct {
 	FixSource *render.Result
 	// AssumptionsByWorkload, if not nil, returns what the settings file states about a workload.
 	AssumptionsByWorkload func(o manifest.Object) settingsfile.Assumptions
+	// Limits replaces the default limits of guards, by ID.
+	Limits map[string]float64
 	// Progress, if not nil, receives the steps of the check.
 	Progress *parallel.Progress
 	// proposals, if not nil, receives the findings, and their fixes are not verified.
@@ -71,7 +73,7 @@ type rolloutEntry struct {
 
 // Run checks all workloads in the manifests.
 func Run(f *manifest.Set, o Options) *findings.Report {
-	w := newReportBuilder(o, &evaluator{version: o.ArgoRolloutsVersion})
+	w := newReportBuilder(o, &evaluator{version: o.ArgoRolloutsVersion, limits: o.Limits})
 	found := w.evaluateRules(f)
 	if o.proposals != nil {
 		*o.proposals = proposals{newFixVerifier(w, f), found}
@@ -103,6 +105,7 @@ func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
 	}
 	for i := range found {
 		found[i].identify()
+		addLimits(&found[i].Finding, w.limits)
 		found[i].ReproduceArgs = found[i].Reproduction.Args()
 	}
 	w.qualifyFlaggerTargets(f, found)

@@ -44,6 +44,8 @@ func (a evaluation) worseThan(than evaluation) bool {
 // evaluator evaluates rules against the model of one Argo Rollouts version and caches the results.
 type evaluator struct {
 	version string
+	// limits is as Options.Limits.
+	limits map[string]float64
 	// bySpec holds a *specResults for each specKey. results holds those of other workloads.
 	bySpec, results sync.Map
 }
@@ -105,6 +107,7 @@ type query struct {
 	sets settings
 	// maxReplicas is the highest replica count that the scenario supports.
 	maxReplicas int
+	limits      map[string]float64
 	err         error
 }
 
@@ -113,7 +116,7 @@ type query struct {
 func (a *evaluator) queryFor(s *simulatedRule, of *normalizedSpec) query {
 	parsed := of.parse()
 	return once(&parsed.queries, string(s.ID), func() query {
-		out := query{simulatedRule: s, updates: parsed.updates}
+		out := query{simulatedRule: s, updates: parsed.updates, limits: a.limits}
 		out.err = out.init(parsed)
 		return out
 	})
@@ -230,6 +233,7 @@ func (q query) evaluate(version string, replicas int) evaluation {
 	if err != nil {
 		return evaluation{unsupported: err}
 	}
+	p = withLimits(p, q.limits)
 	violations := q.violations(p, replicas)
 	return evaluation{violations: violations, impacts: guardImpacts(p, violations), replicas: replicas}
 }

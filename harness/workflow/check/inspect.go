@@ -6,6 +6,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
 )
 
 // An Inspection is the report of a check, together with the manifests that it is about.
@@ -14,8 +15,16 @@ type Inspection struct {
 	// Manifests holds the rendered objects.
 	Manifests *manifest.Set
 	// Old is the older state or version that Report is compared with, or nil. Its findings have no fixes.
-	Old    *Inspection
-	source *render.Result
+	Old *Inspection
+	// Limits holds the user's limits, by guard. PrometheusVersion is as in Options.
+	Limits            map[string]float64
+	PrometheusVersion string
+	source            *render.Result
+	settings          *settingsfile.File
+}
+
+func (v *revision) inspection(q Request, r *findings.Report) *Inspection {
+	return &Inspection{Report: r, Manifests: v.objects, Limits: q.Limits, PrometheusVersion: q.PrometheusVersion, source: v.source, settings: &v.settings}
 }
 
 // A Workload is a Rollout, Deployment or StatefulSet, with what a check has derived about it.
@@ -25,6 +34,8 @@ type Workload struct {
 	Ref findings.WorkloadRef
 	// Reference selects it, with all objects that the check saw, in a scenario's parameters.
 	Reference render.WorkloadReference
+	// Assumptions holds what the settings file states about it.
+	Assumptions settingsfile.Assumptions
 	// Problem explains why its spec cannot be read. The fields below are then unset.
 	Problem string
 	// MinReplicas and MaxReplicas are its autoscaler's bounds, or both equal its fixed size.
@@ -42,7 +53,8 @@ func (in *Inspection) Workloads() (out []Workload) {
 		owners[o.Object] = o
 	}
 	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
-		w := Workload{Object: o, Ref: rolloutOf(o), Reference: in.source.FullReferenceTo(o), Problem: o.InvalidReason}
+		w := Workload{Object: o, Ref: rolloutOf(o), Reference: in.source.FullReferenceTo(o), Problem: o.InvalidReason,
+			Assumptions: in.settings.AssumptionsFor(o)}
 		switch owner := owners[o]; {
 		case w.Problem != "":
 		case o.GetKind() == "Rollout":

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -42,6 +43,12 @@ type Request struct {
 	Strict bool
 	// proposals is as in Options. If it is set, the caller must close the source of the Inspection.
 	proposals *proposals
+	// SettingsFile, if set, is settingsfile.None or the file to read in place of the repository's own.
+	SettingsFile string
+	// Limits replaces the limits of guards, by ID, including those in the settings.
+	Limits map[string]float64
+
+	settings *settingsfile.File
 }
 
 // Repository renders and checks the requested files, accepts the known findings, and compares the
@@ -78,11 +85,14 @@ func Inspect(ctx context.Context, q Request) (*Inspection, error) {
 
 // run checks the files. oldDir holds their older state, if any, and oldName is its lasting name.
 func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, error) {
+	if err := q.loadSettings(); err != nil {
+		return nil, err
+	}
 	baseline, err := readBaseline(q.BaselineFile, cmp.Or(q.BaselineFlag, "--known-findings"))
 	if err != nil {
 		return nil, err
 	}
-	now, err := readRevision(ctx, q.Paths, q.Render)
+	now, err := readWithSettings(ctx, q.Paths, q.Render, q.settings)
 	if err != nil {
 		return nil, err
 	}
@@ -117,28 +127,30 @@ func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, 
 	var was *findings.Report
 	if old != nil {
 		was = old.check(q, q.Version, nil)
+		old.applyLevels(was, q.Strict)
 		if !q.Strict { // otherwise every source that is not rendered is an error already
 			r.FailChangedSources(was)
 		}
 		addChangeFindings(old, now, was, r, q.Strict)
 	}
 	setWrittenNames(r, now)
-	r.AcceptAnnotated(now.fileContent)
+	q.applySettings(r, now, old)
 	if baseline != nil {
 		r.AcceptKnown(baseline, "it is in "+q.BaselineFile)
 	}
-	out := &Inspection{Report: r, Manifests: now.objects, source: now.source}
+	out := now.inspection(q, r)
 	switch {
 	case q.FromVersion != "":
 		was = now.check(q, q.FromVersion, nil)
-		out.Old = &Inspection{Report: was, Manifests: now.objects, source: now.source}
+		now.applyLevels(was, q.Strict)
+		out.Old = now.inspection(q, was)
 		r.Compare(was, q.FromVersion, q.Version)
 		for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
 			r.AddCaveats(c.Location, c.Text)
 		}
 		r.Diff.UpgradeEffects = predictUpgradeEffects(now.objects, q.FromVersion, q.Version)
 	case old != nil:
-		out.Old = &Inspection{Report: was, Manifests: old.objects, source: old.source}
+		out.Old = old.inspection(q, was)
 		r.Compare(was, q.Against, "here")
 		r.Diff.EditedRollouts = diffRollouts(old, now, was, r)
 		r.Notes = append(r.Notes, old.notes...)
@@ -156,6 +168,9 @@ type revision struct {
 	notes    []string
 	// isUnreadable reports that the objects are unknown.
 	isUnreadable bool
+	settings     settingsfile.File
+	// settingsChanges lists how the settings have changed since this revision.
+	settingsChanges []string
 }
 
 func readRevision(ctx context.Context, paths []string, o render.Options) (*revision, error) {
@@ -173,15 +188,22 @@ func readRevision(ctx context.Context, paths []string, o render.Options) (*revis
 // revision is empty, so that a change can repair them and every error counts as new.
 func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, error) {
 	paths, o := q.oldPaths(dir)
-	if len(paths) == 0 {
-		return &revision{objects: &manifest.Set{}}, nil
+	file, changes, err := q.olderSettings(dir, o)
+	if err != nil {
+		return nil, err
 	}
-	old, err := readRevision(ctx, paths, o)
+	old := &revision{objects: &manifest.Set{}}
+	if len(paths) > 0 {
+		old, err = readWithSettings(ctx, paths, o, file)
+	}
 	if err != nil && ctx.Err() == nil {
-		return &revision{objects: &manifest.Set{}, isUnreadable: true,
-			notes: []string{fmt.Sprintf("all findings count as new, because %s cannot be read: %v", q.Against, err)}}, nil
+		old = &revision{objects: &manifest.Set{}, isUnreadable: true,
+			notes: []string{fmt.Sprintf("all findings count as new, because %s cannot be read: %v", q.Against, err)}}
+	} else if err != nil {
+		return nil, err
 	}
-	return old, err
+	old.settings, old.settingsChanges = *file, changes
+	return old, nil
 }
 
 // check checks the revision. A report that is only compared with another needs no fixSource.
@@ -189,8 +211,8 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 	selected := v.selectVersion(version)
 	o := Options{ArgoRolloutsVersion: selected.version, VersionSource: selected.source, PrometheusVersion: q.PrometheusVersion,
 		FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
-		IsWholeRepository: q.coversRepository(), FixSource: fixSource, Progress: q.Render.Progress}
-	o.proposals = q.proposals
+		IsWholeRepository: q.coversRepository() && v.countExcluded() == 0, FixSource: fixSource, Progress: q.Render.Progress,
+		AssumptionsByWorkload: v.settings.AssumptionsFor, Limits: q.Limits, proposals: q.proposals}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 		o.TraefikGroups = v.source.TraefikGroups

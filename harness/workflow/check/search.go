@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
@@ -121,6 +122,9 @@ func (a *evaluator) searchTarget(of *normalizedSpec, replicas int, bounds replic
 	spec := params.(*rolloutscript.Params).ModelSpec()
 	spec.TemplateFromWorkloadRef = of.spec.WorkloadRef != nil
 	out := &rolloutsearch.SearchTarget{Rules: rules, Spec: spec, Router: *of.router, ViolationLimits: rolloutsearch.DefaultLimits()}
+	for violation, limit := range out.ViolationLimits {
+		out.ViolationLimits[violation] = judge.GuardLimit(w.limits, violation, limit)
+	}
 	if bounds.isBounded {
 		out.MinReplicas, out.MaxReplicas = bounds.minReplicas, bounds.maxReplicas
 	}

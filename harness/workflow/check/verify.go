@@ -227,7 +227,8 @@ func (v *fixVerifier) checkCopies(objects []manifest.Object) ([]ruleFinding, err
 		return nil, err
 	}
 	o := Options{ArgoRolloutsVersion: v.ArgoRolloutsVersion, VersionSource: v.VersionSource, TraefikGroups: v.TraefikGroups,
-		LocateField: func(manifest.Object, string) render.Origin { return render.Origin{} }}
+		AssumptionsByWorkload: v.AssumptionsByWorkload,
+		LocateField:           func(manifest.Object, string) render.Origin { return render.Origin{} }}
 	return newReportBuilder(o, v.evaluator).evaluateRules(set), nil
 }
 

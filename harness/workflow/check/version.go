@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
@@ -22,11 +23,14 @@ type versionChoice struct {
 	caveats []string
 }
 
-// selectVersion returns the given version, or else the one that the files pin, or else the default.
+// selectVersion returns the given version, or else that of the settings, the one that the files pin,
+// or the default.
 func (v *revision) selectVersion(given string) versionChoice {
-	switch {
+	switch stated := v.settings.Versions[scenario.ArgoRollouts]; {
 	case given != "":
 		return versionChoice{version: given, source: "the command line"}
+	case stated != "":
+		return v.statedVersion(drills.CanonicalVersion(stated))
 	case v.source == nil:
 		return versionChoice{version: toolchain.ComponentByName(scenario.ArgoRollouts).Default}
 	}
@@ -38,6 +42,19 @@ func (v *revision) selectVersion(given string) versionChoice {
 	if i := slices.IndexFunc(pins, func(p render.ControllerPin) bool { return p.HasDigest }); i >= 0 {
 		out.caveats = append(out.caveats, fmt.Sprintf("%s selects the image of Argo Rollouts by digest; if that is not %s, "+
 			"pass its version as --version", pins[i].Location, out.version))
+	}
+	return out
+}
+
+// statedVersion chooses the version in the settings, with a caveat if the manifests pin only others.
+func (v *revision) statedVersion(version string) versionChoice {
+	out := versionChoice{version: version, source: v.settings.Name}
+	if v.source == nil {
+		return out
+	}
+	pins := lists.Filter(v.source.ControllerPins, func(p render.ControllerPin) bool { return p.Version != "" })
+	if len(pins) > 0 && !slices.ContainsFunc(pins, func(p render.ControllerPin) bool { return p.Version == version }) {
+		out.caveats = []string{fmt.Sprintf("%s pins Argo Rollouts %s, but %s states %s", pins[0].Location, pins[0].Version, out.source, version)}
 	}
 	return out
 }

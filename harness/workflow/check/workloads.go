@@ -165,7 +165,7 @@ func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podO
 			return evaluation{unsupported: err}
 		}
 		p, err := scenario.Evaluate(s, params, input(a.version))
-		return evaluation{violations: h.violations(p, 0), unsupported: err}
+		return evaluation{violations: h.violations(withLimits(p, a.limits), 0), unsupported: err}
 	})
 }
 

@@ -18,7 +18,7 @@ func (w *testedWorkload) fingerprint() [sha256.Size]byte {
 	if w.Problem != "" {
 		return sha256.Sum256(fmt.Append(nil, w.Ref))
 	}
-	parts := []any{w.MinReplicas, w.MaxReplicas, w.PDBPods, w.PartialReason, relevantContent(w.Object)}
+	parts := []any{w.MinReplicas, w.MaxReplicas, w.PDBPods, w.PartialReason, w.Assumptions, relevantContent(w.Object)}
 	for _, o := range w.manifests.ObjectsDeployedWith(w.Object) {
 		parts = append(parts, relevantContent(o))
 	}

@@ -21,6 +21,16 @@ func (w *testedWorkload) allowUnavailable(r *run, replicas int) {
 	}
 }
 
+// applyLimits gives a scripted run the user's limits, unless it exceeds them by design.
+func (w *testedWorkload) applyLimits(r *run) {
+	hasTraffic := w.isRollout() || len(w.services()) > 0
+	for guard, limit := range w.limits {
+		if r.params[scriptParam] != "" && hasTraffic && (guard != judge.ErrorsGuard || r.sendsRequests()) {
+			r.limits[guard] = max(limit, r.limits[guard])
+		}
+	}
+}
+
 // limitsWithout returns the limits that hold while some of the pods are missing.
 func (w *testedWorkload) limitsWithout(missing, replicas int) map[string]float64 {
 	out := map[string]float64{workload.SeriesAvailabilityShortfall: float64(missing)}

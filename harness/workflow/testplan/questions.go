@@ -95,6 +95,7 @@ func (w *testedWorkload) ask(id scorecard.Question) (e draftQuestion) {
 		e.NotApplicable = "it has 0 replicas"
 	default:
 		t := q.planRun(w)
+		w.applyLimits(t.run)
 		t.run = w.add(t.run)
 		e.runs = []draftRun{t}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
@@ -15,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-const preStopParam, rateParam = "preStop", "rate"
+const preStopParam, rateParam, shutdownParam, proxyDelayParam = "preStop", "rate", "shutdown", "proxyDelay"
 
 // requestsPerSecond is low to save CPU time. A gap of 100 ms still fails several requests.
 const requestsPerSecond = "50"
@@ -29,6 +30,9 @@ var routersWithoutRequests = map[string]string{"istio": "Istio routes the traffi
 
 // addRequests makes a run send real requests, or records why it cannot.
 func (w *testedWorkload) addRequests(r *run) {
+	if delay := w.Assumptions.ProxyDelay; delay != nil {
+		r.params[proxyDelayParam] = delay.String()
+	}
 	for _, router := range manifest.TrafficRouters(w.Object) {
 		if reason := routersWithoutRequests[router]; reason != "" {
 			r.dropRequests(reason)
@@ -40,9 +44,14 @@ func (w *testedWorkload) addRequests(r *run) {
 		return
 	}
 	r.params[scenario.RequestsParam], r.params[rateParam] = "true", requestsPerSecond
+	if w.Assumptions.Shutdown != "" {
+		r.params[shutdownParam] = string(w.Assumptions.Shutdown)
+	}
 	var pod corev1.PodSpec
 	_ = manifest.ConvertUnstructured(tree.MapAt(w.manifests.PodTemplate(w.Object), "spec"), &pod) // planning reports an invalid one
 	switch delay, isKnown := prestop.Delay(&pod); {
+	case w.Assumptions.ShutdownDelay != nil && (isKnown || delay+*w.Assumptions.ShutdownDelay >= safePreStop):
+		r.params[preStopParam] = servingTime(&pod, delay+*w.Assumptions.ShutdownDelay).String()
 	case !isKnown && delay < safePreStop:
 		r.params[preStopParam] = safePreStop.String()
 		r.caveat = fmt.Sprintf("assumes that the preStop hook takes at least %g s", safePreStop.Seconds())
@@ -51,6 +60,13 @@ func (w *testedWorkload) addRequests(r *run) {
 	case delay < safePreStop:
 		r.assumption = lossAssumption(fmt.Sprintf("when its preStop hook ends, after %g s", delay.Seconds()))
 	}
+}
+
+// servingTime limits the time for which a deleted pod would accept requests to its grace period. Scenarios
+// take whole seconds.
+func servingTime(pod *corev1.PodSpec, d time.Duration) time.Duration {
+	grace := ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
+	return time.Duration(min(int64(d/time.Second), max(0, grace))) * time.Second
 }
 
 // dropRequestsWithoutProxy makes all runs do without real requests if the proxy is unavailable.

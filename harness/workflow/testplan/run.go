@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
@@ -54,6 +55,8 @@ func (r *run) dropRequests(reason string) {
 	delete(r.params, scenario.RequestsParam)
 	delete(r.params, rateParam)
 	delete(r.params, preStopParam)
+	delete(r.params, shutdownParam)
+	delete(r.limits, judge.ErrorsGuard)
 	r.caveat = "no real requests, because " + reason
 }
 

@@ -46,6 +46,7 @@ func Generate(ctx context.Context, q Request) (*Generated, error) {
 	if err != nil {
 		return nil, err
 	}
+	q.PrometheusVersion = in.PrometheusVersion
 	d, err := exit.CallInterruptibly(ctx, func() (*draft, error) { return build(q, in) })
 	if err != nil {
 		return nil, err
@@ -132,6 +133,10 @@ func scopeOf(r *findings.Report, selected []*testedWorkload) scorecard.Scope {
 		isAbout := func(w *testedWorkload) bool { return w.Ref == f.Workload() }
 		return isAboutInput(f) || f.Rule == findings.RuleIDUnchecked && slices.ContainsFunc(selected, isAbout)
 	})}
+	if r.Settings != nil {
+		out.Settings, out.Notes = r.Settings, []string{"settings from " + r.Settings.String()}
+	}
+	out.Notes = append(out.Notes, r.SettingsNotes...)
 	for _, c := range r.Caveats {
 		out.Notes = append(out.Notes, c.Text)
 	}

@@ -24,6 +24,8 @@ type testedWorkload struct {
 	manifests *manifest.Set
 	// version is that of Argo Rollouts.
 	version string
+	// limits holds the user's limits, by guard.
+	limits map[string]float64
 	// findings includes the accepted ones, and has the most severe first.
 	findings []findings.Finding
 	// rejections are the errors that keep the workload from being deployed.
@@ -35,7 +37,7 @@ type testedWorkload struct {
 
 func workloadsOf(in *check.Inspection) []*testedWorkload {
 	r, found := in.Report, map[findings.WorkloadRef][]findings.Finding{}
-	all := slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories)
+	all := slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories, r.SwitchedOff)
 	slices.SortStableFunc(all, func(a, b findings.Finding) int { return a.Severity.Compare(b.Severity) })
 	for _, f := range all {
 		if f.Precondition == "" {
@@ -48,7 +50,7 @@ func workloadsOf(in *check.Inspection) []*testedWorkload {
 	}
 	return lists.Map(workloads, func(w check.Workload) *testedWorkload {
 		return &testedWorkload{Workload: w, manifests: in.Manifests, version: r.ArgoRolloutsVersion, findings: found[w.Ref],
-			hasNamesake: namesakes[w.QualifiedName()] > 1}
+			limits: in.Limits, hasNamesake: namesakes[w.QualifiedName()] > 1}
 	})
 }
 
