@@ -18,6 +18,7 @@ import (
 type gateFlags struct {
 	upgradegate.Gate
 	recorded, results, output string
+	settingsFile              string
 	resume                    resumeFlags
 	// overrideFlags names the flags that change the drill. istioPlanFlags determine the runs of an Istio
 	// gate, and istioDecisionFlags only its result.
@@ -92,7 +93,7 @@ gate.
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html", "junit", "sarif")
 	ownPlanFlags := []string{"drill", "fleet", "baselines", "recorded", "search", "chaos", "faults", "budget", "seed", "manifests",
-		requireCompleteFlag}
+		"settings-file", requireCompleteFlag}
 	f.resume.add(cmd, resumeUsage, slices.Concat(f.overrideFlags, ownPlanFlags, f.istioPlanFlags))
 	return cmd
 }
@@ -162,6 +163,7 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	addRenamedFlag(cmd, &f.ManifestsPath, "manifests",
 		"also upgrade from OLD to NEW with these manifests deployed, and check that they are not disrupted; for istio, the mesh "+
 			"to compare: a directory, a file, or - for standard input")
+	addSettingsFileFlag(cmd, &f.settingsFile)
 	addBaselinesFlag(cmd, &f.BaselinesDir, "use the recordings in this directory instead of running the old version")
 	addParallelFlag(cmd, &f.Parallel)
 	cmd.Flags().IntVar(&f.MaxSearchedScripts, "search", 0,

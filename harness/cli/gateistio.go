@@ -73,7 +73,8 @@ func gateArgs(cmd *cobra.Command, args []string) error {
 	return baselinesArgs(3)(cmd, args)
 }
 
-// setTarget takes the component and the versions from args, and rejects flags that do not apply to them.
+// setTarget takes the component and the versions from args, rejects flags that do not apply to them, and
+// reads the settings file.
 func (f *gateFlags) setTarget(cmd *cobra.Command, args []string) error {
 	f.SetTarget(args[0], args[1:]...)
 	f.ManifestsFlag = flagAsTyped(cmd, "manifests")
@@ -93,5 +94,5 @@ func (f *gateFlags) setTarget(cmd *cobra.Command, args []string) error {
 	if f.output == "sarif" && !f.ComparesProxyConfig() {
 		return errors.New("-o sarif " + only)
 	}
-	return nil
+	return f.ApplySettings(cmd.Context(), f.settingsFile)
 }

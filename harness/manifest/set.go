@@ -173,13 +173,14 @@ func Read(path, namespace string) (*Set, error) {
 
 // readPath reads the manifests at a path and names files relative to it. Without a default
 // namespace, objects that have none get the one of their file, as in check.
-func readPath(path, namespace string) (*ParseResult, error) {
+func readPath(path, namespace string, excluded ...string) (*ParseResult, error) {
 	repo, err := repofs.New("")
 	if err != nil {
 		return nil, err
 	}
 	defer repo.Close()
 	repo.AllowRepository(path)
+	isExcluded := NewExclusion(repo, excluded, []string{path})
 	if info, err := repo.Stat(path); err == nil && info.IsDir() {
 		repo.SetBase(path)
 		path = "."
@@ -188,7 +189,7 @@ func readPath(path, namespace string) (*ParseResult, error) {
 		path = filepath.Base(path)
 		repo.AllowPath(path)
 	}
-	r := &reader{repo: repo, seen: map[string]bool{}}
+	r := &reader{repo: repo, seen: map[string]bool{}, isExcluded: isExcluded}
 	if err := r.open(path); err != nil {
 		return nil, err
 	}

@@ -41,8 +41,8 @@ var builtinKinds = []struct{ kind, group string }{
 
 // ReadWorkloads is like Read for built-in workloads. It fails if the path is unreadable or has
 // nothing that creates pods.
-func ReadWorkloads(path, namespace string) (*Workloads, error) {
-	found, err := readPath(path, namespace)
+func ReadWorkloads(path, namespace string, excluded ...string) (*Workloads, error) {
+	found, err := readPath(path, namespace, excluded...)
 	if err != nil {
 		return nil, err
 	}

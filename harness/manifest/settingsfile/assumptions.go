@@ -4,15 +4,24 @@ package settingsfile
 import (
 	"cmp"
 	"time"
+)
 
-	"reckon.dev/reckon/harness/model/podstop"
+// Shutdown is what an application does with its requests in flight when it stops listening. The values are
+// those of the scenarios' parameter "shutdown".
+type Shutdown string
+
+const (
+	// Drain finishes them.
+	Drain Shutdown = "drain"
+	// Exit drops them.
+	Exit Shutdown = "exit"
 )
 
 // Assumptions holds what Reckon cannot read from a workload's manifests. An unset field is unknown, and
 // a result that depends on it names the default that it assumes.
 type Assumptions struct {
 	// Shutdown is what the application does with requests in flight when it stops listening.
-	Shutdown podstop.Shutdown
+	Shutdown Shutdown
 	// ShutdownDelay is for how long the application still accepts requests after SIGTERM.
 	ShutdownDelay *time.Duration
 	// StartupTime is the time from a container's start until the application answers requests.

@@ -100,14 +100,14 @@ func relativePath(from, to string) string {
 	return filepath.ToSlash(rel)
 }
 
-// Selects reports whether s matches the workload "namespace/name". sources are its file and its overlay,
+// Selects reports whether s matches the workload "namespace/name". sources are the files that it is rendered from,
 // as paths from the base directory.
 func (f *File) Selects(s Selector, qualifiedName string, sources ...string) bool {
 	if s.matchesName != nil && !s.matchesName(qualifiedName) {
 		return false
 	}
 	return s.matchesPath == nil || slices.ContainsFunc(sources, func(source string) bool {
-		return source != "" && s.matchesPath(relativePath(f.root, manifest.ResolveRelativePath(f.base, source)))
+		return s.matchesPath(relativePath(f.root, manifest.ResolveRelativePath(f.base, source)))
 	})
 }
 
@@ -127,10 +127,10 @@ func (s *Selector) compile() {
 	}
 }
 
-// AssumptionsFor returns what the file states about a workload.
-func (f *File) AssumptionsFor(o manifest.Object) (out Assumptions) {
+// AssumptionsFor returns what the file states about a workload. The arguments are those of Selects.
+func (f *File) AssumptionsFor(qualifiedName string, sources ...string) (out Assumptions) {
 	for _, a := range f.Assume {
-		if f.Selects(a.Selector, o.QualifiedName(), o.File, o.DeployedAs) {
+		if f.Selects(a.Selector, qualifiedName, sources...) {
 			out = a.parsed.over(out)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/util/wildcard"
@@ -21,7 +20,7 @@ var (
 	Guards     = []string{"overload", "to-nobody", "errors"}
 	components = []string{"argo-rollouts", "prometheus"}
 	levels     = []string{"error", "warning", "info", string(LevelOff)}
-	shutdowns  = []string{string(podstop.Drain), string(podstop.Exit)}
+	shutdowns  = []string{string(Drain), string(Exit)}
 )
 
 // fixedRules report what Reckon could not examine or what an upgrade does, and have no level to set.
@@ -175,7 +174,7 @@ func (a *Assumption) parse(at strictyaml.Node) error {
 		}
 		return &d
 	}
-	a.parsed = Assumptions{Shutdown: podstop.Shutdown(a.Shutdown), ShutdownDelay: duration("shutdownDelay", a.ShutdownDelay),
+	a.parsed = Assumptions{Shutdown: Shutdown(a.Shutdown), ShutdownDelay: duration("shutdownDelay", a.ShutdownDelay),
 		StartupTime: duration("startupTime", a.StartupTime), ProxyDelay: duration("proxyDelay", a.ProxyDelay)}
 	if field := at.Find("shutdown"); !field.IsZero() {
 		errs = append(errs, checkOneOf(field, "value", a.Shutdown, shutdowns))

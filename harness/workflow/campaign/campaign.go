@@ -91,8 +91,17 @@ type GateSpec struct {
 	// search of the controller's simulation found to be unsafe.
 	SearchCellCount int `json:"search,omitempty"`
 	// Chaos is set if the gate also runs a chaos sweep on both versions.
-	Chaos *ChaosOptions `json:"chaos,omitempty"`
-	Istio IstioOptions  `json:"istio,omitzero"`
+	Chaos    *ChaosOptions `json:"chaos,omitempty"`
+	Istio    IstioOptions  `json:"istio,omitzero"`
+	Settings GateSettings  `json:"settings,omitzero"`
+}
+
+// GateSettings holds what a gate has taken from a settings file, so that it resumes with the same.
+type GateSettings struct {
+	// ManifestsReference is GateSpec.ManifestsPath with the options from the file.
+	ManifestsReference string `json:"fleet,omitempty"`
+	// Note names the file and its effect.
+	Note string `json:"note,omitempty"`
 }
 
 // IstioOptions are the inputs of a gate that compares the configuration of a mesh's proxies.

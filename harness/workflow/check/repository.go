@@ -212,7 +212,7 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 	o := Options{ArgoRolloutsVersion: selected.version, VersionSource: selected.source, PrometheusVersion: q.PrometheusVersion,
 		FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
 		IsWholeRepository: q.coversRepository() && v.countExcluded() == 0, FixSource: fixSource, Progress: q.Render.Progress,
-		AssumptionsByWorkload: v.settings.AssumptionsFor, Limits: q.Limits, proposals: q.proposals}
+		AssumptionsByWorkload: v.assumptionsFor, Limits: q.Limits, proposals: q.proposals}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 		o.TraefikGroups = v.source.TraefikGroups

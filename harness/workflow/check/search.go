@@ -123,7 +123,7 @@ func (a *evaluator) searchTarget(of *normalizedSpec, replicas int, bounds replic
 	spec.TemplateFromWorkloadRef = of.spec.WorkloadRef != nil
 	out := &rolloutsearch.SearchTarget{Rules: rules, Spec: spec, Router: *of.router, ViolationLimits: rolloutsearch.DefaultLimits()}
 	for violation, limit := range out.ViolationLimits {
-		out.ViolationLimits[violation] = judge.GuardLimit(w.limits, violation, limit)
+		out.ViolationLimits[violation] = judge.GuardLimit(a.limits, violation, limit)
 	}
 	if bounds.isBounded {
 		out.MinReplicas, out.MaxReplicas = bounds.minReplicas, bounds.maxReplicas

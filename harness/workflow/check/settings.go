@@ -22,18 +22,13 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-// LoadSettings reads the settings of the repository that contains path. file is as Request.SettingsFile.
-func LoadSettings(path, file string, o render.Options) (*settingsfile.File, error) {
-	return settingsfile.Load(settingsSource(path, file, o))
-}
-
 func settingsSource(path, file string, o render.Options) settingsfile.Source {
 	return settingsfile.Source{BaseDir: o.BaseDir, Path: path, File: file, AllowDirs: o.AllowDirs, Rules: lists.Strings(findings.RuleIDs())}
 }
 
 // loadSettings reads the settings file, and applies those settings that are the same for every revision.
 func (q *Request) loadSettings() (err error) {
-	if q.settings, err = LoadSettings(q.Paths[0], q.SettingsFile, q.Render); err != nil {
+	if q.settings, err = settingsfile.Load(settingsSource(q.Paths[0], q.SettingsFile, q.Render)); err != nil {
 		return err
 	}
 	q.PrometheusVersion = cmp.Or(q.PrometheusVersion, drills.CanonicalVersion(q.settings.Versions[scenario.Prometheus]))
@@ -88,6 +83,18 @@ func readWithSettings(ctx context.Context, paths []string, o render.Options, fil
 	return v, nil
 }
 
+// filesOf returns the files that the paths of a selector can match for a workload.
+func (v *revision) filesOf(o manifest.Object) []string {
+	return append(v.source.RootFilesOf(o), o.File)
+}
+
+func (v *revision) assumptionsFor(o manifest.Object) settingsfile.Assumptions {
+	if len(v.settings.Assume) == 0 {
+		return settingsfile.Assumptions{}
+	}
+	return v.settings.AssumptionsFor(o.QualifiedName(), v.filesOf(o)...)
+}
+
 func (v *revision) countExcluded() int {
 	return lists.Count(v.objects.Inputs, func(in manifest.Input) bool { return in.IsExcluded })
 }
@@ -124,10 +131,10 @@ func (q Request) applySettings(r *findings.Report, now, old *revision) {
 	r.AcceptAnnotated(findings.AcceptanceSources{Text: now.fileContent, Files: now.filesInUse(), Annotations: now.acceptAnnotations(),
 		WasEvaluated: q.evaluates})
 	if r.Settings != nil {
-		q.acceptListed(r, time.Now())
+		q.acceptListed(r, now, time.Now())
 		r.Settings.Limits = q.Limits
 		r.Settings.WorkloadsWithAssumptions = lists.Count(workloadsOf(now.objects), func(o manifest.Object) bool {
-			return q.settings.AssumptionsFor(o) != settingsfile.Assumptions{}
+			return now.assumptionsFor(o) != settingsfile.Assumptions{}
 		})
 		q.noteUnusedAssumptions(r, now)
 	}
@@ -151,12 +158,19 @@ func (q Request) applySettings(r *findings.Report, now, old *revision) {
 const maxChangesShown = 10
 
 // acceptListed accepts the findings that the settings file lists, and reports the entries without effect.
-func (q Request) acceptListed(r *findings.Report, now time.Time) {
+func (q Request) acceptListed(r *findings.Report, v *revision, now time.Time) {
+	workloads := byReference(workloadsOf(v.objects))
 	for i, a := range q.settings.Accept {
 		at := findings.Location{File: q.settings.Name, Line: q.settings.Line(fmt.Sprintf("accept[%d]", i))}
 		matches := func(f findings.Finding) bool {
+			if string(f.Rule) != a.Rule {
+				return false
+			}
+			if o, ok := workloads[f.Workload()]; ok {
+				return q.settings.Selects(a.Selector, o.QualifiedName(), v.filesOf(o)...)
+			}
 			name := f.WorkloadName[strings.LastIndexByte(f.WorkloadName, ' ')+1:] // without the kind
-			return string(f.Rule) == a.Rule && q.settings.Selects(a.Selector, name, f.Manifest.File, f.DeployedAs)
+			return q.settings.Selects(a.Selector, name, f.Manifest.File)
 		}
 		if a.HasExpired(now) {
 			r.AddCaveats(at, fmt.Sprintf("%s: the acceptance of %s expired on %s, and no longer applies; remove or renew it", at, a.Rule, a.Expires))
@@ -173,7 +187,7 @@ func (q Request) noteUnusedAssumptions(r *findings.Report, now *revision) {
 	workloads := workloadsOf(now.objects)
 	for i, a := range q.settings.Assume {
 		matches := func(o manifest.Object) bool {
-			return q.settings.Selects(a.Selector, o.QualifiedName(), o.File, o.DeployedAs)
+			return q.settings.Selects(a.Selector, o.QualifiedName(), now.filesOf(o)...)
 		}
 		if !slices.ContainsFunc(workloads, matches) && q.coversRepository() {
 			r.NoteSetting("%s:%d: the assumption matches no workload; remove or correct it", q.settings.Name, q.settings.Line(fmt.Sprintf("assume[%d]", i)))

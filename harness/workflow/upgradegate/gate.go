@@ -47,6 +47,8 @@ type Gate struct {
 	Chaos *campaign.ChaosOptions
 	// Istio applies if the gate compares proxy configurations.
 	Istio campaign.IstioOptions
+	// Settings is set by ApplySettings.
+	Settings campaign.GateSettings
 
 	// notes describe what Plan resolved or left out.
 	notes []string
@@ -105,7 +107,8 @@ func (f *Gate) UpToDateResult() report.GateResult {
 func (f *Gate) manifest(p *plan.Plan) campaign.Manifest {
 	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
 		OldQuery: f.oldQuery, NewQuery: f.newQuery,
-		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts, Chaos: f.Chaos, Istio: f.Istio}
+		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts, Chaos: f.Chaos, Istio: f.Istio,
+		Settings: f.Settings}
 	return campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: p}
 }
 
@@ -119,7 +122,7 @@ func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string,
 			Overrides: c.OverridesForResume(), Drill: c.Drill, Component: c.Gate.Component, OldVersion: c.Gate.OldVersion,
 			NewVersion: c.Gate.NewVersion, oldQuery: c.Gate.OldQuery, newQuery: c.Gate.NewQuery,
 			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, MaxSearchedScripts: c.Gate.SearchCellCount,
-			Chaos: c.Gate.Chaos, Istio: c.Gate.Istio,
+			Chaos: c.Gate.Chaos, Istio: c.Gate.Istio, Settings: c.Gate.Settings,
 		}
 		if f.HasNothingNewer() {
 			return nil, errors.New("the gate has no runs")

@@ -183,7 +183,7 @@ func (f *Gate) istioOverrides(flag string, own []string) plan.Overrides {
 	}
 	setParam(&o, flag, "env", env)
 	setParam(&o, flag, "helmValues", values)
-	setParam(&o, f.manifestsFlag(), "fleet", f.ManifestsPath)
+	setParam(&o, f.manifestsFlag(), "fleet", f.manifestsReference())
 	setParam(&o, "--values", "values", f.Istio.ValuesFiles)
 	setParam(&o, "--mesh-config", "settings", f.Istio.SettingsPath)
 	return o

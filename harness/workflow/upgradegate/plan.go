@@ -60,6 +60,9 @@ func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 		for _, r := range lists.Unique(slices.Concat(p.old.Resolved, p.new.Resolved)) {
 			f.notes = append(f.notes, r.String()+".")
 		}
+		if f.Settings.Note != "" {
+			f.notes = append(f.notes, f.Settings.Note)
+		}
 		if f.MaxSearchedScripts != 0 {
 			err = f.addSearchCells(ctx, p)
 		}
@@ -195,7 +198,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 		d.Spec.Cluster.KubernetesVersion = beside.Spec.Cluster.KubernetesVersion
 	}
 	if f.ManifestsPath != "" {
-		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.ManifestsPath), map[string]string{"fleet": f.manifestsFlag()}
+		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.manifestsReference()), map[string]string{"fleet": f.manifestsFlag()}
 	} else if f.Component == scenario.ArgoRollouts && f.RolloutPath != "" && f.RolloutPath != "-" {
 		// The sample Rollouts must not decide a gate on the user's Rollout.
 		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.RolloutPath), map[string]string{"fleet": "--rollout"}

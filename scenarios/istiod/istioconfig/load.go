@@ -20,7 +20,7 @@ import (
 )
 
 // loadRevision loads the manifests from p.Revision. The settings come from there too if it has their file.
-func (p *Params) loadRevision(ctx context.Context, o usermesh.Options) (*usermesh.Inventory, error) {
+func (p *Params) loadRevision(ctx context.Context, manifests string, o usermesh.Options) (*usermesh.Inventory, error) {
 	if p.ManifestPath == "" || p.ManifestPath == manifest.StdinPath || filepath.IsAbs(p.ManifestPath) {
 		return nil, errors.New("the manifests must be given as a relative path, so that they can be found in both revisions")
 	}
@@ -37,8 +37,8 @@ func (p *Params) loadRevision(ctx context.Context, o usermesh.Options) (*usermes
 		defer snapshot.Remove()
 		o.Render.BaseDir, has = snapshot.Dir, snapshot.Has
 	}
-	if !has(p.ManifestPath) {
-		return nil, fmt.Errorf("%s does not exist in %s, so there is nothing to compare it with", p.ManifestPath, p.Revision)
+	if !has(manifests) {
+		return nil, fmt.Errorf("%s does not exist in %s, so there is nothing to compare it with", manifests, p.Revision)
 	}
 	if o.SettingsFile != "" && !has(o.SettingsFile) {
 		var err error
@@ -46,7 +46,7 @@ func (p *Params) loadRevision(ctx context.Context, o usermesh.Options) (*usermes
 			return nil, err
 		}
 	}
-	return usermesh.Load(ctx, []string{p.ManifestPath}, o)
+	return usermesh.Load(ctx, []string{manifests}, o)
 }
 
 // applyHelmValues adds p.HelmValues to istiod's settings.
@@ -77,6 +77,8 @@ func (p *Params) loadFiles(dir func(param string) string) (err error) {
 	p.ManifestPath = manifest.ResolveDrillPath(dir("fleet"), p.ManifestPath)
 	p.SettingsPath = manifest.ResolveDrillPath(dir("settings"), p.SettingsPath)
 	options := usermesh.Options{SettingsFile: p.SettingsPath, FullProxies: p.FullProxies, RequireCRDs: p.RequireCRDs}
+	manifests, excluded := render.CutExclusions(p.ManifestPath)
+	options.Render.Exclude = excluded
 	for _, file := range p.ValuesFiles {
 		options.Render.ValuesFiles = append(options.Render.ValuesFiles, manifest.ResolveDrillPath(dir("values"), file))
 	}
@@ -88,11 +90,11 @@ func (p *Params) loadFiles(dir func(param string) string) (err error) {
 	switch {
 	case p.Revision != "":
 		field = "revision"
-		p.Inventory, err = p.loadRevision(context.Background(), options)
+		p.Inventory, err = p.loadRevision(context.Background(), manifests, options)
 	case p.ManifestPath == "":
 		p.Inventory, err = usermesh.Parse("sample-mesh.yaml", SampleMesh(p.SampleServices), options)
 	default:
-		p.Inventory, err = usermesh.Load(context.Background(), []string{p.ManifestPath}, options)
+		p.Inventory, err = usermesh.Load(context.Background(), []string{manifests}, options)
 	}
 	if _, ok := errors.AsType[usermesh.SettingsError](err); ok {
 		field = "settings"

@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
 )
 
@@ -78,7 +79,8 @@ func (p *Params) read() (*manifest.Workloads, error) {
 	if p.ManifestsPath == "" {
 		return generateWorkloads(p.CopiesPerWorkload), nil
 	}
-	return manifest.ReadWorkloads(p.ManifestsPath, defaultNamespace)
+	path, excluded := render.CutExclusions(p.ManifestsPath)
+	return manifest.ReadWorkloads(path, defaultNamespace, excluded...)
 }
 
 // loadFiles reads the manifests and stores their inventory in the parameters.
