@@ -36,11 +36,11 @@ type podState struct {
 	isDown  bool
 }
 
-// crashLoop returns the state of a crashing pod of some age. The kubelet waits 10 s before the first
-// restart, and twice as long before each further one, up to 5 minutes.
+// crashLoop returns the state of a crashing pod of some age. The kubelet restarts it at once the first
+// time. It waits 10 s before the second restart, and twice as long before each further one, up to 5 minutes.
 func crashLoop(pod *corev1.Pod, age time.Duration) podState {
 	out := podState{Pod: pod}
-	for backOff := 10 * time.Second; age >= CrashAfter; backOff = min(2*backOff, 5*time.Minute) {
+	for backOff := time.Duration(0); age >= CrashAfter; backOff = min(max(2*backOff, 10*time.Second), 5*time.Minute) {
 		out.crashes++
 		out.isDown = age < CrashAfter+backOff
 		age -= CrashAfter + backOff
@@ -190,7 +190,7 @@ func (e *stateExporter) readObjects(s *simulation) (err error) {
 		if _, isKnown := e.readyAt[pod.Name]; !isKnown && pod.isReady() {
 			e.readyAt[pod.Name] = s.now
 		}
-		crashed = append(crashed, crashLoop(pod.Pod, CrashAfter))
+		crashed = append(crashed, crashLoop(pod.Pod, 2*CrashAfter))
 	}
 	for name := range e.series {
 		for _, one := range e.samples(name, crashed, s.flows) {

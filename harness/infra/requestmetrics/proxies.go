@@ -62,7 +62,7 @@ func (c Config) linkerdLabels(f recording.RequestFlow, isInbound bool, extra lab
 		return nil
 	}
 	hash, out := f.PodLabels[recording.RolloutHashLabel], labels{"job": "linkerd-proxy", "tls": "true"}
-	if f.Service != "" {
+	if f.Service != "" && !isInbound { // the proxy dropped it from inbound series in v2.277.0 (Linkerd 2.18)
 		out["authority"] = f.Service + "." + c.Namespace + ".svc.cluster.local"
 		if port := c.Services[f.Service].Port; port != "" && port != "80" { // clients omit the default port
 			out["authority"] += ":" + port

@@ -147,10 +147,14 @@ func (e *Exporter) evaluateRules(ctx context.Context) error {
 	return nil
 }
 
+// ruleOffset keeps evaluations off the times of samples, as in production. Prometheus 2 includes both
+// ends of a range, and would otherwise find one sample more.
+const ruleOffset = time.Millisecond
+
 // evaluate returns the samples that a rule records from start to end, by simulated time.
 func (e *Exporter) evaluate(ctx context.Context, r *ruleState, start, end time.Duration) (map[time.Duration][]sample, error) {
 	_, body, err := e.forward(ctx, rangePath, url.Values{"query": {r.Expr}, "step": {strconv.Itoa(int(r.interval().Seconds()))},
-		"start": {epoch.Add(start).Format(time.RFC3339)}, "end": {epoch.Add(end).Format(time.RFC3339)}})
+		"start": {epoch.Add(start + ruleOffset).Format(time.RFC3339Nano)}, "end": {epoch.Add(end + ruleOffset).Format(time.RFC3339Nano)}})
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +178,7 @@ func (e *Exporter) evaluate(ctx context.Context, r *ruleState, start, end time.D
 			l[string(name)] = string(value)
 		}
 		for _, point := range stream.Values {
-			at := point.Timestamp.Time().Sub(epoch)
+			at := point.Timestamp.Time().Sub(epoch) - ruleOffset
 			out[at] = append(out[at], sample{l, float64(point.Value)}.with(r.Labels, named(r.Record)))
 		}
 	}

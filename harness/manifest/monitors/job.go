@@ -29,10 +29,16 @@ type candidate struct {
 }
 
 // A missingPortError is not always a mistake, because one monitor can serve workloads with different ports.
-type missingPortError struct{ owner, port string }
+type missingPortError struct {
+	owner string
+	port  intstr.IntOrString
+}
 
 func (e missingPortError) Error() string {
-	return fmt.Sprintf("%s has no port named %q", e.owner, e.port)
+	if e.port.Type == intstr.Int {
+		return fmt.Sprintf("%s does not declare port %d", e.owner, e.port.IntVal)
+	}
+	return fmt.Sprintf("%s has no port named %q", e.owner, e.port.StrVal)
 }
 
 func (c candidate) isSidecar() bool {
@@ -77,7 +83,7 @@ func (c candidate) discover(w *workload) (scrape.Labels, error) {
 		if name := c.endpoint.Port; name != "" {
 			i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Name == name })
 			if i < 0 {
-				return nil, missingPortError{"the Service " + s.Name, name}
+				return nil, missingPortError{"the Service " + s.Name, port}
 			}
 			port = cmp.Or(s.Spec.Ports[i].TargetPort, intstr.FromInt32(s.Spec.Ports[i].Port))
 		}
@@ -88,8 +94,9 @@ func (c candidate) discover(w *workload) (scrape.Labels, error) {
 		container, found = sidecarName, corev1.ContainerPort{Name: sidecarPort, ContainerPort: 15090}
 		scrape.AddMeta(out, "pod_annotation", scrape.Labels{"prometheus.io/scrape": "true"})
 	}
-	if container == "" && port.Type == intstr.String {
-		return nil, missingPortError{"the pod", port.StrVal}
+	// A Service leads to a numeric port that no container declares, but a monitor does not.
+	if container == "" && (port.Type == intstr.String || c.endpoint.Port == "" && port.IntVal != 0) {
+		return nil, missingPortError{"the pod", port}
 	}
 	out[meta+"pod_container_name"], out[meta+"pod_container_port_name"] = container, found.Name
 	out[meta+"pod_container_port_number"] = strconv.Itoa(int(found.ContainerPort))

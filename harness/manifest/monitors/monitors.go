@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/common/model"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
@@ -47,15 +48,20 @@ type endpoint struct {
 	TargetPort        *intstr.IntOrString `json:"targetPort"`
 	Path              string              `json:"path"`
 	Interval          string              `json:"interval"`
+	ScrapeTimeout     string              `json:"scrapeTimeout"`
 	Relabelings       []scrape.Relabeling `json:"relabelings"`
 	MetricRelabelings []scrape.Relabeling `json:"metricRelabelings"`
 }
 
 // Read returns how the monitors in the manifests scrape a workload. It assumes that the Prometheus that
 // is queried selects all of them.
-func Read(f *manifest.Set, w manifest.Object) scrape.Config {
-	r := reader{workload: readWorkload(f, w)}
+func Read(f *manifest.Set, w manifest.Object) scrape.Config { return readAll(f, w).Config }
+
+func readAll(f *manifest.Set, w manifest.Object) *reader {
+	r := &reader{workload: readWorkload(f, w)}
 	for _, o := range f.MonitoringObjects(w, "Prometheus") {
+		copied, _, _ := unstructured.NestedStringSlice(o.Object, "spec", "podTargetLabels") // the API server rejects another type
+		r.podTargetLabels = append(r.podTargetLabels, copied...)
 		written := tree.MapAt(o.Object, "spec")["scrapeInterval"]
 		if written == nil || isUnset(fmt.Sprint(written)) {
 			continue
@@ -72,19 +78,22 @@ func Read(f *manifest.Set, w manifest.Object) scrape.Config {
 			r.report(o, "is not used", err)
 		}
 	}
-	return r.Config
+	return r
 }
 
 type reader struct {
 	scrape.Config
 	workload *workload
+	// podTargetLabels are those of the Prometheus objects, which apply to every monitor.
+	podTargetLabels []string
+	failures        []Failure
 }
 
 // report records why an object, or a part of it, does not apply.
 func (r *reader) report(o manifest.Object, outcome string, err error) {
 	note := fmt.Sprintf("%s in %s %s: %v", o, o.Location(), outcome, err)
 	r.Notes = append(r.Notes, note)
-	if !errors.As(err, new(missingPortError)) {
+	if !errors.As(err, new(missingPortError)) && !errors.Is(err, errDropped) {
 		r.Problems = append(r.Problems, note)
 	}
 }
@@ -103,6 +112,7 @@ func (r *reader) read(o manifest.Object) error {
 	if err != nil {
 		return fmt.Errorf("selector: %w", err)
 	}
+	m.PodTargetLabels = append(m.PodTargetLabels, r.podTargetLabels...)
 	var candidates []candidate
 	isSelected, list := false, "endpoints"
 	if o.GetKind() == "PodMonitor" {
@@ -132,21 +142,26 @@ func (r *reader) read(o manifest.Object) error {
 	if err := firstMisspelledField(spec, list); err != nil {
 		r.report(o, "is used in part", err)
 	}
-	return r.addJobs(o, candidates)
+	return r.use(m, list, candidates)
 }
 
 // addJobs adds the jobs of one monitor. It returns an error if no candidate can be used.
 func (r *reader) addJobs(o manifest.Object, candidates []candidate) error {
-	var missingPort, invalid error
+	var noTarget, invalid error
 	isUsed := false
 	for _, c := range candidates {
 		job, err := c.job(r.workload, r.Default)
 		if errors.As(err, new(missingPortError)) {
-			missingPort = cmp.Or(missingPort, err)
+			noTarget = cmp.Or(noTarget, err)
 			continue
 		}
 		if err != nil {
 			invalid = cmp.Or(invalid, err)
+			continue
+		}
+		isKept := r.workload.isKeptBy(job)
+		if !isKept && c.isDropCertain() {
+			noTarget = errDropped
 			continue
 		}
 		isUsed = true
@@ -156,12 +171,12 @@ func (r *reader) addJobs(o manifest.Object, candidates []candidate) error {
 		}
 		// Only one port of a pod serves a given metric. The first one is assumed.
 		isRepeated := slices.ContainsFunc(*jobs, func(j scrape.Job) bool { return j.Monitor == job.Monitor && j.Service == job.Service })
-		if !isRepeated && r.workload.isKeptBy(job) {
+		if !isRepeated && isKept {
 			*jobs = append(*jobs, job)
 		}
 	}
 	if !isUsed {
-		return cmp.Or(invalid, missingPort)
+		return cmp.Or(invalid, noTarget)
 	}
 	if invalid != nil {
 		r.report(o, "is used in part", invalid)

@@ -60,7 +60,7 @@ func (w *workload) isKeptBy(job scrape.Job) bool {
 
 // findPort returns the container that declares a port, or "". The zero value finds the first port.
 func (w *workload) findPort(port intstr.IntOrString) (container string, found corev1.ContainerPort) {
-	for _, c := range w.template.Spec.Containers {
+	for _, c := range slices.Concat(w.template.Spec.Containers, w.template.Spec.InitContainers) {
 		for _, p := range c.Ports {
 			if port == (intstr.IntOrString{}) || port == intstr.FromString(p.Name) || port == intstr.FromInt32(p.ContainerPort) {
 				return c.Name, p

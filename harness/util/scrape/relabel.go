@@ -35,6 +35,16 @@ func (r Relabeling) Validate() error {
 	return err
 }
 
+// IsMissingTarget reports whether the rule's action needs a target label, and the rule has none.
+func (r Relabeling) IsMissingTarget() bool {
+	return r.TargetLabel == "" && slices.Contains([]string{"replace", "hashmod", "lowercase", "uppercase", "keepequal", "dropequal"}, r.action())
+}
+
+// IsFilter reports whether the rule can drop a target or a series.
+func (r Relabeling) IsFilter() bool {
+	return slices.Contains([]string{"keep", "drop", "keepequal", "dropequal"}, r.action())
+}
+
 // Reads reports whether the rule uses the value of a label.
 func (r Relabeling) Reads(label string) bool {
 	pattern, err := r.pattern()

@@ -132,10 +132,17 @@ var foreignMetric = regexp.MustCompile(`^((nginx_ingress_controller|traefik|kube
 // IsFromPod reports whether a metric comes from the application or from Istio's sidecar.
 func IsFromPod(metric string) bool { return !foreignMetric.MatchString(metric) }
 
+// IsFromApp reports whether a metric is assumed to come from the application itself.
+func IsFromApp(metric string) bool { return IsFromPod(metric) && !isFromSidecar(metric) }
+
+func isFromSidecar(metric string) bool {
+	return strings.HasPrefix(metric, "istio_") || strings.HasPrefix(metric, "envoy_")
+}
+
 // JobsOf returns the jobs that scrape a metric, or nil if they are not known.
 func (c Config) JobsOf(metric string) []Job {
 	switch {
-	case strings.HasPrefix(metric, "istio_"), strings.HasPrefix(metric, "envoy_"):
+	case isFromSidecar(metric):
 		return c.Sidecar
 	case !IsFromPod(metric):
 		return nil
@@ -188,6 +195,7 @@ const MetaPrefix = "__meta_kubernetes_"
 // targetLabels returns nil if a relabeling drops the target. The pod's name stands for its address.
 func (j Job) targetLabels(pod Pod) Labels {
 	l := Labels{"__address__": pod.Name, MetaPrefix + "namespace": pod.Namespace, MetaPrefix + "pod_name": pod.Name}
+	l[MetaPrefix+"pod_controller_name"] = pod.Name[:max(0, strings.LastIndex(pod.Name, "-"))] // the ReplicaSet
 	maps.Copy(l, j.Discovered)
 	AddMeta(l, "pod_label", pod.Labels)
 	l = relabel(l, j.Relabelings)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
 )
@@ -16,6 +18,9 @@ var resultReference = regexp.MustCompile(`len\(result\)|\bresult\b(\[0\])?`)
 // fixes proposes one change for all findings of a Prometheus metric: it gives result the type that
 // the query returns, and lets a measurement without data pass.
 func (m metricCheck) fixes() []proposedFix {
+	if m.Provider.Datadog != nil {
+		return m.defaultFix()
+	}
 	if m.Provider.Prometheus == nil {
 		return nil
 	}
@@ -62,8 +67,7 @@ func (m metricCheck) fixes() []proposedFix {
 	fix := proposedFix{cost: "none"}
 	if len(noData) > 0 {
 		changes = append(changes, "let a measurement without data pass")
-		fix.cost = "a new version that gets no requests passes, and so does a query with a wrong label; " +
-			"to wait for data instead, set initialDelay"
+		fix.cost = noDataCost
 	}
 	for i, c := range fixed {
 		if text := c.passingIf(noData); text != original[i].written {
@@ -72,6 +76,27 @@ func (m metricCheck) fixes() []proposedFix {
 	}
 	fix.description = strings.Join(lists.Unique(changes), ", and ")
 	return []proposedFix{fix}
+}
+
+const noDataCost = "a new version that gets no requests passes, and so does a query with a wrong label; " +
+	"to wait for data instead, set initialDelay"
+
+// defaultFix proposes a value with which a Datadog metric passes if its query finds no data.
+func (m metricCheck) defaultFix() []proposedFix {
+	for _, value := range []float64{0, 1, 100} { // no errors, or only successes as a fraction or in percent
+		if m.evaluator.Phase(value, m.Metric.Metric) != v1alpha1.AnalysisPhaseSuccessful {
+			continue
+		}
+		fix := proposedFix{description: "let a measurement without data pass", cost: noDataCost}
+		for _, c := range m.conditions {
+			if _, err := m.evaluator.Condition(nil, c.text); err != nil {
+				text := resultReference.ReplaceAllString(c.written, fmt.Sprintf("default(result, %g)", value))
+				fix.edits = append(fix.edits, render.Edit{Object: m.Template, Field: m.Field + "." + c.field, Value: text})
+			}
+		}
+		return []proposedFix{fix}
+	}
+	return nil
 }
 
 // passingIf returns the written condition, changed so that a measurement passes if one of the tests holds.

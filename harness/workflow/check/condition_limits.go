@@ -23,6 +23,9 @@ func (w *reportBuilder) checkMetricWithinLimits(f *manifest.Set, use metricUse) 
 	}
 	c := newMetricCheck(m, use.series)
 	wrongSelectors := w.checkSelectors(use)
+	if len(wrongSelectors) == 0 {
+		wrongSelectors = w.checkMonitor(use)
+	}
 	if len(wrongSelectors) > 0 { // accepting a result without data would let every version pass
 		c.noSeries.IsKnown, c.idle.IsKnown = false, false
 	}
@@ -30,7 +33,7 @@ func (w *reportBuilder) checkMetricWithinLimits(f *manifest.Set, use metricUse) 
 	for i := range ofConditions {
 		ofConditions[i].related = f.MonitoringObjects(ro, "PrometheusRule")
 	}
-	found := slices.Concat(w.checkQuery(use), wrongSelectors, ofConditions, w.checkCanFail(use), w.checkThreshold(f, use, c),
+	found := slices.Concat(w.checkQuery(use), w.checkProvider(use), wrongSelectors, ofConditions, w.checkCanFail(use), w.checkThreshold(f, use, c),
 		w.checkWindow(f, use), w.checkExperimentDuration(use))
 	if c.evaluator.Exceeded == nil {
 		return found

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -62,6 +63,10 @@ func newMetricCheck(m rolloutvalidation.Metric, series querySeries) metricCheck 
 	}, func(c condition) bool { return c.text != "" })}
 	scalars, vectors := []any{0.0, 1.0}, []any{[]float64{0}, slices.Repeat([]float64{1}, 100)}
 	c.samples = slices.Concat(scalars, vectors)
+	if d := m.Provider.Datadog; d != nil {
+		c.samples = scalars
+		c.noSeries.IsKnown = !strings.Contains(fmt.Sprint(d.Query, d.Queries, d.Formula), "default_zero")
+	}
 	if p := m.Provider.Prometheus; p != nil {
 		recorded := series.recordedExpressions(p.Query)
 		noSeries, ok := promql.EvaluateThroughRules(p.Query, promql.NoSeries, recorded)
@@ -89,11 +94,12 @@ func (w *reportBuilder) checkConditions(ro manifest.Object, m metricCheck) (out 
 			w.markPartial(ro, "a condition of an analysis has an argument or placeholder whose value is unknown")
 			return nil
 		}
-		err := m.permanentError(c.text)
+		wrongType := structureError(m.Provider, c.text)
+		err := cmp.Or(wrongType, m.permanentError(c.text))
 		if err == nil {
 			continue
 		}
-		if m.mayWorkIn(scenario.ModelVersion(w.version), c.text, m.samples...) {
+		if wrongType == nil && m.mayWorkIn(scenario.ModelVersion(w.version), c.text, m.samples...) {
 			w.markPartial(ro, "a condition of an analysis uses expressions that only Argo Rollouts "+newEvaluatorSince+" and later may accept")
 			return nil
 		}
@@ -106,7 +112,7 @@ func (w *reportBuilder) checkConditions(ro manifest.Object, m metricCheck) (out 
 		f.hidesErrors = true
 		return []ruleFinding{f}
 	}
-	if c, fails := m.failsOnEmptyResult(); fails && !m.mayWorkIn(scenario.ModelVersion(w.version), c.text, []float64{}) {
+	if c, fails := m.failsOnEmptyResult(); fails && !m.mayWorkIn(scenario.ModelVersion(w.version), c.text, m.emptyResult()) {
 		out = append(out, w.conditionFinding(ro, m, c, RuleEmptyResult, "its analysis query returns no series",
 			"cannot be evaluated when the query returns no series, as before the first matching request. "+
 				"The measurement is an error, and "+aborts+", even if the new version is healthy"))
@@ -119,6 +125,19 @@ func (w *reportBuilder) checkConditions(ro manifest.Object, m metricCheck) (out 
 	return out
 }
 
+// hasTypedSamples reports whether the provider's results have the type of a sample.
+func (m metricCheck) hasTypedSamples() bool {
+	return m.Provider.Prometheus != nil || m.Provider.Datadog != nil
+}
+
+// emptyResult returns what the conditions get if the query finds no data.
+func (m metricCheck) emptyResult() any {
+	if m.Provider.Datadog != nil { // parseResponseV1 and parseResponseV2 in metricproviders/datadog, v1.9.1
+		return nil
+	}
+	return []float64{}
+}
+
 // permanentError returns the error of a condition that cannot be evaluated for any result with data.
 func (m metricCheck) permanentError(text string) (err error) {
 	for _, sample := range m.samples {
@@ -127,7 +146,7 @@ func (m metricCheck) permanentError(text string) (err error) {
 		}
 	}
 	// The result of another provider can have any type, so only errors that do not depend on it count.
-	if m.Provider.Prometheus == nil && !errors.As(err, new(metriceval.SyntaxError)) && !strings.HasPrefix(err.Error(), "unknown name") {
+	if !m.hasTypedSamples() && !errors.As(err, new(metriceval.SyntaxError)) && !strings.HasPrefix(err.Error(), "unknown name") {
 		return nil
 	}
 	return err
@@ -147,7 +166,7 @@ func (m metricCheck) mayWorkIn(version, text string, results ...any) bool {
 		return false
 	}
 	return addedInExpr117.MatchString(text) || slices.ContainsFunc(results, func(result any) bool {
-		if m.Provider.Prometheus == nil {
+		if !m.hasTypedSamples() {
 			return m.evaluator.CompilesInNewExpr(result, text)
 		}
 		return m.evaluator.RunsInNewExpr(result, text)
@@ -157,7 +176,7 @@ func (m metricCheck) mayWorkIn(version, text string, results ...any) bool {
 // failsOnEmptyResult returns the first condition that is an error if the query returns no series.
 func (m metricCheck) failsOnEmptyResult() (condition, bool) {
 	for _, c := range m.conditions {
-		if _, err := m.evaluator.Condition([]float64{}, c.text); err != nil && m.noSeries.IsKnown && len(m.noSeries.Values) == 0 {
+		if _, err := m.evaluator.Condition(m.emptyResult(), c.text); err != nil && m.noSeries.IsKnown && len(m.noSeries.Values) == 0 {
 			return c, true
 		}
 	}

@@ -67,7 +67,16 @@ func TestAnalysisConditions(t *testing.T) {
 		"an empty list":               {"v1.9.2", ratio, "failureCondition: result != [] && result[0] < 0.9", empty},
 		"an empty list, 1.10":         {"v1.10.1", ratio, "failureCondition: result != [] && result[0] < 0.9", ""},
 		"a dry run":                   {"v1.8.2", ratio, "successCondition: result > 0.9\n#DRYRUN", ""},
-		"another provider":            {"v1.8.2", datadog, "successCondition: result.rows[0].ok", ""},
+		"another provider":            {"v1.8.2", "web: {url: a}", "successCondition: result.rows[0].ok", ""},
+		"Datadog without data":        {"v1.8.2", datadog, "successCondition: result < 0.05", empty},
+		"Datadog without data, 1.10":  {"v1.10.1", datadog, "successCondition: result < 0.05", empty},
+		"Datadog with a default":      {"v1.8.2", datadog, "successCondition: default(result, 0) < 0.05", ""},
+		"Datadog with default_zero":   {"v1.8.2", "datadog: {query: default_zero(errors)}", "successCondition: result < 0.05", ""},
+		"Datadog as a list":           {"v1.8.2", datadog, "successCondition: result[0] < 0.05", invalid},
+		"CloudWatch as numbers":       {"v1.10.1", "cloudWatch: {metricDataQueries: []}", "successCondition: result[0] < 0.05", invalid},
+		"CloudWatch as structures":    {"v1.8.2", "cloudWatch: {metricDataQueries: []}", "successCondition: result[0].Values[0] < 0.05", ""},
+		"New Relic as a number":       {"v1.8.2", "newRelic: {query: a}", "successCondition: 5 > result", invalid},
+		"New Relic as a map":          {"v1.8.2", "newRelic: {query: a}", "successCondition: result.result < 5", ""},
 		"another provider, a typo":    {"v1.8.2", datadog, "successCondition: reslut < 1", invalid},
 		"another provider, a syntax":  {"v1.10.1", datadog, "successCondition: result =< 1", invalid},
 		"a job ignores its condition": {"v1.8.2", "job: {spec: {template: {}}}", "successCondition: reslut < 1", ""},
@@ -82,6 +91,31 @@ func TestAnalysisConditions(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
+}
+
+func TestProviderSettings(t *testing.T) {
+	t.Parallel()
+	const rejected, safe = "error analysis-query:16", "default(result, 0) < 1"
+	for _, c := range []struct{ provider, condition, want, fix string }{
+		{"datadog: {apiVersion: v2, queries: {a: x, b: z}, formula: a / b}", safe, "", ""},
+		{"datadog: {queries: {a: x, b: z}, formula: a / b}", safe, rejected, "apiVersion: v2"},
+		{"datadog: {apiVersion: v2, queries: {a: x, b: z}}", safe, rejected, ""},
+		{"datadog: {apiVersion: v2, query: x, queries: {a: x}}", safe, rejected, ""},
+		{"datadog: {query: x}", "result > 0.9", "warning analysis-empty:17", "default(result, 1) > 0.9"},
+		{"web: {url: a, jsonBody: {a: b}}", safe, rejected, "method: POST"},
+		{"web: {url: a, jsonBody: {a: b}, method: PUT}", safe, "", ""},
+	} {
+		r := checkFile(t, analysedCart(c.provider, "successCondition: "+c.condition))
+		if got := severitiesAndLines(r, "analysis-query", "analysis-empty"); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.provider, got, c.want)
+		} else if found := analysisProblems(r); c.fix != "" && !hasFirstFix(found[0], c.fix) {
+			t.Errorf("%s: want a diff with %q, got %+v", c.provider, c.fix, found[0].Fixes)
+		}
+	}
+}
+
+func hasFirstFix(f findings.Finding, text string) bool {
+	return len(f.Fixes) > 0 && strings.Contains(f.Fixes[0].Diff, text)
 }
 
 func checkFile(t *testing.T, text string) *findings.Report {

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -8,8 +9,13 @@ import (
 	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/monitors"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/promql"
+	"reckon.dev/reckon/harness/util/scrape"
+	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis"
 )
 
@@ -20,6 +26,7 @@ type querySeries struct {
 	usesPrometheus bool
 	wrongSelectors func() []analysis.WrongSelector
 	recordingRules func() requestmetrics.Rules
+	monitorFailure func() *monitors.Failure
 }
 
 func newQuerySeries(f *manifest.Set, ro manifest.Object, analyses []rolloutvalidation.Analysis) querySeries {
@@ -29,6 +36,7 @@ func newQuerySeries(f *manifest.Set, ro manifest.Object, analyses []rolloutvalid
 	return querySeries{
 		usesPrometheus: anyMetric(func(m rolloutvalidation.Metric) bool { return m.Provider.Prometheus != nil }),
 		recordingRules: sync.OnceValue(func() requestmetrics.Rules { return analysis.RecordingRules(f, ro) }),
+		monitorFailure: sync.OnceValue(func() *monitors.Failure { return monitors.FindFailure(f, ro) }),
 		wrongSelectors: sync.OnceValue(func() []analysis.WrongSelector {
 			if anyMetric(func(m rolloutvalidation.Metric) bool { return m.Oversized != nil }) {
 				return nil
@@ -52,6 +60,31 @@ func (s querySeries) recordedExpressions(query string) map[string]string {
 		}
 	}
 	return out
+}
+
+// checkMonitor returns the finding about a query for the application's metrics, if its monitor scrapes no pod.
+func (w *reportBuilder) checkMonitor(m metricUse) []ruleFinding {
+	if m.Provider.Prometheus == nil || m.series.monitorFailure() == nil {
+		return nil
+	}
+	query, _ := m.series.recordingRules().Expand(m.Provider.Prometheus.Query) // checkQuery reports an invalid query
+	if !slices.ContainsFunc(query.Needs, func(n promql.SampleNeed) bool { return scrape.IsFromApp(n.Metric) }) {
+		return nil
+	}
+	failure, subject := m.series.monitorFailure(), metricSubject(m.Metric)
+	out := w.metricFinding(m, invalidQueryRuleID, analysis.CaseBasic, queryField, fmt.Sprintf(
+		"%s %s scrapes none of the Rollout's pods: %v. The query of %s then gets no data, and cannot tell a bad version from a "+
+			"healthy one. This assumes that nothing else scrapes the pods, and that no port or label is injected into them.",
+		failure.Monitor.GetKind(), failure.Monitor.GetName(), failure.Err, subject))
+	out.Violations[0].BadOutcome = subject + " does not measure the new version"
+	out.Severity, out.Reproduction = findings.SeverityWarning, nil // a run assumes that another job scrapes the pods
+	out.related = append(out.related, failure.Monitor)
+	w.locate(&out.Finding, failure.Monitor, failure.Field)
+	if errors.Is(failure.Err, monitors.ErrLongTimeout) {
+		out.proposed = []proposedFix{{"remove scrapeTimeout", "a scrape ends after Prometheus' default timeout, or after the interval",
+			[]render.Edit{{Object: failure.Monitor, Op: yamledit.Delete, Field: failure.Field}}}}
+	}
+	return []ruleFinding{out}
 }
 
 // checkSelectors returns the finding about a query with a matcher that no series satisfies.

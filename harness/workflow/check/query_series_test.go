@@ -76,6 +76,52 @@ func TestQueriesAreCheckedAgainstMonitorsAndRules(t *testing.T) {
 	}
 }
 
+func TestSeriesThatProductionLacksOrHas(t *testing.T) {
+	t.Parallel()
+	const (
+		endpoint, noTarget = "{interval: 15s}", "scrapes none of the Rollout's pods"
+		copied             = "podTargetLabels: [rollouts-pod-template-hash], "
+		server             = "---\n{apiVersion: monitoring.coreos.com/v1, kind: Prometheus, metadata: {name: a}, spec: {" + copied + "}}\n"
+	)
+	direct := monitoredCart(hashedRatio, acceptsNone, "rollouts-pod-template-hash", "")
+	recorded := strings.Replace(direct, hashedRatio, "hash:errors:ratio{"+byHash+"}", 1)
+	scraping := func(with string) string { return strings.Replace(direct, endpoint, with, 1) }
+	keeping := func(label string) string {
+		return scraping("{relabelings: [{action: keep, regex: other, sourceLabels: [__meta_kubernetes_" + label + "]}]}")
+	}
+	linkerd := func(direction string) string {
+		return strings.Replace(direct, hashedRatio, `sum(rate(response_total{direction="`+direction+`",authority=~"next.*"}[2m]))`, 1)
+	}
+	for name, c := range map[string]struct{ text, want, fix string }{
+		"a long timeout":             {scraping("{interval: 15s, scrapeTimeout: 30s}"), noTarget, "{interval: 15s}"},
+		"a short timeout":            {scraping("{interval: 15s, scrapeTimeout: 15s}"), "", ""},
+		"an unknown interval":        {scraping("{scrapeTimeout: 45s}"), "", ""},
+		"no target label":            {scraping("{relabelings: [{sourceLabels: [pod]}]}"), noTarget, ""},
+		"an undeclared port":         {scraping("{portNumber: 9102}"), noTarget, ""},
+		"an unknown port name":       {scraping("{port: metrics}"), noTarget, ""},
+		"another endpoint works":     {scraping("{port: metrics}, " + endpoint), "", ""},
+		"a monitor for all pods":     {strings.Replace(scraping("{port: metrics}"), "{selector: {matchLabels: {app: cart}}", "{selector: {}", 1), "", ""},
+		"a proxy's metric":           {strings.ReplaceAll(scraping("{port: metrics}"), "(requests_total", "(istio_requests_total"), "", ""},
+		"dropped by a label":         {keeping("pod_label_team"), noTarget, ""},
+		"dropped by the node":        {keeping("pod_node_name"), "", ""},
+		"the server copies":          {strings.Replace(direct, copied, "", 1) + server, "", ""},
+		"a rule and a long interval": {strings.Replace(recorded, endpoint, "{interval: 2m}", 1), "recording rule hash:all:rate", ""},
+		"one rule's range is short": {strings.Replace(recorded, "(rate(requests_total[2m]))", "(rate(requests_total[15s]))", 1),
+			"recording rule hash:all:rate", "[1m]"},
+		"inbound authority":  {linkerd("inbound"), "Linkerd 2.18", ""},
+		"outbound authority": {linkerd("outbound"), "", ""},
+	} {
+		found := analysisProblems(checkFile(t, c.text))
+		switch {
+		case len(found) != min(1, len(c.want)):
+			t.Errorf("%s: got %+v, want %q", name, found, c.want)
+		case c.want == "":
+		case found[0].Severity != "warning" || !strings.Contains(found[0].Summary, c.want) || c.fix != "" && !hasFirstFix(found[0], c.fix):
+			t.Errorf("%s: got %+v, want a warning with %q and the fix %q", name, found[0], c.want, c.fix)
+		}
+	}
+}
+
 func TestAJobBesidePrometheusIsReproducedByFailedMeasurements(t *testing.T) {
 	t.Parallel()
 	const job = "  - {name: smoke, failureLimit: 1, provider: {job: {spec: {template: {spec: {containers: [{name: a, image: a}]}}}}}}"

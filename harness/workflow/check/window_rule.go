@@ -8,11 +8,14 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"reckon.dev/reckon/harness/infra/requestmetrics"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/monitors"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/promql"
 	"reckon.dev/reckon/harness/util/scrape"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis"
 )
 
@@ -21,13 +24,51 @@ const shortWindowRuleID findings.RuleID = "analysis-window"
 // rangeWindow matches the range of a selector.
 var rangeWindow = regexp.MustCompile(`\[\s*(\d+[a-z]+)+\s*\]`)
 
+// An expression is a metric's query, or a recording rule that the query reads.
+type expression struct {
+	// subject starts a sentence. text has the arguments substituted, and written does not.
+	subject, text, written string
+	object                 manifest.Object
+	field                  string
+}
+
 // checkWindow returns the finding about a range that does not always hold enough samples.
 func (w *reportBuilder) checkWindow(f *manifest.Set, m metricUse) []ruleFinding {
 	p := m.Provider.Prometheus
 	if p == nil || victoriaMetrics.MatchString(p.Address) { // that server also reads the sample before the range
 		return nil
 	}
-	query, err := promql.Parse(p.Query)
+	own := expression{"The query of " + metricSubject(m.Metric), p.Query, m.Written.Provider.Prometheus.Query, m.Template, m.Field + queryField}
+	for _, e := range append([]expression{own}, m.recordingRulesRead(f)...) {
+		if found := w.checkWindowOf(f, m, e); found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+// recordingRulesRead returns the recording rules that a Prometheus metric reads, directly or through others.
+func (m metricUse) recordingRulesRead(f *manifest.Set) (out []expression) {
+	if len(m.series.recordingRules()) == 0 {
+		return nil
+	}
+	read, _ := m.series.recordingRules().Expand(m.Provider.Prometheus.Query) // checkQuery reports an invalid query
+	for _, o := range f.MonitoringObjects(m.rollout, "PrometheusRule") {
+		for i, group := range tree.MapsAt(o.Object, "spec", "groups") {
+			for j, rule := range tree.MapsAt(group, "rules") {
+				record, text := tree.StringAt(rule, "record"), tree.StringAt(rule, "expr")
+				if slices.ContainsFunc(read.Rules, func(r requestmetrics.Rule) bool { return r.Record == record && r.Expr == text }) {
+					subject := fmt.Sprintf("The recording rule %s, which %s reads,", record, metricSubject(m.Metric))
+					out = append(out, expression{subject, text, text, o, fmt.Sprintf("spec.groups[%d].rules[%d].expr", i, j)})
+				}
+			}
+		}
+	}
+	return out
+}
+
+func (w *reportBuilder) checkWindowOf(f *manifest.Set, m metricUse, e expression) []ruleFinding {
+	query, err := promql.Parse(e.text)
 	if err != nil || query.Window == 0 {
 		return nil
 	}
@@ -45,21 +86,22 @@ func (w *reportBuilder) checkWindow(f *manifest.Set, m metricUse) []ruleFinding 
 			source = "from " + interval.Source
 		}
 		out := w.metricFinding(m, shortWindowRuleID, analysis.CaseHealthy, queryField, fmt.Sprintf(
-			"The query of %s has a range of %g s, which needs a scrape at least every %g s, but the interval is %g s (%s). "+
+			"%s has a range of %g s, which needs a scrape at least every %g s, but the interval is %g s (%s). "+
 				"The range then has too few samples at times, and the query returns no data.",
-			metricSubject(m.Metric), need.Window.Seconds(), need.LongestInterval.Seconds(), interval.Duration.Seconds(), source))
+			e.subject, need.Window.Seconds(), need.LongestInterval.Seconds(), interval.Duration.Seconds(), source))
 		out.Severity = findings.SeverityWarning
-		out.related = slices.Concat(out.related, f.MonitoringObjects(m.rollout, "ServiceMonitor"),
+		w.locate(&out.Finding, e.object, e.field)
+		out.related = slices.Concat(out.related, f.MonitoringObjects(m.rollout, "PrometheusRule"), f.MonitoringObjects(m.rollout, "ServiceMonitor"),
 			f.MonitoringObjects(m.rollout, "PodMonitor"), f.MonitoringObjects(m.rollout, "Prometheus"))
-		out.proposed = widerWindowFix(m, 4*interval.Duration) // also survives a failed scrape
+		out.proposed = widerWindowFix(e, 4*interval.Duration) // also survives a failed scrape
 		return []ruleFinding{out}
 	}
 	return nil
 }
 
 // widerWindowFix returns the fix that widens all shorter ranges, so that the parts of a ratio stay comparable.
-func widerWindowFix(m metricUse, window time.Duration) []proposedFix {
-	written, wider := m.Written.Provider.Prometheus.Query, "["+model.Duration(window).String()+"]"
+func widerWindowFix(e expression, window time.Duration) []proposedFix {
+	written, wider := e.written, "["+model.Duration(window).String()+"]"
 	query := rangeWindow.ReplaceAllStringFunc(written, func(found string) string {
 		if d, err := model.ParseDuration(found[1 : len(found)-1]); err == nil && time.Duration(d) < window {
 			return wider
@@ -69,5 +111,6 @@ func widerWindowFix(m metricUse, window time.Duration) []proposedFix {
 	if query == written {
 		return nil
 	}
-	return m.setting(queryField, query, "widen the range to "+wider, "the query reacts later, and increase() counts more events")
+	return []proposedFix{{"widen the range to " + wider, "the query reacts later, and increase() counts more events",
+		[]render.Edit{{Object: e.object, Field: e.field, Value: query}}}}
 }

@@ -185,7 +185,7 @@ func (t timeline) queryWindow(m metricField) (window, lookback time.Duration) {
 		window += time.Duration(r.IntervalSeconds) * time.Second
 	}
 	if slices.ContainsFunc(query.Selectors, requestmetrics.ReadsPodHealth) {
-		window = max(window, 2*time.Minute) // in which a crashing pod restarts three times
+		window = max(window, 2*time.Minute) // in which a crashing pod restarts four times
 	}
 	return window, query.Lookback + span
 }

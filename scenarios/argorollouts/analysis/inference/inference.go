@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 
 	"reckon.dev/reckon/harness/infra/requestmetrics"
@@ -134,7 +135,7 @@ func Infer(w Workload, queries []Query, declared []requestmetrics.Metric) Result
 		case gap.Kind == Empty || firstEmpty != nil: // the rest of the query has no data either
 			gap = newGap(Mismatch, "%s", cmp.Or(firstEmpty, gap).Reason)
 		}
-		out.Gaps = append(out.Gaps, cmp.Or(gap, wholeBoundGap(w, queries[i])))
+		out.Gaps = append(out.Gaps, cmp.Or(gap, wholeBoundGap(w, queries[i]), inboundAuthorityGap(queries[i])))
 	}
 	for _, d := range metrics {
 		out.Metrics, out.Assumptions = append(out.Metrics, d.Metric), append(out.Assumptions, d.assumptions...)
@@ -142,6 +143,24 @@ func Infer(w Workload, queries []Query, declared []requestmetrics.Metric) Result
 	}
 	out.Assumptions, out.Premises = lists.Unique(out.Assumptions), lists.Unique(out.Premises)
 	return out
+}
+
+// linkerdMetric matches the request metrics of Linkerd's proxy.
+var linkerdMetric = regexp.MustCompile(`^(request_total|response_total|response_latency_ms_(bucket|sum|count))$`)
+
+// inboundAuthorityGap returns the gap of a query that selects Linkerd's inbound series by authority, or nil.
+func inboundAuthorityGap(q Query) *Gap {
+	for _, u := range usesOf(&q) {
+		isInbound := slices.ContainsFunc(u.matchers, func(m promql.Matcher) bool { return m.Label == "direction" && !m.Matches("outbound") })
+		i := slices.IndexFunc(u.matchers, func(m promql.Matcher) bool { return m.Label == "authority" && !m.Matches("") })
+		if isInbound && i >= 0 && linkerdMetric.MatchString(u.name) {
+			gap := emptyGap(u.matchers[i], "in %s, no inbound series has %s, because Linkerd 2.18 removed that label; "+
+				"select the pods by replicaset or by one of their labels", u.name, u.matchers[i])
+			gap.Premise = "Linkerd is 2.18 or later, and its proxies are not configured to restore the label"
+			return gap
+		}
+	}
+	return nil
 }
 
 // removeMatcher removes a matcher from the uses, and reports whether any had it.
