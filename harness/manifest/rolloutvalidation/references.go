@@ -43,6 +43,9 @@ func ValidateReferences(f *manifest.Set, o manifest.Object) []Problem {
 	out := r.unnamedTraefikService()
 	for _, ref := range all {
 		wrong, missing := r.follow(ref, all)
+		if len(wrong) == 0 {
+			wrong = r.malformedRoute(ref)
+		}
 		out = slices.Concat(out, wrong, missing)
 	}
 	for _, a := range slices.Concat(r.analyses(), r.experimentAnalyses()) {

@@ -31,6 +31,31 @@ func ValidateWeightedRoutes(f *manifest.Set, o manifest.Object) (unusable, missi
 	return unusable, missing
 }
 
+// malformedRoute returns the problem with a route that has no spec, or a weight that is not a number.
+func (r *rollout) malformedRoute(ref reference) []Problem {
+	if !slices.ContainsFunc(routelayout.Table, func(l routelayout.Layout) bool { return l.Kind == ref.Kind }) {
+		return nil
+	}
+	found := r.find(ref)
+	if found == nil {
+		return nil
+	}
+	route, err := found.Whole()
+	if err == nil && route.Object["spec"] == nil {
+		return []Problem{r.problem(ref.field, "%s %s has no spec", ref.Kind, ref.Name)}
+	}
+	for _, backend := range routelayout.OfKind(ref.Kind).BackendsIn(route.Object) {
+		switch weight := backend["weight"]; weight.(type) {
+		case nil, int64, float64:
+		default:
+			if !manifest.HasPlaceholder(weight) {
+				return []Problem{r.problem(ref.field, "%s %s has the weight %#v, expected an integer without quotes", ref.Kind, ref.Name, weight)}
+			}
+		}
+	}
+	return nil
+}
+
 const traefikServicePath = routingPath + ".traefik.weightedTraefikServiceName"
 
 func (r *rollout) unnamedTraefikService() []Problem {
