@@ -61,7 +61,7 @@ func (f *file) inputs() []Input {
 		out = append(out, in)
 	}
 	for _, p := range f.Problems {
-		in := Input{File: p.File(), State: InputIrrelevant, Reason: p.Text, IsUnidentified: p.isUnidentified}
+		in := Input{File: p.File(), State: InputIrrelevant, Reason: p.Text, IsUnidentified: p.IsUnidentified}
 		in.Line, _ = strconv.Atoi(strings.TrimPrefix(p.Location, in.File+":")) // 0 for a whole file
 		if p.MayHideWorkload() {
 			in.State = InputUnreadable

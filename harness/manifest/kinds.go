@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -93,6 +94,9 @@ func misspelledType(o Object) (field string, err error) {
 	}
 	if group == nil || slices.Contains(group.others, gvk.Kind) || strings.HasSuffix(gvk.Kind, "List") {
 		return "", nil
+	}
+	if strings.ContainsFunc(gvk.Kind, func(r rune) bool { return r > unicode.MaxASCII }) {
+		return "kind", fmt.Errorf("the kind %q has characters that are not ASCII; type it again", gvk.Kind)
 	}
 	if similar := lists.Filter(group.kinds, func(kind string) bool { return isTypoOf(gvk.Kind, kind) }); len(similar) > 0 {
 		nearest := slices.MinFunc(similar, func(a, b string) int { return typoCount(gvk.Kind, a) - typoCount(gvk.Kind, b) })

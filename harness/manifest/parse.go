@@ -183,15 +183,25 @@ func (f *file) parse() {
 				continue
 			}
 		}
+		first := len(f.Objects)
 		for _, one := range d.splitConcatenated() {
+			next := len(f.Objects)
 			values, uniqueKeys, err := one.headerOnly(f.namesOnly).parseYAML()
 			if err != nil && helmPlaceholder.Match(one.text) {
 				err = errors.New("this is a Helm template; render it first")
 			}
 			f.addDocument(one, values, uniqueKeys, err)
+			if len(f.Objects) > next && slices.ContainsFunc(f.Objects[first:next], isLostIfJoined) {
+				err := &documentError{ProblemJoined, `"---" is missing before this line, so only the last object of the document is applied`}
+				f.Problems = append(f.Problems, one.problem(f.name, err))
+			}
+			first = next
 		}
 	}
 }
+
+// isLostIfJoined reports whether it matters that a parser drops an object. Exports are not applied.
+func isLostIfJoined(o Object) bool { return o.GetUID() == "" && isKnownKind(o.GroupVersionKind()) }
 
 // addDocument records the objects and the error of a document. If the parser has seen that all keys
 // are unique, the text is not searched for duplicates.

@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,7 +35,7 @@ func TestFieldsOfObjectsHaveTheirLines(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			found := Parse("x", []byte(text))
-			if len(found.Objects) == 0 || len(found.Problems) > 0 {
+			if len(found.Objects) == 0 || slices.ContainsFunc(found.Problems, isNotJoined) {
 				t.Fatalf("%d objects, problems %v in\n%s", len(found.Objects), found.Problems, text)
 			}
 			split := strings.Split(text, "\n")

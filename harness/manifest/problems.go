@@ -24,8 +24,8 @@ type Problem struct {
 	digest string
 	// readError is why the file could not be read, for ProblemUnreadable.
 	readError string
-	// isUnidentified becomes Input.IsUnidentified.
-	isUnidentified bool
+	// IsUnidentified becomes Input.IsUnidentified.
+	IsUnidentified bool
 }
 
 // newProblem returns the Problem for a text that cannot be parsed.
@@ -34,9 +34,14 @@ func newProblem(remark Remark, text []byte, err error) Problem {
 	text = bytes.ReplaceAll(text, []byte{0}, nil) // as in UTF-16 without a byte order mark
 	p.Kind, p.MentionsMesh = problemKind(text, err), MentionsMesh(text)
 	_, isParsed := errors.AsType[*documentError](err)
-	p.isUnidentified = errors.Is(err, errNoHeader) || p.Kind == ProblemUnrelated && !isParsed && !kindKey.Match(text) && !isTemplate(text)
+	p.IsUnidentified = errors.Is(err, errNoHeader) ||
+		p.Kind == ProblemUnrelated && (failedDownload.Match(text) || !isParsed && !kindKey.Match(text) && !isTemplate(text))
 	return p
 }
+
+// failedDownload matches what takes the place of a file that was not fetched: a Git LFS pointer, an HTTP
+// status, or a web page.
+var failedDownload = regexp.MustCompile(`\A(version https://git-lfs\.|[45]\d\d:? [\w ]+\s*\z|(?i:<!doctype|<html))`)
 
 // meshMention matches the API version of an Istio or Gateway API resource, and the other kinds that
 // istiod reads and workloadMention does not match.
@@ -65,6 +70,8 @@ const (
 	// ProblemUnrelated is a document that cannot contain a workload, such as another tool's
 	// configuration.
 	ProblemUnrelated
+	// ProblemJoined is an object that follows another without "---". Both are loaded.
+	ProblemJoined
 )
 
 // MayHideWorkload reports whether the document may contain a workload that was not read.
@@ -185,14 +192,14 @@ func isCutOff(text []byte) bool {
 
 // TriageProblems splits the problems found while reading manifests into warnings and an error. An
 // unreadable document is an error if it may be the workload's autoscaler or PodDisruptionBudget,
-// without which an unsafe workload could look safe. Unrendered Kustomize or Helm input and
-// duplicate objects are only warnings.
+// without which an unsafe workload could look safe. Unrendered Kustomize or Helm input, and
+// duplicate or joined objects, are only warnings.
 func TriageProblems(problems []Problem) (notes []string, err error) {
 	const maxNotes = 3
 	for _, p := range problems {
 		switch p.Kind {
 		case ProblemUnrelated:
-		case ProblemDuplicate, ProblemKustomization, ProblemChart:
+		case ProblemDuplicate, ProblemJoined, ProblemKustomization, ProblemChart:
 			notes = append(notes, p.String())
 		default:
 			return nil, fmt.Errorf("%s; fix or remove this document, because it may affect the result", p)

@@ -166,6 +166,8 @@ func TestTheDigestIsOfWhatIsLoaded(t *testing.T) {
 	}
 }
 
+func isNotJoined(p Problem) bool { return p.Kind != ProblemJoined }
+
 // rollouts returns the names of a set's Rollouts, with "?" after those that cannot become healthy.
 func rollouts(f *Set) string {
 	var out []string
@@ -216,7 +218,7 @@ func TestNoDocumentIsLost(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := rollouts(f); got != c.want || len(f.Problems) > 0 {
+			if got := rollouts(f); got != c.want || slices.ContainsFunc(f.Problems, isNotJoined) {
 				t.Errorf("read %q, want %q; problems %v", got, c.want, f.Problems)
 			}
 		})

@@ -76,6 +76,11 @@ func unrenderedSources(problems []Problem) []UnrenderedSource {
 		switch p.Kind {
 		case ProblemInvalid:
 			u.Cause, u.Remedy = "the manifest is not valid", "Fix or remove the document."
+		case ProblemJoined:
+			u.Cause, u.Remedy = "objects are not separated", `Add a line with "---".`
+			if p.File() == StdinName { // cat joins files that are applied one by one
+				u.Risk = RiskNone
+			}
 		case ProblemUnreadable:
 			u.Cause, u.Remedy = "the file cannot be read", "Make the file readable, or check only the directories that you deploy."
 			u.Detail = p.readError

@@ -104,6 +104,8 @@ func (p *planner) account(set *manifest.Set, units map[string]unit) {
 			in.State, in.Reason = manifest.InputUnreadable, "Reckon does not run "+string(tools[in.File])
 		case in.Chart != "" && used.charts[p.charts.repo.AbsPath(in.Chart)]:
 			in.Reason = "no release uses the values file"
+		case p.argo.claimed[in.RealPath]: // an Application deploys the file as a manifest
+			in.IsUnidentified = true
 		}
 	}
 	slices.SortStableFunc(set.Inputs, func(a, b manifest.Input) int { return strings.Compare(a.File, b.File) })

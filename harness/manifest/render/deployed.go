@@ -21,15 +21,23 @@ type deployedFiles struct {
 	units map[string]bool
 	// dirs hold deployed files, and trees hold them at any depth. The keys are absolute paths.
 	dirs, trees map[string]bool
+	// tops holds the top directories of repositories that the user named. That selects the whole
+	// repository, and does not show that the manifests at its top are applied.
+	tops map[string]bool
 	// exports holds the files with objects that were exported from a cluster.
 	exports map[string]bool
 }
 
 func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deployedFiles {
 	d := deployedFiles{usedFiles: p.newUsedFiles(), units: map[string]bool{}, dirs: map[string]bool{}, trees: map[string]bool{},
-		exports: map[string]bool{}}
+		tops: map[string]bool{}, exports: map[string]bool{}}
 	for name := range p.kustomize.named {
-		d.files[name], d.dirs[name] = true, true
+		top := p.charts.repo.RealPath(p.charts.repositoryOf(path.Join(name, chartFile)).root)
+		if name == top && !p.charts.isChart(name) && p.kustomize.kustomizations[name] == nil {
+			d.tops[name] = true
+		} else {
+			d.files[name], d.dirs[name] = true, true
+		}
 	}
 	for _, in := range set.Inputs {
 		switch {
@@ -178,7 +186,8 @@ func (p *planner) markUndeployed(set *manifest.Set, units map[string]unit) {
 		}
 		file := u.File()
 		isUnlisted := u.Name == "" && p.isUnlisted(p.charts.repo.RealPath(file)) && !d.files[p.charts.repo.RealPath(file)]
-		if isUnlisted || (isGitOps || p.isInPublishedChart(file)) && !d.covers(file) {
+		isAtTop := d.tops[path.Dir(p.charts.repo.RealPath(file))] // what a broken file holds is unknown
+		if isUnlisted || (isGitOps || p.isInPublishedChart(file)) && !isAtTop && !d.covers(file) {
 			set.Unrendered[i].Risk = manifest.RiskUndeployed
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -21,6 +22,11 @@ func (s *Result) templateChanges(e Edit) []fileChange {
 	}
 	t, want := s.trace(ref, e.Object.Object), e.change()
 	t.once.Do(t.begin)
+	if e.Op == yamledit.Set && isPacked(t.originOf(want.Path).File) { // only a value of the release can override it
+		if from, depth := t.findCopySource(want.Path[:tree.ExistingDepth(t.object, want.Path)]); from != nil {
+			return []fileChange{t.newValue(slices.Concat(from, want.Path[depth:]), e.Value)}
+		}
+	}
 	block := want.Path
 	if endsWithIndex(block) { // an item is added or removed in its list
 		block = block[:len(block)-1]
@@ -33,9 +39,7 @@ func (s *Result) templateChanges(e Edit) []fileChange {
 	var out []fileChange
 	if e.Op == yamledit.Set {
 		for _, path := range referredValues(template, at.Line, want.Path[len(want.Path)-1]) {
-			to := t.lastValuesFile()
-			out = append(out, fileChange{file: to.name, shared: to.readers > 1,
-				Change: yamledit.Change{Line: math.MaxInt, Path: slices.Concat(t.subchartPath, path), Value: e.Value}})
+			out = append(out, t.newValue(slices.Concat(t.subchartPath, path), e.Value))
 		}
 	}
 	for _, f := range yamledit.FieldsAt(maskTemplate(template, at.Line), at.Line) {
@@ -60,6 +64,12 @@ func referredValues(template []byte, line int, field string) [][]string {
 	}
 	found = lists.Unique(found)
 	return lists.Map(found[:min(2, len(found))], yamlpos.SplitPath)
+}
+
+// newValue returns the change that sets a Helm value in lastValuesFile.
+func (r *rendering) newValue(path []string, value any) fileChange {
+	to := r.lastValuesFile()
+	return fileChange{file: to.name, shared: to.readers > 1, Change: yamledit.Change{Line: math.MaxInt, Path: path, Value: value}}
 }
 
 // lastValuesFile returns the release's values file with the highest precedence, or else the chart's own.

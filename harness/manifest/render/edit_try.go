@@ -199,6 +199,9 @@ func (s *Result) readAgain(o manifest.Object, files replacedFiles, to EditedObje
 		if i < 0 {
 			return fmt.Errorf("the change removes %s", old)
 		}
+		if old.Object["spec"] != nil { // as for a monitor, of which a rule has read more than the metadata
+			after[i], _ = after[i].Whole() // without a spec, the edit has no effect
+		}
 		edited := old
 		edited.Unstructured, edited.DroppedByPatch = after[i].Unstructured, after[i].DroppedByPatch
 		edited.SetNamespace(old.GetNamespace())

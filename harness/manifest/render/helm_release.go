@@ -145,11 +145,12 @@ func (r *rendering) output(name, text string) output {
 		o.File, o.Line, o.StandInReleaseName = r.file, r.line, r.standInReleaseName()
 		out.objects = append(out.objects, o)
 	}
-	if i := slices.IndexFunc(found.Problems, manifest.Problem.MayHideWorkload); i >= 0 {
+	isDamaged := func(p manifest.Problem) bool { return p.MayHideWorkload() || p.IsUnidentified }
+	if i := slices.IndexFunc(found.Problems, isDamaged); i >= 0 {
 		first := found.Problems[i]
 		out.err = &templateError{r.templateFile(name),
 			fmt.Sprintf("line %s of the template's output: %s", strings.TrimPrefix(first.Location, name+":"), first.Text)}
-		if first.IsObject {
+		if first.IsObject || first.IsUnidentified { // what is left of the chart may not show its workloads
 			out.err = invalidObjectError{out.err}
 		}
 	}

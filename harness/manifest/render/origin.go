@@ -1,6 +1,7 @@
 package render
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -35,8 +36,24 @@ func (s *Result) FieldOrigin(o manifest.Object, field string) Origin {
 		found := o.FieldPosition(want...)
 		return Origin{File: o.File, Line: found.Line, Field: yamlpos.JoinPath(want[:found.MatchedDepth])}
 	}
-	return s.originInParent(at.rendering, s.trace(at, o.Object).originOf(want))
+	return s.originInParent(at.rendering, s.trace(at, o.Object).editableOriginOf(want))
 }
+
+// editableOriginOf is like originOf, but replaces a line of a packed subchart with the place that
+// configures that subchart.
+func (t *trace) editableOriginOf(want []string) Origin {
+	found := t.originOf(want)
+	if !isPacked(found.File) || len(t.subchartPath) == 0 {
+		return found
+	}
+	if section, _ := t.lastWriter(t.subchartPath[:1], 1); section.File != "" {
+		return section
+	}
+	return Origin{File: path.Join(t.chart.dir, chartFile), Line: 1}
+}
+
+// isPacked reports whether a file is inside a chart's archive.
+func isPacked(file string) bool { return strings.Contains(file, ".tgz/") }
 
 // trace returns the state for tracing a rendered object's fields to their source lines. It caches
 // the latest few, because callers look up several fields of each object.

@@ -3,6 +3,7 @@ package render
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -214,7 +215,7 @@ func packed(t *testing.T) string {
 	return out.String()
 }
 
-// Services that each vendor a copy of a chart are traced to one file.
+// Services that each vendor a copy of a chart are traced to its source, or else to their own values.
 func TestCopiesOfAChartAreOne(t *testing.T) {
 	t.Parallel()
 	unpacked := map[string]string{}
@@ -225,14 +226,13 @@ func TestCopiesOfAChartAreOne(t *testing.T) {
 		map[string]string{"cart/charts/base-3.0.13.tgz": packed(t), "web/charts/base-3.0.13.tgz": packed(t)})
 	for name, c := range map[string]struct {
 		files map[string]string
-		want  Origin
+		want  Origin // the zero value stands for the service's own values
 	}{
-		"copies alone": {services, Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13,
-			Field: "canary.steps", SharedByReleases: true}},
+		"copies alone": {services, Origin{}},
 		"beside their source": {mergeFiles(services, base),
 			Origin{File: "base/values.yaml", Line: 13, Field: "canary.steps", SharedByReleases: true}},
 		"beside a later state": {mergeFiles(services, base, map[string]string{"base/values.yaml": "\n" + base["base/values.yaml"]}),
-			Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", SharedByReleases: true}},
+			Origin{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -241,8 +241,13 @@ func TestCopiesOfAChartAreOne(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, service := range []string{"cart", "till", "web"} {
-				if got := s.FieldOrigin(rollout(t, s.Objects, service), "spec.strategy.canary.steps"); got != c.want {
-					t.Errorf("%s: %+v, want %+v", service, got, c.want)
+				ro, want := rollout(t, s.Objects, service), cmp.Or(c.want, Origin{File: service + "/values.yaml", Line: 1, Field: "base"})
+				if got := s.FieldOrigin(ro, "spec.strategy.canary.steps"); got != want {
+					t.Errorf("%s: %+v, want %+v", service, got, want)
+				}
+				patch, err := s.TryEdits([]Edit{{Object: ro, Field: "spec.strategy.canary.steps", Value: []any{map[string]any{"setWeight": int64(3)}}}})
+				if err != nil || !strings.Contains(patch.Diff, want.File) {
+					t.Errorf("%s: got %v and the diff %q", service, err, patch.Diff)
 				}
 			}
 		})

@@ -44,7 +44,6 @@ func TestFileFormatsGiveSameFindings(t *testing.T) {
 		"old line ends":             {"a.yaml": strings.ReplaceAll(clean, "\n", "\r")},
 		"JSON values in a row":      {"a.json": asJSON(one) + "\n" + asJSON(two)},
 		"an exported List":          {"a.json": fmt.Sprintf(`{"apiVersion": "v1", "kind": "List", "items": [%s, %s]}`, asJSON(one), asJSON(two))},
-		"put together without ---":  {"a.yaml": strings.ReplaceAll(clean, "---\n", "")},
 		"comments, no last newline": {"a.yaml": "# exported\n\n---\n" + strings.TrimSuffix(clean, "\n---\n")},
 		"upper-case extension":      {"A.YAML": clean},
 		"several directories":       {"pay/rollout.yml": one, "shop/x/rollout.yaml": two, "notes.txt": "kind: Rollout", "ci.yaml": "on: push\n"},

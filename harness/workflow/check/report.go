@@ -80,7 +80,7 @@ func addFinding(r *findings.Report, f ruleFinding, strict bool) {
 }
 
 const undeployedText = "no Application or Flux object deploys it, so its errors are warnings; " +
-	"if another tool does, name its directory or pass --strict"
+	"if another tool does, name its file or subdirectory, or pass --strict"
 
 // identify fills in what a finding's workload determines, and the severity if the rule set none.
 func (f *ruleFinding) identify() {
