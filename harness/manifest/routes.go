@@ -42,6 +42,14 @@ func (f *Set) TraefikServiceOf(ro Object) *Object {
 	return nil
 }
 
+// RoutesNaming returns the routes in a workload's namespace and environment that have a backend with a name.
+func (f *Set) RoutesNaming(w Object, backend string) []Object {
+	routes := lists.Unique(f.entryPoints.routes[[2]string{w.GetNamespace(), backend}])
+	return lists.Filter(routes, func(route Object) bool {
+		return f.sameEnvironment(route, w) && (w.IsUndeployed || !route.IsUndeployed)
+	})
+}
+
 // routesToTraefikService returns the IngressRoutes and TraefikServices that send traffic to a TraefikService.
 func (f *Set) routesToTraefikService(o Object) []Object {
 	return slices.DeleteFunc(slices.Clone(f.entryPoints.routes[[2]string{o.GetNamespace(), o.GetName()}]), func(route Object) bool {

@@ -19,6 +19,10 @@ func isRouterKind(kind string) bool {
 	return routelayout.OfKind(kind).HasWeights() && !slices.Contains(referableKinds, kind)
 }
 
+func isGateway(o Object) bool {
+	return o.GetKind() == "Gateway" && o.GroupVersionKind().Group == "gateway.networking.k8s.io"
+}
+
 func isFlaggerCanary(o Object) bool {
 	return o.GetKind() == "Canary" && o.GroupVersionKind().Group == "flagger.app"
 }
@@ -26,7 +30,7 @@ func isFlaggerCanary(o Object) bool {
 // isReadOnDemand reports whether a rule may read the spec of an object of which only the metadata is parsed at first.
 func isReadOnDemand(o Object) bool {
 	return isRouterKind(o.GetKind()) || slices.Contains(neighborKinds, o.GetKind()) || isFlaggerCanary(o) || o.GetKind() == "ArgoCD" ||
-		o.GroupVersionKind().Group == "monitoring.coreos.com" && slices.Contains(monitoringKinds, o.GetKind())
+		isGateway(o) || o.GroupVersionKind().Group == "monitoring.coreos.com" && slices.Contains(monitoringKinds, o.GetKind())
 }
 
 // monitoringKinds are the kinds of the Prometheus Operator that the rules about analyses read.
@@ -74,7 +78,7 @@ func newReferableIndex(all []Object) referableIndex {
 			index.addCanary(o)
 		}
 		isUsualGroup := group == groups[kind] || group == "apps" || group == "extensions" // unlike that of a Knative Service
-		isReferable := slices.Contains(referableKinds, kind) && isUsualGroup || isRouterKind(kind)
+		isReferable := slices.Contains(referableKinds, kind) && isUsualGroup || isRouterKind(kind) || isGateway(o)
 		if !isReferable {
 			continue
 		}

@@ -46,3 +46,15 @@ func TestDocsShowTheTable(t *testing.T) {
 		}
 	}
 }
+
+func TestDocsShowThePodBalancers(t *testing.T) {
+	text, err := os.ReadFile("../../../docs/routers.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range []PodBalancer{ALBWithIPTargets, NLBWithIPTargets, BoundTargetGroup, GKEEndpointGroup} {
+		if row := fmt.Sprintf("| %s | %s. |", b.Title, b.Source); !strings.Contains(string(text), row) {
+			t.Errorf("docs/routers.md must have the row:\n%s", row)
+		}
+	}
+}

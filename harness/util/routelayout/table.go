@@ -2,10 +2,11 @@ package routelayout
 
 // Kinds of route that other packages treat individually.
 const (
-	KindIngress        = "Ingress"
-	KindIngressRoute   = "IngressRoute"
-	KindTraefikService = "TraefikService"
-	KindHTTPRoute      = "HTTPRoute"
+	KindIngress            = "Ingress"
+	KindIngressRoute       = "IngressRoute"
+	KindTraefikService     = "TraefikService"
+	KindHTTPRoute          = "HTTPRoute"
+	KindTargetGroupBinding = "TargetGroupBinding"
 )
 
 // GatewayAPIPlugin is the key of the Gateway API plugin in trafficRouting.plugins.
@@ -30,6 +31,7 @@ var Table = []Layout{
 	{Router: "traefik", Kind: KindTraefikService, Objects: []string{"weightedTraefikServiceName"},
 		Backends: []string{"spec.weighted.services.*"}, ServiceKey: "services", IsRunnable: true},
 	{Kind: KindIngressRoute, Backends: []string{"spec.routes.*.services.*"}, ServiceKey: "services", IsRunnable: true},
+	{Kind: KindTargetGroupBinding, Backends: []string{"spec.serviceRef"}, ServiceKey: "serviceRef"},
 	{Router: "apisix", Kind: "ApisixRoute", Objects: []string{"route.name"}, Rules: []string{"route.rules.*"},
 		Backends: []string{"spec.http.*.backends.*"}, BackendNames: []string{"serviceName"}},
 	{Router: "appMesh", Kind: "VirtualRouter", Subsets: []string{"virtualNodeGroup.*.name"},

@@ -62,6 +62,7 @@ func (w *reportBuilder) analysisFindings(f *manifest.Set, ro manifest.Object) (o
 		if !a.IsComplete {
 			w.markPartial(ro, "a template of an analysis is not in the manifests, or cannot be resolved")
 		}
+		out = append(out, w.checkCanaryPods(ro, a)...)
 		for _, m := range a.Metrics {
 			for _, found := range w.checkMetricWithinLimits(f, metricUse{m, a, ro, series}) {
 				if !slices.ContainsFunc(out, func(o ruleFinding) bool { return o.Rule == found.Rule && o.CauseKey == found.CauseKey }) {

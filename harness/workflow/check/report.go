@@ -25,6 +25,8 @@ type reportBuilder struct {
 	report *findings.Report
 	// quotaUsages holds a *quotaUsage for each ResourceQuota.
 	quotaUsages sync.Map
+	// indexes caches what rules derive from the whole set of manifests, on first use.
+	indexes sync.Map
 }
 
 // newReportBuilder returns a builder for one set of manifests. Builders may share an evaluator.

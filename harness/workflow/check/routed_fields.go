@@ -45,6 +45,8 @@ var (
 // weightedRouters are the traffic routers whose weights are in lists of an object that the user deploys.
 var weightedRouters = lists.Filter(routelayout.Table, routelayout.Layout.HasWeights)
 
+var albLayout = routelayout.OfRouter("alb")
+
 // namesAt returns the non-empty strings at some patterns.
 func namesAt(m map[string]any, patterns ...string) []string {
 	return tree.Names(tree.Select(m, patterns...))
@@ -101,6 +103,10 @@ func (r routedRollout) unknownPlugins() []string {
 // hasStep reports whether a step has a value other than 0 at a path.
 func (r routedRollout) hasStep(path string) bool {
 	return slices.ContainsFunc(tree.Select(r.canary, "steps.*."+path), func(v tree.Node) bool { return v.Value != int64(0) })
+}
+
+func (r routedRollout) isScaledToZero() bool {
+	return tree.Field(r.Object.Object, manifest.ReplicasPath...) == int64(0)
 }
 
 func (r routedRollout) services() []string {
@@ -255,11 +261,10 @@ func isNamedRoute(content map[string]any, path, names []string) bool {
 
 // albFields returns the action annotation of each Ingress, and the rules to which header routes are added.
 func (r routedRollout) albFields() (out []routedField) {
-	alb := routelayout.OfRouter("alb")
-	settings := alb.Settings(r.Object.Object)
+	settings := albLayout.Settings(r.Object.Object)
 	key := cmp.Or(tree.StringAt(settings, "annotationPrefix"), "alb.ingress.kubernetes.io") + "/actions." +
 		cmp.Or(tree.StringAt(settings, "rootService"), tree.StringAt(r.canary, "stableService"))
-	for _, o := range deployedByGitOps(r.routerObjects(alb)) {
+	for _, o := range deployedByGitOps(r.routerObjects(albLayout)) {
 		if r.hasStep("setWeight") {
 			out = append(out, routedField{liveField: controllerField(o, "metadata", "annotations", key), role: weightsRole,
 				differs: o.GetAnnotations()[key] != ""})
