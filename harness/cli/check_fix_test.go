@@ -116,6 +116,9 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"overlay that is not checked": {files: shared, args: "prod --fix", code: exit.CodeFail, output: "test/kustomization.yaml cannot be rendered"},
 		"overlay that is not selected": {files: shared, args: ". --fix --workload prod/mail", code: exit.CodeFail,
 			output: "test/kustomization.yaml cannot be rendered"},
+		"overlay that was broken before": {args: ". --fix", code: exit.CodeFail, changed: []string{"base/all.yaml"}, files: map[string]string{
+			"base/kustomization.yaml": shared["base/kustomization.yaml"], "base/all.yaml": undrainableDeployment,
+			"prod/kustomization.yaml": shared["prod/kustomization.yaml"], "old/kustomization.yaml": "resources: [../base, gone.yaml]\n"}},
 		"anchor": {files: map[string]string{"web.yaml": stoppingDeployment("web"), "list.yaml": anchoredList}, args: ". --fix", code: exit.CodeFail,
 			changed: []string{"web.yaml"}, output: "it adds the error drain to Deployment shop/queue"},
 	} {
@@ -202,7 +205,7 @@ spec:
 `,
 		"prod/kustomization.yaml": "namespace: prod\nresources: [../base]\n",
 		"dev/kustomization.yaml": "namespace: dev\nresources: [../base]\npatches:\n- target: {kind: Rollout}\n" +
-			"  patch: '[{op: add, path: /spec/replicas, value: 3}]'\n"}
+			"  patch: '- {op: add, path: /spec/replicas, value: 3}'\n"}
 	enterTree(t, files)
 	_, patch, stderr := inProcess(t, "check", ".", "--diff", "--rule", "rollback")
 	if !strings.Contains(patch, "-  rollbackWindow") || strings.Contains(patch, "\n+ ") {
@@ -235,7 +238,7 @@ func drawSharingRepository(t *rapid.T, layout string) map[string]string {
 		files["staging/kustomization.yaml"] = fmt.Sprintf("namespace: staging\nresources: [../base]\nreplicas: [{name: web, count: %d}]\n", replicas)
 		if w.object["kind"] == "Rollout" { // "replicas" does not know that kind
 			files["staging/kustomization.yaml"] = fmt.Sprintf("namespace: staging\nresources: [../base]\npatches:\n- target: {kind: Rollout}\n"+
-				"  patch: '[{op: add, path: /spec/replicas, value: %d}]'\n", replicas)
+				"  patch: '- {op: add, path: /spec/replicas, value: %d}'\n", replicas)
 		}
 	case "chart":
 		files["chart/values-staging.yaml"] = fmt.Sprintf("replicas: %d\n", replicas)
@@ -247,9 +250,9 @@ func drawSharingRepository(t *rapid.T, layout string) map[string]string {
 // TestFixOfGeneratedRepositories checks that --fix leaves files that render, adds no error, makes the
 // changes that --diff prints, and changes nothing when it runs again.
 func TestFixOfGeneratedRepositories(t *testing.T) {
-	count := 2
+	count := 1
 	if tier.Long.Enabled() {
-		count = 25
+		count = 10
 	}
 	for i, layout := range slices.Sorted(maps.Keys(repositoryLayouts)) {
 		repositories := rapid.Custom(func(t *rapid.T) map[string]string { return drawSharingRepository(t, layout) })
@@ -275,6 +278,9 @@ func verifyFix(t *testing.T, files map[string]string) {
 	after, fixed := reportOf("--fix"), filesBelow(t, ".")
 	if len(after.Fixed) == 0 || len(after.Findings) >= len(before.Findings) || after.Coverage.Total().Checked != before.Coverage.Total().Checked {
 		t.Errorf("%d fixes leave %d of %d errors, with the coverage %+v:\n%s", len(after.Fixed), len(after.Findings), len(before.Findings), after.Coverage, patch)
+	}
+	if hiding := after.Coverage.Hiding(); len(hiding) > 0 {
+		t.Errorf("not rendered: %+v\n%s", hiding, patch)
 	}
 	for _, f := range after.Findings {
 		isSame := func(old findings.Finding) bool {

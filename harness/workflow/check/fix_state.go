@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // checkedState is the check of the files with some edits in memory. It must be closed.
@@ -52,21 +53,28 @@ func (s *checkedState) shown() []findings.Finding {
 
 // regression describes an error that is new or worse after a change, or returns "".
 func regression(before, after *findings.Report) string {
+	// Compare would also count a source that was not rendered before, if the change edits one of its files.
+	type failure struct{ file, name, cause string }
+	failureOf := func(s findings.UnrenderedSource) failure { return failure{s.Location.File, s.Name, s.Cause} }
+	known := lists.IndexBy(before.Coverage.Hiding(), failureOf)
+	for _, s := range after.Coverage.Hiding() {
+		if known[failureOf(s)] == nil {
+			return "with it, " + s.Location.File + " cannot be rendered"
+		}
+	}
 	compared := *after
 	compared.Compare(before, "", "")
 	for _, f := range compared.Diff.Added {
 		switch {
-		case f.Source != nil:
-			return "with it, " + f.Manifest.File + " cannot be rendered"
-		case f.Severity != findings.SeverityError:
+		case f.Source != nil || f.Severity != findings.SeverityError:
 		case f.DeployedAs != "":
 			return fmt.Sprintf("it adds the error %s to %s (%s)", f.Rule, f.WorkloadName, f.DeployedAs)
 		default:
 			return fmt.Sprintf("it adds the error %s to %s", f.Rule, f.WorkloadName)
 		}
 	}
-	if after.Coverage.Total().Checked < before.Coverage.Total().Checked || len(after.Coverage.Hiding()) > len(before.Coverage.Hiding()) {
-		return "with it, a workload or source can no longer be checked"
+	if after.Coverage.Total().Checked < before.Coverage.Total().Checked {
+		return "with it, a workload can no longer be checked"
 	}
 	return ""
 }
