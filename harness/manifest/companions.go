@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -40,6 +41,7 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 		}
 	}
 	f.referable = newReferableIndex(all)
+	f.podSources = sync.OnceValue(func() map[[2]string][]podSource { return f.indexPodSources(all) })
 	for _, w := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
 		if w.InvalidReason == "" {
 			f.filesByName[w.String()] = append(f.filesByName[w.String()], w.File)

@@ -158,6 +158,8 @@ type Set struct {
 	referable referableIndex
 	// objects returns the index of all kinds. It is nil in an empty Set.
 	objects func() *objectIndex
+	// podSources returns the result of indexPodSources, which few checks need.
+	podSources func() map[[2]string][]podSource
 }
 
 // Read reads a directory, a file or standard input, keeping the order of files and documents.

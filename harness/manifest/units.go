@@ -10,9 +10,9 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-// referableKinds are the kinds that a Rollout or an autoscaler can refer to.
+// referableKinds are the kinds that a Rollout or an autoscaler can refer to, or that select pods.
 var referableKinds = []string{"Service", "Ingress", "VirtualService", "DestinationRule", "AnalysisTemplate",
-	"ClusterAnalysisTemplate", "Rollout", "Deployment", "StatefulSet", "ReplicaSet", "PodTemplate"}
+	"ClusterAnalysisTemplate", "Rollout", "Deployment", "StatefulSet", "ReplicaSet", "PodTemplate", "PodDisruptionBudget"}
 
 // isRouterKind reports whether a traffic router sets weights in a kind that is not among referableKinds.
 func isRouterKind(kind string) bool {

@@ -17,9 +17,9 @@ const MaxCheckLines = 100
 
 // checkDetail limits how much of each part a text report shows.
 type checkDetail struct {
-	// fixes and diffs are per error. others and otherWarnings limit the further workloads that are listed
-	// for an error and for a warning.
-	fixes, diffs, others, otherWarnings int
+	// fixes and diffs are per error. others limits the further workloads that are described for an error,
+	// and names those that are named for a warning.
+	fixes, diffs, others, names int
 	// remarks is per label, and textLength is in characters.
 	remarks, textLength int
 	reproduce           bool
@@ -27,8 +27,8 @@ type checkDetail struct {
 
 // checkDetails are tried in order until the report fits. Errors lose their details last.
 var checkDetails = []checkDetail{
-	{fixes: 3, diffs: 3, others: 5, otherWarnings: 2, remarks: 8, textLength: 600, reproduce: true},
-	{fixes: 3, diffs: 2, others: 3, remarks: 5, textLength: 400, reproduce: true},
+	{fixes: 3, diffs: 3, others: 5, names: 10, remarks: 8, textLength: 600, reproduce: true},
+	{fixes: 3, diffs: 2, others: 3, names: 3, remarks: 5, textLength: 400, reproduce: true},
 	{fixes: 2, diffs: 1, others: 2, remarks: 3, textLength: 400, reproduce: true},
 	{fixes: 1, others: 1, remarks: 2, textLength: 280, reproduce: true},
 	{remarks: 1, textLength: 190},
@@ -120,12 +120,19 @@ func (p *checkPage) writeGroup(t *textWriter, g findings.Group, label string, fu
 	t.print("%s  %s  %s\n", t.colored(label, label), Sanitize(string(first.Rule)), Sanitize(groupSubject(g)))
 	t.paragraph(indent, p.clip(statementOf(first.Finding)))
 	t.print("%s%s\n", indent, Sanitize(first.FixLocation.String()))
-	others := p.otherWarnings
 	if full {
 		p.writeAdvice(t, first)
-		others = p.others
+	} else if g.IsRepeatedWarning() && label != labelResolved && len(first.Fixes) > 0 && p.names > 0 {
+		t.paragraph(indent, p.clip(briefFixText(first.Fixes[0])))
 	}
-	listed := p.limit(len(g)-1, others)
+	if !full || g.IsRepeatedWarning() && !p.o.Verbose {
+		if listed := p.limit(len(g)-1, p.names); listed > 0 {
+			t.paragraph(indent+"Also: ", otherNames(g, listed))
+		}
+		t.print("\n")
+		return
+	}
+	listed := p.limit(len(g)-1, p.others)
 	for _, text := range otherTexts(g[:1+listed], listed == len(g)-1) { // a list that is cut short has only names
 		t.paragraph(indent+"Also: ", p.clip(text))
 	}

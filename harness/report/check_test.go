@@ -112,6 +112,23 @@ func TestCheckTextPointsToTheFixesForWarnings(t *testing.T) {
 	}
 }
 
+func TestRepeatedWarningIsPrintedOncePerVariant(t *testing.T) {
+	t.Parallel()
+	r := checkReport()
+	for i, variant := range []findings.Variant{"", "", "slow", ""} {
+		f := checkFinding(findings.SeverityWarning, "shutdown-delay", fmt.Sprint("w", i))
+		f.Variant = variant
+		r.Add(f)
+	}
+	for format, want := range map[string]int{"text": 2, "markdown": 2, "github": 2, "json": 4, "junit": 4, "sarif": 4} {
+		got := checkOutput(t, format, r)
+		if n := strings.Count(got, "Harm to w"); n != want || want == 2 && !strings.Contains(got, "Also: w1 and w3") ||
+			!strings.Contains(got, "remove the window") {
+			t.Errorf("%s describes %d warnings, want %d:\n%s", format, n, want, got)
+		}
+	}
+}
+
 func TestCheckFormatsEscapeUserText(t *testing.T) {
 	t.Parallel()
 	const text = "x\x1b[31m\n::error::a ##[error] <b> @user [l](u) ]]> ```\r\xff"

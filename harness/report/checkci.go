@@ -119,6 +119,10 @@ func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 	}
 	annotateProblems := func(level string, problems []findings.Problem) {
 		for _, g := range findings.GroupProblems(problems) {
+			if g.IsRepeatedWarning() && level == "warning" { // one rule must not use up the few that GitHub shows
+				annotate(level, g[0].FixLocation, "reckon "+string(g[0].Rule), append(groupLines(g), "Also: "+otherNames(g, maxMarkdownItems))...)
+				continue
+			}
 			for _, same := range g.ByLine() {
 				annotate(level, same[0].FixLocation, "reckon "+string(same[0].Rule), groupLines(same)...)
 			}
@@ -154,7 +158,7 @@ func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 	return err
 }
 
-// groupLines describes the problems that one source line causes.
+// groupLines describes a group by its first problem.
 func groupLines(g findings.Group) []string {
 	lines := problemLines(g[0])
 	lines[0] = groupSubject(g) + ": " + lines[0]

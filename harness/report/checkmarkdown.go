@@ -46,6 +46,13 @@ func (m *markdownWriter) problemGroup(g findings.Group, rulesURL string) {
 	for _, text := range remarksOn(first) {
 		m.paragraph(text)
 	}
+	if g.IsRepeatedWarning() {
+		if len(first.Fixes) > 0 {
+			m.paragraph(fixText(first.Fixes[:1], 0))
+		}
+		m.paragraph("Also: " + otherNames(g, maxMarkdownItems))
+		return
+	}
 	m.fixes(first.Fixes, "", maxMarkdownItems)
 	if command := first.Command(); command != "" {
 		m.block("%s", reproduceLabel(first))

@@ -387,6 +387,33 @@ func otherTexts(g findings.Group, details bool) []string {
 	})
 }
 
+// otherNames names at most limit subjects of a group after the first. It adds what deploys a workload only
+// if the group has several of that name.
+func otherNames(g findings.Group, limit int) string {
+	uses := map[string]int{}
+	for _, p := range g {
+		uses[p.WorkloadName]++
+	}
+	names := lists.Map(g[1:min(len(g), 1+limit)], func(p findings.Problem) string {
+		if p.WorkloadName != "" && uses[p.WorkloadName] == 1 {
+			return p.WorkloadName
+		} else if p.DeployedAs == "" && p.WorkloadName != "" {
+			return withNote(p.WorkloadName, p.Manifest.File)
+		}
+		return subjectOf(p.Finding)
+	})
+	if left := len(g) - 1 - len(names); left > 0 {
+		names = append(names, groupThousands(int64(left))+" more")
+	}
+	return joinWithAnd(names)
+}
+
+// briefFixText describes a fix without its cost.
+func briefFixText(fix findings.Fix) string {
+	fix.Cost = ""
+	return fixText([]findings.Fix{fix}, 0)
+}
+
 // asSentence capitalizes a phrase and ends it with a full stop, unless it ends with a command.
 func asSentence(phrase string) string {
 	first, size := utf8.DecodeRuneInString(phrase)

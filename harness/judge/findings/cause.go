@@ -69,6 +69,7 @@ func GroupProblems(problems []Problem) []Group {
 	type key struct {
 		severity Severity
 		rule     RuleID
+		variant  Variant
 		cause    string
 	}
 	problems = slices.Clone(problems)
@@ -77,7 +78,7 @@ func GroupProblems(problems []Problem) []Group {
 		return cmp.Or(a.Severity.Compare(b.Severity), cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Magnitude(), a.Magnitude()))
 	})
 	return groupBy(problems, func(p Problem) key {
-		k := key{severity: p.Severity, rule: p.Rule}
+		k := key{severity: p.Severity, rule: p.Rule, variant: p.Variant}
 		if p.Source != nil {
 			k.cause = p.Source.Cause
 		} else if p.SuggestedEdit != nil {
@@ -86,6 +87,9 @@ func GroupProblems(problems []Problem) []Group {
 		return k
 	})
 }
+
+// IsRepeatedWarning reports whether the group is one warning for several workloads or sources.
+func (g Group) IsRepeatedWarning() bool { return len(g) > 1 && g[0].Severity == SeverityWarning }
 
 // ByLine splits the group by the line that causes each problem.
 func (g Group) ByLine() []Group { return groupBy(g, func(p Problem) Location { return p.FixLocation }) }

@@ -29,6 +29,8 @@ type Finding struct {
 	Summary string `json:"summary,omitempty"`
 	// CauseKey is the same for the findings of one workload that have the same cause, if it is set.
 	CauseKey string `json:"cause,omitempty"`
+	// Variant separates the findings of a rule that one description cannot stand for.
+	Variant Variant `json:"-"`
 	// DeployedAs names the overlay, Application or release that deploys the workload, if any.
 	DeployedAs string `json:"deployedAs,omitempty"`
 	// WrittenAs is the workload's name and location in a plain manifest, if an overlay or Application
@@ -68,6 +70,10 @@ type Finding struct {
 	// AcceptAnnotation is the value of the workload's reckon.dev/accept annotation.
 	AcceptAnnotation string `json:"-"`
 }
+
+// A Variant is a rule's key for one form of its findings. Reports for people print the warnings with the same
+// rule and variant once.
+type Variant string
 
 // Sentence returns the Summary, or else the event and its violations.
 func (f Finding) Sentence() string {

@@ -2,6 +2,7 @@ package prestop
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -12,42 +13,126 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// sleepCommand matches a sleep in a shell command.
-var sleepCommand = regexp.MustCompile(`\bsleep +([\d.]+)([smh]?)\b`)
-
-func preStopOf(c corev1.Container) corev1.LifecycleHandler {
-	return ptr.Deref(ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop, corev1.LifecycleHandler{})
+// A Hook describes what a container's preStop hook does. The zero value stands for no hook.
+type Hook struct {
+	// Delay is for how long the hook sleeps before it does anything else, and Sleep for how long in total.
+	Delay, Sleep time.Duration
+	// Then is what the hook does after Delay.
+	Then Action
+	// Fault is a clause that explains the actions Fails and StopsServer.
+	Fault string
+	// Script is the shell script that an exec hook runs or, if it fails, is meant to run.
+	Script string
 }
 
-// Sleep returns for how long a container's preStop hook sleeps.
-func Sleep(c corev1.Container) (total time.Duration) {
-	hook := preStopOf(c)
-	if hook.Sleep != nil {
-		return time.Duration(hook.Sleep.Seconds) * time.Second
+// An Action is what a hook does apart from sleeping and printing.
+type Action int
+
+const (
+	// Ends is for a hook that does nothing else, so that SIGTERM follows.
+	Ends Action = iota
+	// Fails is for a hook that cannot start. The kubelet then sends SIGTERM at once.
+	Fails
+	// StopsServer is for a command that makes the server stop listening.
+	StopsServer
+	// Unknown is for anything else, which may take any time.
+	Unknown
+)
+
+// OnlySleeps reports whether the hook has no effect other than a delay, which may be 0.
+func (h Hook) OnlySleeps() bool { return h.Then == Ends || h.Then == Fails }
+
+var (
+	// scriptFlag matches the option after which a shell expects its script.
+	scriptFlag = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
+	// statement matches a command of a script, and the operator that follows it.
+	statement = regexp.MustCompile(`([^;&|\n]*)(&&|\|\||[;&|\n]|$)`)
+	// redirection matches a redirection of output, such as "2>&1".
+	redirection = regexp.MustCompile(`(\s[12&])?>>?\s*&?[^\s;&|]+`)
+	// stopCommand matches the commands with which NGINX and Apache close their listening sockets.
+	stopCommand = regexp.MustCompile(`^((nginx|openresty) .*-s (quit|stop)|(apache2?ctl|httpd) (-k )?(graceful-)?stop)\b`)
+)
+
+// HookOf reads a container's preStop hook. The kubelet runs the command without a shell
+// (pkg/kubelet/lifecycle/handlers.go:81, v1.37.2).
+func HookOf(c corev1.Container) Hook {
+	handler := ptr.Deref(ptr.Deref(c.Lifecycle, corev1.Lifecycle{}).PreStop, corev1.LifecycleHandler{})
+	switch {
+	case handler.Sleep != nil:
+		d := time.Duration(handler.Sleep.Seconds) * time.Second
+		return Hook{Delay: d, Sleep: d}
+	case handler.HTTPGet != nil:
+		return Hook{Then: Unknown}
+	case handler.Exec == nil || len(handler.Exec.Command) == 0:
+		return Hook{}
 	}
-	for _, m := range sleepCommand.FindAllStringSubmatch(strings.Join(ptr.Deref(hook.Exec, corev1.ExecAction{}).Command, " "), -1) {
-		d, _ := time.ParseDuration(m[1] + cmp.Or(m[2], "s"))
-		total += d
+	command := handler.Exec.Command
+	if strings.Contains(strings.TrimSpace(command[0]), " ") {
+		return Hook{Then: Fails, Fault: fmt.Sprintf("no program is named %q", command[0]), Script: strings.Join(command, " ")}
 	}
-	return total
+	flag := slices.IndexFunc(command, scriptFlag.MatchString)
+	isShell := func(word string) bool {
+		return slices.Contains([]string{"sh", "bash", "ash", "dash", "zsh"}, path.Base(word))
+	}
+	if flag < 0 || flag == len(command)-1 || !slices.ContainsFunc(command[:flag], isShell) {
+		h := Hook{Script: strings.Join(command, " ")}
+		h.run(command)
+		return h
+	}
+	script := command[flag+1:] // the words after the first are only the script's parameters
+	if path.Base(script[0]) == "sleep" && !strings.Contains(script[0], " ") {
+		return Hook{Then: Fails, Fault: `the shell runs "sleep" without an argument`, Script: strings.Join(script, " ")}
+	}
+	return ReadScript(script[0])
 }
 
-// OnlySleeps reports whether a container has no preStop hook, or one that does nothing but sleep and print.
-func OnlySleeps(c corev1.Container) bool {
-	hook := preStopOf(c)
-	if hook.Exec == nil {
-		return hook.HTTPGet == nil
-	}
-	command := hook.Exec.Command
-	if len(command) > 2 && strings.HasSuffix(command[0], "sh") && strings.HasPrefix(command[1], "-") {
-		command = command[2:]
-	}
-	script := strings.ReplaceAll(strings.Join(command, " "), ">&", ">")
-	for statement := range strings.FieldsFuncSeq(script, func(r rune) bool { return strings.ContainsRune(";&|\n", r) }) {
-		if words := strings.Fields(statement); len(words) > 0 &&
-			!slices.Contains([]string{"sleep", "echo", "true", "exit", "set"}, path.Base(words[0])) {
-			return false
+// ReadScript returns the hook that runs a shell script.
+func ReadScript(script string) Hook {
+	h, previous := Hook{Script: script}, ""
+	for _, m := range statement.FindAllStringSubmatch(redirection.ReplaceAllString(script, ""), -1) {
+		switch words := strings.Fields(m[1]); {
+		case len(words) == 0:
+			continue
+		case previous == "||": // it runs only after a failure
+		case m[2] == "&":
+			h.Then = cmp.Or(h.Then, Unknown)
+		default:
+			h.run(words)
 		}
+		previous = m[2]
 	}
-	return true
+	return h
+}
+
+// run adds the effect of one command.
+func (h *Hook) run(words []string) {
+	program := path.Base(words[0])
+	d, isDuration := sleepTime(words[1:])
+	switch {
+	case len(words) > 1 && slices.Contains([]string{"exec", "env", "busybox"}, program):
+		h.run(words[1:])
+	case program == "sleep" && isDuration:
+		h.Sleep += d
+		if h.Then == Ends {
+			h.Delay += d
+		}
+	case h.Then != Ends, strings.HasPrefix(words[0], "#"), slices.Contains([]string{"echo", "true", "exit", "set"}, program):
+	case stopCommand.MatchString(program + " " + strings.Join(words[1:], " ")):
+		h.Then, h.Fault = StopsServer, fmt.Sprintf("%q stops the server", strings.Join(words, " "))
+	default:
+		h.Then = Unknown
+	}
+}
+
+// sleepTime returns the duration in the arguments of sleep, and false if they are not one literal duration.
+func sleepTime(args []string) (time.Duration, bool) {
+	if len(args) == 0 || len(args) > 1 && !strings.HasPrefix(args[1], "#") {
+		return 0, false
+	}
+	text := strings.Trim(args[0], `"'`)
+	if !strings.ContainsAny(text, "smh") {
+		text += "s"
+	}
+	d, err := time.ParseDuration(text)
+	return d, err == nil && d >= 0
 }

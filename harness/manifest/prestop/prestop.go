@@ -15,16 +15,16 @@ func GracePeriod(pod *corev1.PodSpec) time.Duration {
 	return time.Duration(ptr.Deref(pod.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)) * time.Second
 }
 
-// Delay returns for how long the preStop hook delays SIGTERM for the container that serves requests,
+// Delay returns for how long the preStop hook delays the stop of the container that serves requests,
 // which is at most the grace period. A sidecar's hook does not count, because the kubelet stops each
-// container after its own hook. If the hook does more than sleep, known is false and d is a lower bound.
+// container after its own hook. If the hook may wait for longer, known is false and d is a lower bound.
 func Delay(pod *corev1.PodSpec) (d time.Duration, known bool) {
 	if len(pod.Containers) == 0 {
 		return 0, true
 	}
 	c, grace := pod.Containers[ServingContainer(*pod)], max(0, GracePeriod(pod))
-	if sleep := Sleep(c); sleep < grace {
-		return sleep, OnlySleeps(c)
+	if hook := HookOf(c); hook.Delay < grace {
+		return hook.Delay, hook.Then != Unknown
 	}
 	return grace, true
 }

@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -67,7 +68,10 @@ func (w *reportBuilder) autoscalerFindings(f *manifest.Set) (out []ruleFinding) 
 }
 
 func findMissedTarget(f *manifest.Set, s manifest.Autoscaler) (missedTarget, bool) {
-	if !slices.Contains(workloadKinds, s.Target.Kind) {
+	// The autoscaler's REST mapper also knows each kind in lower case.
+	if !slices.ContainsFunc(workloadKinds, func(kind string) bool {
+		return isMisspelling(s.Target.Kind, kind) && s.Target.Kind != strings.ToLower(kind)
+	}) {
 		return missedTarget{}, false
 	}
 	isUnscaled := func(o manifest.Object) bool { return o.GetNamespace() == s.GetNamespace() && f.AutoscalerFor(o) == nil }

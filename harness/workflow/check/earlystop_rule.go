@@ -8,11 +8,9 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
-	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 func init() {
@@ -51,37 +49,40 @@ func scaleDownsOf(ro manifest.Object) (out []scaleDown) {
 	return out
 }
 
-// checkEarlyStop reports a Rollout whose pods can stop before the proxy has seen that they lost their
-// traffic. A preStop hook that does more than sleep is assumed to wait for long enough, and an info
-// finding states that assumption.
-func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) []ruleFinding {
+// earlyStops returns how a Rollout's pods stop, and the scale-downs that are too early for its router.
+func (w *reportBuilder) earlyStops(f *manifest.Set, o podOwner) (podShutdown, []scaleDown) {
 	causes := scaleDownsOf(o.Object)
-	serving, known := prestop.Delay(&o.PodSpec)
 	if len(causes) == 0 || len(o.PodSpec.Containers) == 0 {
-		return nil
+		return podShutdown{}, nil
 	}
-	stop := routing.EarlyStop{Router: rolloutspec.RouterOf(f, o.Object), Serving: serving}
-	causes = slices.DeleteFunc(causes, func(c scaleDown) bool { return c.gap+serving >= stop.Router.Delay })
+	stop := w.shutdownOf(o, rolloutspec.RouterOf(f, o.Object))
+	return stop, slices.DeleteFunc(causes, func(c scaleDown) bool { return c.gap >= stop.Exposure() })
+}
+
+// checkEarlyStop reports a Rollout whose pods can stop before the proxy has seen that they lost their
+// traffic. A preStop hook of unknown length is assumed to wait for long enough, and an info finding
+// states that assumption.
+func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) []ruleFinding {
+	stop, causes := w.earlyStops(f, o)
 	if len(causes) == 0 {
 		return nil
 	}
 	first := causes[0]
 	stop.Gap = first.gap
 	out := ruleFinding{workload: o.Object, Finding: findings.Finding{
-		Rule: findings.RuleIDEarlyStop, TriggerEvent: "traffic shifts away from pods that are then deleted", Severity: findings.SeverityWarning,
-		Summary:    fmt.Sprintf("Requests can fail during %s, because %s. %s", first.event, stop.Cause(), stop.Assumption()),
+		Rule: findings.RuleIDEarlyStop, TriggerEvent: "traffic shifts away from pods that are then deleted", Severity: stop.severity(),
+		Summary:    fmt.Sprintf("Requests can fail during %s, because %s.%s %s", first.event, stop.Cause(), stop.hookFault(), stop.Assumption()),
 		Violations: []findings.Violation{{BadOutcome: "pods can stop before the proxy has stopped sending them requests"}},
 	}}
 	w.locate(&out.Finding, o.Object, first.field)
-	if !known { // no fix is proposed, because a sleep would replace the hook
+	if !stop.isKnown { // no fix is proposed, because a sleep would replace the hook
 		out.Severity, out.Summary = findings.SeverityInfo, stop.HookAssumption()
 		return []ruleFinding{out}
 	}
-	seconds := int64(stop.SafeDelay() / time.Second)
 	if first.isDelay {
-		out.proposed = append(out.proposed, longerDelayFix(o, causes, seconds))
+		out.proposed = append(out.proposed, longerDelayFix(o, causes, int64(stop.SafeDelay()/time.Second)))
 	}
-	out.proposed = append(out.proposed, preStopFix(o, seconds))
+	out.proposed = append(out.proposed, stop.preStopFixes(o)...)
 	return []ruleFinding{out}
 }
 
@@ -93,23 +94,5 @@ func longerDelayFix(o podOwner, causes []scaleDown, seconds int64) proposedFix {
 		fix.edits = append(fix.edits, render.Edit{Object: o.Object, Field: c.field, Value: seconds})
 	}
 	fix.description = fmt.Sprintf("set %s to %d", strings.Join(names, " and "), seconds)
-	return fix
-}
-
-// preStopFix gives the serving container a sleep, and the pod enough time to exit after it.
-func preStopFix(o podOwner, seconds int64) proposedFix {
-	const minExitSeconds = 5
-	i := prestop.ServingContainer(o.PodSpec)
-	fix := proposedFix{
-		description: fmt.Sprintf("give container %s a preStop sleep of %d s", o.PodSpec.Containers[i].Name, seconds),
-		cost:        "pods take that long to stop; needs Kubernetes 1.30 or later",
-		edits: []render.Edit{{Object: o.templateSource, Field: fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i),
-			Value: map[string]any{"sleep": map[string]any{"seconds": seconds}}}},
-	}
-	if grace := gracePeriod(o.PodSpec); grace < seconds+minExitSeconds {
-		enough := seconds + max(grace, minExitSeconds)
-		fix.description += fmt.Sprintf(", and set terminationGracePeriodSeconds to %d", enough)
-		fix.edits = append(fix.edits, render.Edit{Object: o.templateSource, Field: "spec.template.spec.terminationGracePeriodSeconds", Value: enough})
-	}
 	return fix
 }

@@ -170,6 +170,8 @@ type ruleFinding struct {
 	proposed []proposedFix
 	// hidesErrors is set if other rules cannot apply before a fix, so that it may reveal errors.
 	hidesErrors bool
+	// isRoutine is set if most workloads of a repository can have the finding, with the same fix.
+	isRoutine bool
 }
 
 // proposedFix is a change to rendered objects that should remove a finding.

@@ -78,7 +78,7 @@ func (w *reportBuilder) checkSpread(_ *manifest.Set, o podOwner) []ruleFinding {
 // including those that a taint makes unschedulable.
 func (o podOwner) countsCordonedNodes(c corev1.TopologySpreadConstraint) bool {
 	selector, err := metav1.LabelSelectorAsSelector(c.LabelSelector)
-	podLabels, own := tree.MapAt(o.templateSource.Object, "spec", "template", "metadata", "labels"), labels.Set{}
+	podLabels, own := o.podLabels(), labels.Set{}
 	for name := range podLabels {
 		own[name] = tree.StringAt(podLabels, name)
 	}

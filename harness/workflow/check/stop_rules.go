@@ -25,7 +25,7 @@ const stopEvent = "a pod is stopped"
 
 // checkStop returns the most severe finding about how a workload's pods stop.
 func (w *reportBuilder) checkStop(_ *manifest.Set, o podOwner) []ruleFinding {
-	all := slices.Concat(checkGracePeriod(o), checkSidecars(o))
+	all := slices.Concat(checkGracePeriod(o), checkSidecars(o), checkFailingHooks(o))
 	if len(all) == 0 {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (w *reportBuilder) checkStop(_ *manifest.Set, o podOwner) []ruleFinding {
 
 // newStopFinding returns a warning about the preStop hook of a container.
 func newStopFinding(o podOwner, container int, outcome, instruction string) ruleFinding {
-	field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", container)
+	field := preStopField(container)
 	return ruleFinding{workload: o.Object, Finding: findings.Finding{
 		Rule: stopRuleID, TriggerEvent: stopEvent, Severity: findings.SeverityWarning,
 		Summary: "When a pod stops, " + outcome + ".", Violations: []findings.Violation{{BadOutcome: outcome}},
@@ -62,7 +62,7 @@ func checkGracePeriod(o podOwner) (out []ruleFinding) {
 		f := newStopFinding(o, i,
 			fmt.Sprintf("the preStop hook uses the whole grace period of %d s, so the process is killed 2 s after SIGTERM", grace),
 			fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus the time that the process needs to exit", seconds))
-		if prestop.OnlySleeps(c) && !prestop.IsSidecar(c) {
+		if prestop.HookOf(c).OnlySleeps() && !prestop.IsSidecar(c) {
 			f.Severity = findings.SeverityError
 		}
 		enough := seconds + corev1.DefaultTerminationGracePeriodSeconds
@@ -80,6 +80,28 @@ func checkGracePeriod(o podOwner) (out []ruleFinding) {
 		}
 	}
 	return out
+}
+
+// checkFailingHooks reports the preStop hooks that cannot start. The rule shutdown-delay covers the
+// container that serves requests from a Service.
+func checkFailingHooks(o podOwner) (out []ruleFinding) {
+	for i, c := range o.PodSpec.Containers {
+		hook := prestop.HookOf(c)
+		if hook.Then != prestop.Fails || i == prestop.ServingContainer(o.PodSpec) && o.needsShutdownDelay() {
+			continue
+		}
+		f := newStopFinding(o, i, fmt.Sprintf("the preStop hook of container %s cannot start: %s", c.Name, hook.Fault), "run it with sh -c")
+		f.Variant = "failing-hook"
+		f.proposed = []proposedFix{{description: fmt.Sprintf("run %q with sh -c", hook.Script), cost: "the image needs a shell",
+			edits: []render.Edit{{Object: o.templateSource, Field: preStopField(i), Value: shellHandler(hook.Script)}}}}
+		out = append(out, f)
+	}
+	return out
+}
+
+// shellHandler returns a lifecycle handler that runs a script.
+func shellHandler(script string) map[string]any {
+	return map[string]any{"exec": map[string]any{"command": []any{"sh", "-c", script}}}
 }
 
 // checkSidecars reports a proxy that exits while an application container is still in its preStop
@@ -113,7 +135,7 @@ func checkSidecars(o podOwner) (out []ruleFinding) {
 		if sleep < gracePeriod(o.PodSpec) {
 			f.proposed = []proposedFix{{
 				description: fmt.Sprintf("give %s a preStop sleep of %d s", c.Name, sleep), cost: "needs Kubernetes 1.30 or later",
-				edits: []render.Edit{{Object: o.templateSource, Field: fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i),
+				edits: []render.Edit{{Object: o.templateSource, Field: preStopField(i),
 					Value: map[string]any{"sleep": map[string]any{"seconds": sleep}}}},
 			}}
 		}
@@ -140,7 +162,7 @@ var drainDuration = regexp.MustCompile(`terminationDrainDuration["']?\s*:\s*["']
 // proxyLifetime returns for how many seconds a proxy keeps running after its pod is deleted. known is
 // false for other containers, and for proxies that wait for something.
 func proxyLifetime(c corev1.Container, podMetadata map[string]any) (seconds int64, known bool) {
-	if !prestop.OnlySleeps(c) {
+	if !prestop.HookOf(c).OnlySleeps() {
 		return 0, false
 	}
 	settings := fmt.Sprint(c.Command, c.Args, c.Env)
@@ -165,4 +187,4 @@ func proxyLifetime(c corev1.Container, podMetadata map[string]any) (seconds int6
 var sqlProxyDelay = regexp.MustCompile(`(?i)sigterm.delay|term_timeout|config.file|\btrap\b|\bsh\b|\bbash\b`)
 
 // sleepOf returns for how many whole seconds a container's preStop hook sleeps.
-func sleepOf(c corev1.Container) int64 { return int64(prestop.Sleep(c) / time.Second) }
+func sleepOf(c corev1.Container) int64 { return int64(prestop.HookOf(c).Sleep / time.Second) }

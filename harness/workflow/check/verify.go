@@ -21,6 +21,8 @@ import (
 const (
 	maxFixTrials    = 200
 	objectsPerTrial = 20
+	// maxRoutineTrials is a separate limit for the fixes of routine warnings, which reports print once.
+	maxRoutineTrials = 20
 )
 
 // fixTrial is one set of edits for one workload. Findings with the same cause share it.
@@ -89,21 +91,51 @@ func (w *reportBuilder) planTrials(found []ruleFinding) (trials []*fixTrial, byK
 	}
 	slices.SortStableFunc(all, func(a, b proposal) int { return cmp.Or(a.severity-b.severity, a.rank-b.rank) })
 	byKey = map[string]*fixTrial{}
-	spent := 0
+	spent, routine := 0, routineBudget{hasTrial: map[routineKind]bool{}}
 	for _, at := range all {
 		f := found[at.finding]
+		isRoutine := f.isRoutine && f.Severity == findings.SeverityWarning
+		if isRoutine && !routine.allows(f) {
+			continue
+		}
 		key := trialKey(f, f.proposed[at.rank])
 		if _, planned := byKey[key]; planned {
 			continue
 		}
 		byKey[key] = nil
-		if spent < maxFixTrials {
-			spent += 1 + w.FixSource.RenderedWith(f.workload)/objectsPerTrial
-			byKey[key] = &fixTrial{workload: f.workload, related: f.related, edits: f.proposed[at.rank].edits}
-			trials = append(trials, byKey[key])
+		switch cost := 1 + w.FixSource.RenderedWith(f.workload)/objectsPerTrial; {
+		case isRoutine:
+			routine.spend(f, cost)
+		case spent < maxFixTrials:
+			spent += cost
+		default:
+			continue
 		}
+		byKey[key] = &fixTrial{workload: f.workload, related: f.related, edits: f.proposed[at.rank].edits}
+		trials = append(trials, byKey[key])
 	}
 	return trials, byKey, len(byKey) - len(trials)
+}
+
+// routineBudget limits the trials for routine warnings. The first warning of each kind always gets one,
+// because reports show its fix.
+type routineBudget struct {
+	spent    int
+	hasTrial map[routineKind]bool
+}
+
+type routineKind struct {
+	rule    findings.RuleID
+	variant findings.Variant
+}
+
+func (b *routineBudget) allows(f ruleFinding) bool {
+	return b.spent < maxRoutineTrials || !b.hasTrial[routineKind{f.Rule, f.Variant}]
+}
+
+func (b *routineBudget) spend(f ruleFinding, cost int) {
+	b.spent += cost
+	b.hasTrial[routineKind{f.Rule, f.Variant}] = true
 }
 
 // trialKey is equal for equal edits of the same objects.

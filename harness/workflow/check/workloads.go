@@ -31,7 +31,10 @@ type podOwner struct {
 	pdbPods int
 	// isAutoscaled is set if it has an autoscaler that the rule autoscaler-target does not call ineffective.
 	isAutoscaled bool
-	err          error
+	// services are those that select its pods, apart from a canary or preview Service. ports are their balancedPorts.
+	services []manifest.Object
+	ports    []servicePort
+	err      error
 }
 
 // intParam returns a parameter's value, or 0 if it is not an integer.
@@ -60,6 +63,8 @@ func readPodOwners(f *manifest.Set) []podOwner {
 		all[i].Object, all[i].templateSource = objects[i], f.TemplateSource(objects[i])
 		all[i].Manifest, all[i].err = workload.ReadWorkload(objects[i], f.PodTemplate(objects[i]), f.AutoscalerAndPDBsOf(objects[i]))
 		all[i].isAutoscaled = hasWorkingAutoscaler(f, objects[i])
+		all[i].services = f.ProductionServices(objects[i], manifest.PodLabelsOf(objects[i].Object, f.PodTemplate(objects[i])))
+		all[i].ports = balancedPorts(all[i].services)
 	})
 	selected := map[manifest.Object][]*podOwner{}
 	for i, o := range all {

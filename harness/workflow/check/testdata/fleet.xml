@@ -3,7 +3,7 @@
   <testsuite name="reckon check" tests="6" failures="5" errors="0" skipped="0" time="0.000">
     <properties>
       <property name="version argo-rollouts" value="v1.8.2"></property>
-      <property name="summary" value="Checked 6 of 6 Rollouts (1 only in part) against Argo Rollouts v1.8.2 (the default of --version): 5 errors."></property>
+      <property name="summary" value="Checked 6 of 6 Rollouts (1 only in part) against Argo Rollouts v1.8.2 (the default of --version): 5 errors, 12 warnings."></property>
       <property name="note" value="checked in part: default/mail (base with services/mail/values.yaml): minPodsPerReplicaSet: a minimum of 2 pods exceeds the replicas (1), so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later"></property>
     </properties>
     <testcase name="default/cart" classname="services/cart/values.yaml">
@@ -15,6 +15,21 @@ Fix 2: remove rollbackWindow. Cost: a rollback walks all steps (10 s); promote -
 -rollbackWindow:
 -  revisions: 3
 Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/cart' --set replicas=20 --fail-on unsafe]]></failure>
+      <system-out><![CDATA[warning readiness-probe at base/templates/rollout.yaml:17
+Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. This assumes that the application needs time to start.
+Fix: give container app a TCP readiness probe on port http. Cost: it shows only that the port is open, and no pod becomes ready if it is not; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        readinessProbe:
++          tcpSocket:
++            port: http
+warning shutdown-delay at base/templates/rollout.yaml:17
+Requests can fail, because a pod stops serving as soon as it is deleted and Istio needs up to 1 s to notice. This assumes that the application stops listening at SIGTERM.
+Fix: give container app a preStop sleep of 5 s. Cost: pods take that long to stop; needs Kubernetes 1.30 or later; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        lifecycle:
++          preStop:
++            sleep:
++              seconds: 5]]></system-out>
     </testcase>
     <testcase name="default/front" classname="services/front/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 360 pods (360x the normal load)." type="rollback"><![CDATA[error rollback at base/values.yaml:4
@@ -23,6 +38,21 @@ Fix: remove rollbackWindow. Cost: a rollback walks all steps (10 s); promote --f
 -rollbackWindow:
 -  revisions: 3
 Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/front' --set replicas=360 --fail-on unsafe]]></failure>
+      <system-out><![CDATA[warning readiness-probe at base/templates/rollout.yaml:17
+Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. This assumes that the application needs time to start.
+Fix: give container app a TCP readiness probe on port http. Cost: it shows only that the port is open, and no pod becomes ready if it is not; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        readinessProbe:
++          tcpSocket:
++            port: http
+warning shutdown-delay at base/templates/rollout.yaml:17
+Requests can fail, because a pod stops serving as soon as it is deleted and Istio needs up to 1 s to notice. This assumes that the application stops listening at SIGTERM.
+Fix: give container app a preStop sleep of 5 s. Cost: pods take that long to stop; needs Kubernetes 1.30 or later; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        lifecycle:
++          preStop:
++            sleep:
++              seconds: 5]]></system-out>
     </testcase>
     <testcase name="default/mail" classname="services/mail/values.yaml">
       <failure message="When an update has created all its pods, the new version is never promoted. Argo Rollouts v1.10.0 fixes this." type="size"><![CDATA[error size at base/values.yaml:7
@@ -31,6 +61,21 @@ Fix: lower minPodsPerReplicaSet to 1. Cost: a canary may run with only 1 pod; ot
 -  minPodsPerReplicaSet: 2
 +  minPodsPerReplicaSet: 1
 Reproduce: reckon run canary-sizes --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/mail' --set replicas=1 --guard surplus-pods=0 --fail-on unsafe]]></failure>
+      <system-out><![CDATA[warning readiness-probe at base/templates/rollout.yaml:17
+Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. This assumes that the application needs time to start.
+Fix: give container app a TCP readiness probe on port http. Cost: it shows only that the port is open, and no pod becomes ready if it is not; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        readinessProbe:
++          tcpSocket:
++            port: http
+warning shutdown-delay at base/templates/rollout.yaml:17
+Requests can fail, because a pod stops serving as soon as it is deleted and Istio needs up to 1 s to notice. This assumes that the application stops listening at SIGTERM.
+Fix: give container app a preStop sleep of 5 s. Cost: pods take that long to stop; needs Kubernetes 1.30 or later; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        lifecycle:
++          preStop:
++            sleep:
++              seconds: 5]]></system-out>
     </testcase>
     <testcase name="default/pay" classname="services/pay/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 12 pods (12x the normal load)." type="rollback"><![CDATA[error rollback at services/pay/values.yaml:3
@@ -43,6 +88,21 @@ Fix 2: end the steps at 10 %. Cost: updates go from 10 % straight to 100 %.
 -canary: {steps: [{setWeight: 10}, {setWeight: 50}, {setWeight: 100}]}
 +canary: {steps: [{setWeight: 10}]}
 Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/pay' --set replicas=12 --fail-on unsafe]]></failure>
+      <system-out><![CDATA[warning readiness-probe at base/templates/rollout.yaml:17
+Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. This assumes that the application needs time to start.
+Fix: give container app a TCP readiness probe on port http. Cost: it shows only that the port is open, and no pod becomes ready if it is not; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        readinessProbe:
++          tcpSocket:
++            port: http
+warning shutdown-delay at base/templates/rollout.yaml:17
+Requests can fail, because a pod stops serving as soon as it is deleted and Istio needs up to 1 s to notice. This assumes that the application stops listening at SIGTERM.
+Fix: give container app a preStop sleep of 5 s. Cost: pods take that long to stop; needs Kubernetes 1.30 or later; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        lifecycle:
++          preStop:
++            sleep:
++              seconds: 5]]></system-out>
     </testcase>
     <testcase name="default/search" classname="services/search/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 6 pods (6x the normal load)." type="rollback"><![CDATA[error rollback at services/search/values.yaml:6
@@ -56,7 +116,38 @@ in base/values.yaml:
 -rollbackWindow:
 -  revisions: 3
 Reproduce: reckon run rollback-window --version argo-rollouts=v1.8.2 --rollout 'base?values=services/*/values.yaml#default/search' --set replicas=6 --fail-on unsafe]]></failure>
+      <system-out><![CDATA[warning readiness-probe at base/templates/rollout.yaml:17
+Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. This assumes that the application needs time to start.
+Fix: give container app a TCP readiness probe on port http. Cost: it shows only that the port is open, and no pod becomes ready if it is not; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        readinessProbe:
++          tcpSocket:
++            port: http
+warning shutdown-delay at base/templates/rollout.yaml:17
+Requests can fail, because a pod stops serving as soon as it is deleted and Istio needs up to 1 s to notice. This assumes that the application stops listening at SIGTERM.
+Fix: give container app a preStop sleep of 5 s. Cost: pods take that long to stop; needs Kubernetes 1.30 or later; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        lifecycle:
++          preStop:
++            sleep:
++              seconds: 5]]></system-out>
     </testcase>
-    <testcase name="default/stock" classname="services/stock/values.yaml"></testcase>
+    <testcase name="default/stock" classname="services/stock/values.yaml">
+      <system-out><![CDATA[warning readiness-probe at base/templates/rollout.yaml:17
+Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. This assumes that the application needs time to start.
+Fix: give container app a TCP readiness probe on port http. Cost: it shows only that the port is open, and no pod becomes ready if it is not; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        readinessProbe:
++          tcpSocket:
++            port: http
+warning shutdown-delay at base/templates/rollout.yaml:17
+Requests can fail, because a pod stops serving as soon as it is deleted and Istio needs up to 1 s to notice. This assumes that the application stops listening at SIGTERM.
+Fix: give container app a preStop sleep of 5 s. Cost: pods take that long to stop; needs Kubernetes 1.30 or later; other releases or overlays also use base/templates/rollout.yaml.
+         ports: [{name: http, containerPort: 8080}]
++        lifecycle:
++          preStop:
++            sleep:
++              seconds: 5]]></system-out>
+    </testcase>
   </testsuite>
 </testsuites>
