@@ -81,6 +81,28 @@ func canaryObjects() (out Objects, _ error) {
 	return out, nil
 }
 
+func TestARuleFindsOneSampleForEachScrapeInterval(t *testing.T) {
+	t.Parallel()
+	for _, release := range []string{"", "v2.34.0"} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			f := &fixture{t: t}
+			rules := Rules{{Record: "all:samples", Expr: `max(count_over_time(istio_requests_total[15s]))`, IntervalSeconds: 30}}
+			config := Config{PrometheusURL: prometheustest.StartRelease(t, release).URL(), Speed: frozen, Namespace: "shop", Workload: "web",
+				Rules: rules, Record: func(r recording.Record) { f.change(func() { f.records = append(f.records, r) }) },
+				Flows: func(context.Context) ([]recording.RequestFlow, error) { return canaryFlows(10), nil }}
+			exporter, err := Start(t.Context(), config, canaryLoad(100, Behavior{}))
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = exporter.Close() })
+			f.Exporter = exporter
+			f.advance(2 * time.Minute)
+			f.expect("all:samples", "1")
+		})
+	}
+}
+
 func TestPrometheusAnswersWithBuiltInFamiliesAndRules(t *testing.T) {
 	t.Parallel()
 	// After 5 minutes, the canary has crashed 6 times and waits for its sixth restart.
@@ -131,7 +153,8 @@ func TestPrometheusAnswersWithBuiltInFamiliesAndRules(t *testing.T) {
 		f.expect(query, value)
 	}
 	got := slices.Sorted(slices.Values(lists.Map(f.UnknownSelectors(), func(s recording.UnknownSelector) string { return s.Query })))
-	if want := []string{`broken:rate`, `response_total{deployment="web"}`, `service:all:rate{dst_service="other"}`}; !slices.Equal(got, want) {
+	if want := []string{`broken:rate`, `request_total{direction="inbound",authority!=""}`,
+		`response_total{deployment="web"}`, `service:all:rate{dst_service="other"}`}; !slices.Equal(got, want) {
 		t.Errorf("unknown selectors are %+v, expected those of %q", f.UnknownSelectors(), want)
 	}
 }
