@@ -14,7 +14,7 @@ inputs:
       revision for other events. A commit given by its full hash is fetched if necessary. An empty value reports all findings.
     default: auto
   args:
-    description: Further arguments of reckon check or reckon test, one per line, such as --version=v1.9.2.
+    description: Further arguments of reckon check or reckon test, one per line, such as --version=v1.9.2. They override .reckon.yaml.
     default: ''
   sarif-file:
     description: Also write SARIF to this file, for github/codeql-action/upload-sarif. Only for the mode "check".
