@@ -253,12 +253,7 @@ type ParseResult struct {
 // ReadPaths reads several files and directories, or standard input. Paths are relative to the base
 // directory of repo, and locations keep the paths as given. It reads only the metadata of objects
 // that do not affect a workload's behaviour, such as Services.
-func ReadPaths(repo *repofs.FS, paths ...string) (*ParseResult, error) {
-	return ReadPathsExcept(repo, nil, paths...)
-}
-
-// ReadPathsExcept is like ReadPaths, but its search of directories skips what is excluded.
-func ReadPathsExcept(repo *repofs.FS, isExcluded Exclusion, paths ...string) (*ParseResult, error) {
+func ReadPaths(repo *repofs.FS, isExcluded Exclusion, paths ...string) (*ParseResult, error) {
 	r := &reader{seen: map[string]bool{}, repo: repo, skipCharts: true, isExcluded: isExcluded}
 	for _, path := range paths {
 		if err := r.open(path); err != nil {

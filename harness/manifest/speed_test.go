@@ -98,7 +98,7 @@ func BenchmarkRead(b *testing.B) {
 	}
 	defer repo.Close()
 	for b.Loop() {
-		found, err := ReadPaths(repo, ".")
+		found, err := ReadPaths(repo, nil, ".")
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -216,7 +216,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 // renderAll plans and renders until nothing is left, and returns the planner with its results.
 func (s *Result) renderAll(ctx context.Context, paths []string, o Options) (*planner, error) {
 	isExcluded := manifest.NewExclusion(s.charts.repo, o.Exclude, paths)
-	found, err := manifest.ReadPathsExcept(s.charts.repo, isExcluded, paths...)
+	found, err := manifest.ReadPaths(s.charts.repo, isExcluded, paths...)
 	if err != nil {
 		return nil, err
 	}

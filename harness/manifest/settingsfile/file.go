@@ -42,11 +42,11 @@ type Selector struct {
 // An Assumption is one entry of the list "assume". Assumptions documents the fields.
 type Assumption struct {
 	Selector
-	Shutdown      string `json:"shutdown,omitempty" jsonschema:"whether the application finishes its requests in flight when it stops (drain), or drops them (exit)"`
-	ShutdownDelay string `json:"shutdownDelay,omitempty" jsonschema:"for how long the application still accepts requests after SIGTERM"`
-	StartupTime   string `json:"startupTime,omitempty" jsonschema:"time from a container's start until it answers requests"`
-	ProxyDelay    string `json:"proxyDelay,omitempty" jsonschema:"time that the proxy or load balancer needs to see a change"`
-	Nodes         *int   `json:"nodes,omitempty" jsonschema:"number of nodes on which the pods can run"`
+	Shutdown      string   `json:"shutdown,omitempty" jsonschema:"whether the application finishes its requests in flight when it stops (drain), or drops them (exit)"`
+	ShutdownDelay duration `json:"shutdownDelay,omitempty" jsonschema:"for how long the application still accepts requests after SIGTERM"`
+	StartupTime   duration `json:"startupTime,omitempty" jsonschema:"time from a container's start until it answers requests"`
+	ProxyDelay    duration `json:"proxyDelay,omitempty" jsonschema:"time that the proxy or load balancer needs to see a change"`
+	Nodes         *int     `json:"nodes,omitempty" jsonschema:"number of nodes on which the pods can run"`
 
 	parsed Assumptions
 }

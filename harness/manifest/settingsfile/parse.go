@@ -162,20 +162,28 @@ func (s *Selector) parse(at strictyaml.Node) error {
 	return nil
 }
 
+// A duration is a valid duration as the user wrote it, or "" if the field is absent.
+type duration string
+
+func (d *duration) UnmarshalJSON(text []byte) error {
+	*d = duration(strings.Trim(string(text), `"`))
+	if v := d.value(); v == nil || *v < 0 || *v > maxDuration {
+		return fmt.Errorf("expected a duration from 0s to 10m, such as 15s, got %s", text)
+	}
+	return nil
+}
+
+func (d duration) value() *time.Duration {
+	if v, err := time.ParseDuration(string(d)); err == nil {
+		return &v
+	}
+	return nil
+}
+
 func (a *Assumption) parse(at strictyaml.Node) error {
 	errs := []error{a.Selector.parse(at)}
-	duration := func(field, text string) *time.Duration {
-		if at.Find(field).IsZero() {
-			return nil
-		}
-		d, err := time.ParseDuration(text)
-		if err != nil || d < 0 || d > maxDuration {
-			errs = append(errs, at.Find(field).Errorf("expected a duration from 0s to 10m, such as 15s, got %q", text))
-		}
-		return &d
-	}
-	a.parsed = Assumptions{Shutdown: Shutdown(a.Shutdown), ShutdownDelay: duration("shutdownDelay", a.ShutdownDelay),
-		StartupTime: duration("startupTime", a.StartupTime), ProxyDelay: duration("proxyDelay", a.ProxyDelay)}
+	a.parsed = Assumptions{Shutdown: Shutdown(a.Shutdown), ShutdownDelay: a.ShutdownDelay.value(), StartupTime: a.StartupTime.value(),
+		ProxyDelay: a.ProxyDelay.value()}
 	if field := at.Find("shutdown"); !field.IsZero() {
 		errs = append(errs, checkOneOf(field, "value", a.Shutdown, shutdowns))
 	}

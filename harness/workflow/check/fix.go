@@ -212,12 +212,12 @@ func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candi
 	return whole, nil
 }
 
-// checkWhole checks the repositories of the requested paths. It leaves out the requested values files,
-// which would hide the charts' other releases.
+// checkWhole checks the repositories of the requested paths. It leaves out the requested values files and
+// exclusions, which would hide other releases and overlays.
 func (x *fixer) checkWhole(ctx context.Context, files render.EditedFiles) (*findings.Report, error) {
 	q := x.request
 	q.Paths, q.BaselineFile, q.Strict = x.area.paths(), "", true
-	q.Render.ValuesFiles, q.Render.ReleaseName = nil, ""
+	q.Render.ValuesFiles, q.Render.Exclude, q.Render.ReleaseName = nil, nil, ""
 	s, err := q.checkEdited(ctx, files)
 	if errors.As(err, new(manifest.NoWorkloadError)) {
 		return &findings.Report{}, nil

@@ -42,7 +42,7 @@ func newFixArea(q Request) (fixArea, error) {
 		}
 	}
 	a := fixArea{names: names, roots: lists.Unique(lists.Map(q.Paths, names.RepositoryOf))}
-	a.isCovered = slices.Equal(a.roots, lists.Map(q.Paths, names.RealPath)) && len(q.Render.ValuesFiles) == 0
+	a.isCovered = slices.Equal(a.roots, lists.Map(q.Paths, names.RealPath)) && len(q.Render.ValuesFiles)+len(q.Render.Exclude) == 0
 	return a, nil
 }
 

@@ -203,7 +203,8 @@ func (q Request) evaluates(id findings.RuleID) bool {
 	case strings.HasPrefix(string(id), searchRulePrefix):
 		return q.FaultSearchDuration > 0
 	}
-	return q.Against != "" || RuleOf(findings.Finding{Rule: id}).checkChange == nil
+	rule := RuleOf(findings.Finding{Rule: id})
+	return q.Against != "" || rule.checkChange == nil && rule.checkObjectChange == nil
 }
 
 // filesInUse returns the files that contribute to the revision's objects.
