@@ -13,7 +13,6 @@ import (
 	objects "reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/settingsfile"
-	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/check"
 )
@@ -160,7 +159,7 @@ func TestPodRulesFollowTheSettings(t *testing.T) {
 		stated settingsfile.Assumptions
 		want   string
 	}{
-		"stops at once":         {settingsfile.Assumptions{Shutdown: podstop.Drain}, "error shutdown-delay; " + probe},
+		"stops at once":         {settingsfile.Assumptions{Shutdown: "drain"}, "error shutdown-delay; " + probe},
 		"serves long enough":    {settingsfile.Assumptions{ShutdownDelay: new(10 * time.Second)}, probe},
 		"assumed proxy delay":   {settingsfile.Assumptions{ShutdownDelay: new(3 * time.Second)}, probe + "; warning shutdown-delay"},
 		"stated proxy delay":    {settingsfile.Assumptions{ShutdownDelay: new(3 * time.Second), ProxyDelay: new(4 * time.Second)}, "error shutdown-delay; " + probe},
