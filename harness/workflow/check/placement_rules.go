@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -102,13 +101,9 @@ func (o podOwner) exclusion() (exclusion, bool) {
 // keys limit a term to one version, as with pod-template-hash.
 func (o podOwner) selectsOtherVersions(term corev1.PodAffinityTerm) bool {
 	selector, err := metav1.LabelSelectorAsSelector(term.LabelSelector)
-	podLabels, own := tree.MapAt(o.templateSource.Object, "spec", "template", "metadata", "labels"), labels.Set{}
-	for name := range podLabels {
-		own[name] = tree.StringAt(podLabels, name)
-	}
 	isInNamespace := slices.Contains(term.Namespaces, o.GetNamespace()) ||
 		len(term.Namespaces) == 0 && (term.NamespaceSelector == nil || term.NamespaceSelector.Size() == 0)
-	return err == nil && selector.Matches(own) && isInNamespace && len(term.MatchLabelKeys)+len(term.MismatchLabelKeys) == 0
+	return err == nil && selector.Matches(o.templateLabels()) && isInNamespace && len(term.MatchLabelKeys)+len(term.MismatchLabelKeys) == 0
 }
 
 // checkSurgeVolume reports an update whose new pod needs a volume that an old pod holds.

@@ -78,14 +78,18 @@ func (w *reportBuilder) checkSpread(_ *manifest.Set, o podOwner) []ruleFinding {
 // including those that a taint makes unschedulable.
 func (o podOwner) countsCordonedNodes(c corev1.TopologySpreadConstraint) bool {
 	selector, err := metav1.LabelSelectorAsSelector(c.LabelSelector)
+	// The scheduler counts no pods for an empty selector.
+	return err == nil && !selector.Empty() && selector.Matches(o.templateLabels()) && c.MaxSkew > 0 &&
+		c.TopologyKey == corev1.LabelHostname && c.WhenUnsatisfiable == corev1.DoNotSchedule &&
+		ptr.Deref(c.NodeTaintsPolicy, corev1.NodeInclusionPolicyIgnore) == corev1.NodeInclusionPolicyIgnore
+}
+
+func (o podOwner) templateLabels() labels.Set {
 	podLabels, own := o.podLabels(), labels.Set{}
 	for name := range podLabels {
 		own[name] = tree.StringAt(podLabels, name)
 	}
-	// The scheduler counts no pods for an empty selector.
-	return err == nil && !selector.Empty() && selector.Matches(own) && c.MaxSkew > 0 &&
-		c.TopologyKey == corev1.LabelHostname && c.WhenUnsatisfiable == corev1.DoNotSchedule &&
-		ptr.Deref(c.NodeTaintsPolicy, corev1.NodeInclusionPolicyIgnore) == corev1.NodeInclusionPolicyIgnore
+	return own
 }
 
 // allowedDisruptions returns how many of its pods a PodDisruptionBudget lets be unavailable, or 0 if it
