@@ -27,7 +27,8 @@ func QuotePattern(name string) string { return patternSyntax.ReplaceAllString(na
 // CompilePaths returns a function that reports whether a pattern matches a path or a directory above it.
 func CompilePaths(patterns []string) func(name string) bool {
 	all := lists.Map(patterns, func(pattern string) func(string) bool {
-		if pattern = path.Clean(pattern); pattern == "." {
+		pattern = path.Clean(pattern)
+		if pattern == "." {
 			pattern = "**"
 		}
 		return wildcard.Compile(pattern+"{,/**}", wildcard.Braces)
