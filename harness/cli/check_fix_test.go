@@ -116,6 +116,10 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"overlay that is not checked": {files: shared, args: "prod --fix", code: exit.CodeFail, output: "test/kustomization.yaml cannot be rendered"},
 		"overlay that is not selected": {files: shared, args: ". --fix --workload prod/mail", code: exit.CodeFail,
 			output: "test/kustomization.yaml cannot be rendered"},
+		"overlay that is excluded": {files: shared, args: ". --fix --exclude test", code: exit.CodeFail,
+			output: "test/kustomization.yaml cannot be rendered"},
+		"rule that is off": {files: map[string]string{".reckon.yaml": "rules: {restart: 'off'}\n", "a.yaml": stoppingDeployment("a")},
+			args: ". --fix", output: "Fixed 0 findings"},
 		"overlay that was broken before": {args: ". --fix", code: exit.CodeFail, changed: []string{"base/all.yaml"}, files: map[string]string{
 			"base/kustomization.yaml": shared["base/kustomization.yaml"], "base/all.yaml": undrainableDeployment,
 			"prod/kustomization.yaml": shared["prod/kustomization.yaml"], "old/kustomization.yaml": "resources: [../base, gone.yaml]\n"}},

@@ -194,7 +194,7 @@ func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candi
 	if slices.ContainsFunc(added, func(c *candidate) bool { return next.counts[c.kind] >= r.start.counts[c.kind] }) {
 		return nil, errors.New("the finding remains with it")
 	}
-	if r.area.isCovered {
+	if r.area.isCovered && !slices.ContainsFunc(next.Manifests.Inputs, func(in manifest.Input) bool { return in.IsExcluded }) {
 		return nil, nil
 	}
 	if r.whole == nil {
@@ -216,8 +216,8 @@ func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candi
 // exclusions, which would hide other releases and overlays.
 func (x *fixer) checkWhole(ctx context.Context, files render.EditedFiles) (*findings.Report, error) {
 	q := x.request
-	q.Paths, q.BaselineFile, q.Strict = x.area.paths(), "", true
-	q.Render.ValuesFiles, q.Render.Exclude, q.Render.ReleaseName = nil, nil, ""
+	q.Paths, q.BaselineFile, q.Strict, q.includesExcluded = x.area.paths(), "", true, true
+	q.Render.ValuesFiles, q.Render.ReleaseName = nil, ""
 	s, err := q.checkEdited(ctx, files)
 	if errors.As(err, new(manifest.NoWorkloadError)) {
 		return &findings.Report{}, nil

@@ -25,7 +25,7 @@ type fixArea struct {
 	// names only resolves paths.
 	names *repofs.FS
 	roots []string
-	// isCovered reports whether the request checks every workload in the area.
+	// isCovered reports whether the request checks every workload in the area that is not excluded.
 	isCovered bool
 }
 
@@ -35,14 +35,14 @@ func newFixArea(q Request) (fixArea, error) {
 		return fixArea{}, err
 	}
 	defer names.Close() // resolving paths needs no open directory
-	for _, path := range slices.Concat(q.Paths, q.Render.ValuesFiles, []string{q.BaselineFile}) {
+	for _, path := range slices.Concat(q.Paths, q.Render.ValuesFiles, []string{q.BaselineFile, q.SettingsFile}) {
 		info, err := os.Stat(names.AbsPath(path))
 		if path == manifest.StdinPath || err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			return fixArea{}, fmt.Errorf("--fix and --diff need files, but %s is piped input; name the files or their directory", path)
 		}
 	}
 	a := fixArea{names: names, roots: lists.Unique(lists.Map(q.Paths, names.RepositoryOf))}
-	a.isCovered = slices.Equal(a.roots, lists.Map(q.Paths, names.RealPath)) && len(q.Render.ValuesFiles)+len(q.Render.Exclude) == 0
+	a.isCovered = slices.Equal(a.roots, lists.Map(q.Paths, names.RealPath)) && len(q.Render.ValuesFiles) == 0
 	return a, nil
 }
 

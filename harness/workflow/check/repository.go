@@ -43,6 +43,8 @@ type Request struct {
 	Strict bool
 	// proposals is as in Options. If it is set, the caller must close the source of the Inspection.
 	proposals *proposals
+	// includesExcluded makes the check read the paths that flags or settings exclude.
+	includesExcluded bool
 	// SettingsFile, if set, is settingsfile.None or the file to read in place of the repository's own.
 	SettingsFile string
 	// Limits replaces the limits of guards, by ID, including those in the settings.

@@ -31,6 +31,9 @@ func (q *Request) loadSettings() (err error) {
 	if q.settings, err = settingsfile.Load(settingsSource(q.Paths[0], q.SettingsFile, q.Render)); err != nil {
 		return err
 	}
+	if q.includesExcluded {
+		q.Render.Exclude, q.settings.Exclude = nil, nil
+	}
 	q.PrometheusVersion = cmp.Or(q.PrometheusVersion, drills.CanonicalVersion(q.settings.Versions[scenario.Prometheus]))
 	limits := map[string]float64{}
 	maps.Copy(limits, q.settings.Limits)
