@@ -6,7 +6,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -78,9 +77,4 @@ func labelsInNone(selector map[string]any, podLabels []map[string]any) []string 
 			return of[name] != nil && tree.StringAt(of, name) == tree.StringAt(selector, name)
 		})
 	})
-}
-
-// RoutesToService returns the routes and DestinationRules for a Service in the environment of the workload w.
-func (f *Set) RoutesToService(service, w Object) []Object {
-	return lists.Filter(f.routesTo(service), func(route Object) bool { return f.sameEnvironment(route, w) })
 }

@@ -183,7 +183,7 @@ func (w *reportBuilder) portFinding(o podOwner, in manifest.Object, field, name 
 
 // checkReadinessProbe reports pods that get requests from a Service as soon as their containers start. A
 // startup probe or a readiness gate delays that too.
-func (w *reportBuilder) checkReadinessProbe(_ *manifest.Set, o podOwner) []ruleFinding {
+func (w *reportBuilder) checkReadinessProbe(f *manifest.Set, o podOwner) []ruleFinding {
 	if len(o.ports) == 0 || len(o.PodSpec.Containers) == 0 || len(o.PodSpec.ReadinessGates) > 0 || o.DroppedByPatch != nil ||
 		slices.ContainsFunc(o.PodSpec.Containers, func(c corev1.Container) bool {
 			return c.Image == "auto" || !prestop.IsSidecar(c) && (c.ReadinessProbe != nil || c.StartupProbe != nil)
@@ -208,7 +208,7 @@ func (w *reportBuilder) checkReadinessProbe(_ *manifest.Set, o podOwner) []ruleF
 		Summary:    "Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. " + assumption,
 		Violations: []findings.Violation{{BadOutcome: "a pod gets requests before it can answer them"}},
 	}}
-	w.locate(&out.Finding, o.templateSource, field+".readinessProbe")
+	w.locateRoutine(f, &out, o.templateSource, field+".readinessProbe")
 	if p, ok := lists.Find(ports, func(p servicePort) bool {
 		return p.isTCP && (declares(c.Ports, p.target) || len(c.Ports) == 0 && p.target.IntVal > 0)
 	}); ok {

@@ -136,6 +136,18 @@ func (w *reportBuilder) locateFix(f *findings.Finding, in manifest.Object) {
 	w.locate(f, in, f.SuggestedEdit.OffendingPath)
 }
 
+// maxLocatedWorkloads is the number of workloads above which a routine warning in a plain manifest points
+// at the start of its workload. Finding a field's line parses the document again. docs/limits.md lists it.
+const maxLocatedWorkloads = 1000
+
+// locateRoutine is like locate for a finding that most workloads can have.
+func (w *reportBuilder) locateRoutine(set *manifest.Set, f *ruleFinding, in manifest.Object, field string) {
+	isPlain := in.Unstructured == f.workload.Unstructured && (in.RenderingID == "" || in.IsPlainManifest)
+	if !isPlain || f.Severity == findings.SeverityError || len(set.Rollouts)+len(set.Workloads) <= maxLocatedWorkloads {
+		w.locate(&f.Finding, in, field)
+	}
+}
+
 // describeGuards adds a description of each of the finding's guards to known.
 func describeGuards(known map[string]string, version string, f findings.Finding) {
 	if !slices.ContainsFunc(f.Violations, func(h findings.Violation) bool { return h.Guard != "" && known[h.Guard] == "" }) {

@@ -87,7 +87,7 @@ func (m missedSelector) isMeantFor(f *manifest.Set, o podOwner) bool {
 		return !isMisspelling(tree.StringAt(m.selector, name), tree.StringAt(o.podLabels(), name))
 	})
 	return isNearMiss || kindSuffix.ReplaceAllString(m.GetName(), "") == kindSuffix.ReplaceAllString(o.GetName(), "") ||
-		workloads == 1 && m.GetKind() == "Service" && len(f.RoutesToService(m.Object, o.Object)) > 0
+		workloads == 1 && m.GetKind() == "Service" && len(f.RoutesNaming(o.Object, m.GetName())) > 0
 }
 
 // isMisspelling reports whether two words differ only in case or, if they are long enough, by one letter.

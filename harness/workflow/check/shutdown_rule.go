@@ -104,7 +104,7 @@ func (w *reportBuilder) checkShutdownDelay(f *manifest.Set, o podOwner) []ruleFi
 			stops, s.Router.Title, s.Router.Delay.Seconds(), s.hookFault(), basis),
 		Violations: []findings.Violation{{BadOutcome: "a pod stops before the proxy has stopped sending it requests"}},
 	}}
-	w.locate(&out.Finding, o.templateSource, preStopField(i))
+	w.locateRoutine(f, &out, o.templateSource, preStopField(i))
 	out.proposed = s.preStopFixes(o)
 	return []ruleFinding{out}
 }
@@ -121,12 +121,12 @@ func slowestRouter(f *manifest.Set, o podOwner) (slowest routers.Router, routes 
 		}
 	}
 	for _, p := range o.requestPorts() {
-		if annotationOf(p.service, "service.beta.kubernetes.io/aws-load-balancer-nlb-target-type") == "ip" {
+		if serviceBalancer(p.service) == &routers.NLBWithIPTargets {
 			nlb := routers.Of(routers.ALB) // the same controller deregisters its targets
 			nlb.Title = "the Network Load Balancer"
 			consider(nlb)
 		}
-		for _, route := range f.RoutesToService(p.service, o.Object) {
+		for _, route := range f.RoutesNaming(o.Object, p.service.GetName()) {
 			consider(routers.Of(routerOfRoute(route, p.service)))
 			routes = append(routes, route)
 		}
@@ -134,27 +134,24 @@ func slowestRouter(f *manifest.Set, o podOwner) (slowest routers.Router, routes 
 	return slowest, routes
 }
 
-func annotationOf(o manifest.Object, name string) string {
-	return tree.StringAt(o.Object, "metadata", "annotations", name)
-}
-
 // routerOfRoute returns the kind of proxy that tracks a Service's endpoints for a route.
 func routerOfRoute(route, service manifest.Object) routers.Kind {
 	switch route.GetKind() {
-	case "VirtualService", "DestinationRule":
+	case "VirtualService":
 		return routers.Istio
 	case routelayout.KindTraefikService, routelayout.KindIngressRoute:
 		return routers.Traefik
 	case routelayout.KindHTTPRoute, "GRPCRoute":
 		return routers.GatewayAPI
 	}
-	class := cmp.Or(tree.StringAt(route.Object, "spec", "ingressClassName"), annotationOf(route, "kubernetes.io/ingress.class"))
-	targets := annotationOf(route, "alb.ingress.kubernetes.io/target-type")
-	if targets != "" || slices.Contains(strings.Split(class, "-"), "alb") {
-		if hasNodePort := cmp.Or(tree.StringAt(service.Object, "spec", "type"), "ClusterIP") != "ClusterIP"; hasNodePort && targets != "ip" {
-			return routers.None // the targets are nodes, whose kube-proxy chooses the pod
-		}
+	class := cmp.Or(route.GetAnnotations()["kubernetes.io/ingress.class"], tree.StringAt(route.Object, "spec", "ingressClassName"))
+	isALB := slices.Contains(strings.Split(class, "-"), "alb")
+	hasNodePort := cmp.Or(tree.StringAt(service.Object, "spec", "type"), "ClusterIP") != "ClusterIP"
+	switch {
+	case ingressBalancer(route, service) == &routers.ALBWithIPTargets, isALB && !hasNodePort:
 		return routers.ALB
+	case isALB: // the targets are nodes, whose kube-proxy chooses the pod
+		return routers.None
 	}
 	for _, kind := range []routers.Kind{routers.NGINX, routers.Traefik, routers.Istio} {
 		if strings.Contains(class, string(kind)) {
