@@ -2,6 +2,7 @@ package testplan
 
 import (
 	"math"
+	"strconv"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/workflow/check"
@@ -23,11 +24,18 @@ func (w *testedWorkload) allowUnavailable(r *run, replicas int) {
 
 // applyLimits gives a scripted run the user's limits, unless it exceeds them by design.
 func (w *testedWorkload) applyLimits(r *run) {
-	hasTraffic := w.isRollout() || len(w.services()) > 0
+	if r.params[scriptParam] == "" || !w.isRollout() && len(w.services()) == 0 {
+		return
+	}
 	for guard, limit := range w.limits {
-		if r.params[scriptParam] != "" && hasTraffic && (guard != judge.ErrorsGuard || r.sendsRequests()) {
+		if guard != judge.ErrorsGuard || r.sendsRequests() {
 			r.limits[guard] = max(limit, r.limits[guard])
 		}
+	}
+	if load := w.limits[routing.GuardOverload]; w.isRollout() && load > routing.OverloadLimit { // missing pods cause that load
+		replicas, _ := strconv.Atoi(r.params["replicas"]) // scripted has set it
+		missing := max(replicas-int(math.Ceil(float64(replicas)/load)), check.UnavailableByDesign(w.Object, replicas))
+		r.limits[routing.GuardMissingPods] = max(float64(missing), r.limits[routing.GuardMissingPods])
 	}
 }
 

@@ -19,7 +19,8 @@ func TestRunsFollowTheSettings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, runs := range map[string]int{"guards: {errors: 1, overload: 3}": 2, "shutdown: exit": 2, "preStop: 30s": 2, "proxyDelay: 3s": 2,
+	for want, runs := range map[string]int{"guards: {errors: 1, overload: 3}": 1,
+		"guards: {errors: 1, missing-pods: 6, overload: 3}": 1, "shutdown: exit": 2, "preStop: 30s": 2, "proxyDelay: 3s": 2,
 		"?exclude=old#": 2, "[v1.8.3]": 1} {
 		if got := strings.Count(string(g.Text), want); got != runs {
 			t.Errorf("%d runs have %q, want %d:\n%s", got, want, runs, g.Text)
