@@ -116,7 +116,8 @@ func (v *fixVerifier) choose(c *candidate, number int) {
 			c.Obstacle = fmt.Sprintf("fix %d must be made by hand", number)
 			return
 		}
-		c.Description, c.Cost, c.Files, c.patch = fix.Description, fix.Cost, t.patch.Files(), t.patch
+		c.Description, c.Files, c.patch = fix.Description, t.patch.Files(), t.patch
+		c.Cost = t.costOf(f, p.cost, "a changed file") // without names, so that equal fixes are printed once
 		return
 	}
 	c.Obstacle = fmt.Sprintf("the finding has no fix %d that works", number)

@@ -71,7 +71,7 @@ func (t *fixTrial) offer(f ruleFinding, p proposedFix) (findings.Fix, bool) {
 	case t.err != nil || !t.removes(f) || len(t.newErrors()) > 0 && !revealsErrors(f):
 		return fix, false
 	default:
-		fix.Diff, fix.Cost = t.patch.Diff, t.costOf(f, p.cost)
+		fix.Diff, fix.Cost = t.patch.Diff, t.costOf(f, p.cost, strings.Join(t.patch.SharedFiles, " and "))
 	}
 	return fix, true
 }
@@ -148,7 +148,8 @@ func trialKey(f ruleFinding, p proposedFix) string {
 }
 
 // costOf returns a proposed cost together with the side effects that the trial has found.
-func (t *fixTrial) costOf(f ruleFinding, proposed string) string {
+// sharedFiles is how it refers to the shared files, if the patch has any.
+func (t *fixTrial) costOf(f ruleFinding, proposed, sharedFiles string) string {
 	parts := []string{strings.TrimSuffix(proposed, ".")}
 	if t.leavesWarning(f) {
 		parts = append(parts, "a warning remains at "+plural.Count(sameRule(f, t.after)[0].Replicas, "replica"))
@@ -156,8 +157,8 @@ func (t *fixTrial) costOf(f ruleFinding, proposed string) string {
 	if rules := t.newErrors(); len(rules) > 0 {
 		parts = append(parts, "the check then reports "+strings.Join(rules, " and "))
 	}
-	if files := t.patch.SharedFiles; len(files) > 0 {
-		parts = append(parts, "other releases or overlays also use "+strings.Join(files, " and "))
+	if len(t.patch.SharedFiles) > 0 {
+		parts = append(parts, "other releases or overlays also use "+sharedFiles)
 	}
 	return strings.TrimPrefix(strings.Join(parts, "; "), "; ")
 }
