@@ -239,11 +239,8 @@ func (p *checkPage) hint() string {
 	if p.droppedGroups > 0 {
 		hidden = append(hidden, count(p.droppedGroups, "more finding"))
 	}
-	if p.shortened {
-		hidden = append(hidden, "omitted details")
-	}
-	if slices.ContainsFunc(p.warnings, func(w findings.Problem) bool { return len(w.Fixes) > 0 }) {
-		hidden = append(hidden, "fixes for warnings")
+	if p.shortened || slices.ContainsFunc(p.warnings, func(w findings.Problem) bool { return len(w.Fixes) > 0 }) {
+		hidden = append(hidden, "details")
 	}
 	if len(p.existing) > 0 {
 		hidden = append(hidden, "existing findings")
@@ -252,19 +249,18 @@ func (p *checkPage) hint() string {
 		hidden = append(hidden, "info findings")
 	}
 	if len(hidden) > 0 && !p.o.Verbose {
-		out = append(out, "Use -v to see "+joinWithAnd(hidden)+".")
+		out = append(out, "-v to see "+joinWithAnd(hidden))
 	}
 	if p.Diff == nil && len(p.NotFixed) == 0 && slices.ContainsFunc(slices.Concat(p.failing, p.warnings), hasApplicableFix) {
-		out = append(out, "To apply the first fix of each finding, add --fix; --diff shows the patch.")
+		out = append(out, "--fix to apply fixes")
 	}
 	if len(p.failing)+len(p.warnings) > 0 {
-		out = append(out, "To explain a rule: reckon check --explain RULE")
+		out = append(out, "--explain RULE for help")
 	}
-	return p.block(func(t *textWriter) {
-		for _, text := range out {
-			t.paragraph("", text)
-		}
-	})
+	if len(out) == 0 {
+		return ""
+	}
+	return p.block(func(t *textWriter) { t.paragraph("", "Use "+strings.Join(out, "; ")+".") })
 }
 
 func (p *checkPage) text() string {

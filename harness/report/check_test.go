@@ -107,7 +107,7 @@ func TestCheckTextIsShortAndStartsWithErrors(t *testing.T) {
 func TestCheckTextPointsToTheFixesForWarnings(t *testing.T) {
 	t.Parallel()
 	got := checkOutput(t, "text", checkReport(checkFinding(findings.SeverityWarning, "superseded", "cart")))
-	if !strings.Contains(got, "Use -v to see fixes for warnings.") {
+	if !strings.Contains(got, "Use -v to see details") {
 		t.Errorf("got:\n%s", got)
 	}
 }
@@ -122,7 +122,7 @@ func TestRepeatedWarningIsPrintedOncePerVariant(t *testing.T) {
 	}
 	for format, want := range map[string]int{"text": 2, "markdown": 2, "github": 2, "json": 4, "junit": 4, "sarif": 4} {
 		got := checkOutput(t, format, r)
-		if n := strings.Count(got, "Harm to w"); n != want || want == 2 && !strings.Contains(got, "Also: w1 and w3") ||
+		if n := strings.Count(got, "Harm to w"); n != want || want == 2 && !strings.Contains(got, "Also: w1, w3") ||
 			!strings.Contains(got, "remove the window") {
 			t.Errorf("%s describes %d warnings, want %d:\n%s", format, n, want, got)
 		}

@@ -238,7 +238,7 @@ func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
 			r.text = fmt.Sprintf("%s (%s).%s", first.Cause, count(len(same), "source"), remedy)
 		default:
 			example := first.Location.String()
-			if risk == findings.RiskNone { // the detail is what the note is for
+			if first.IsSuspect { // the detail is what the note is for
 				example = sourceText(first)
 			}
 			r.text = fmt.Sprintf("%s (%s, such as %s).%s", first.Cause, count(len(same), "source"), example, remedy)
@@ -387,26 +387,37 @@ func otherTexts(g findings.Group, details bool) []string {
 	})
 }
 
-// otherNames names at most limit subjects of a group after the first. It adds what deploys a workload only
-// if the group has several of that name.
+// otherNames names the workloads of a group after the first, by namespace: "cart, search in shop; api in
+// billing". It lists at most limit names, and each only once, however many overlays deploy it.
 func otherNames(g findings.Group, limit int) string {
-	uses := map[string]int{}
-	for _, p := range g {
-		uses[p.WorkloadName]++
-	}
-	names := lists.Map(g[1:min(len(g), 1+limit)], func(p findings.Problem) string {
-		if p.WorkloadName != "" && uses[p.WorkloadName] == 1 {
-			return p.WorkloadName
-		} else if p.DeployedAs == "" && p.WorkloadName != "" {
-			return withNote(p.WorkloadName, p.Manifest.File)
+	names := lists.Unique(lists.Map(g, func(p findings.Problem) listedName {
+		if p.WorkloadName == "" {
+			return listedName{name: subjectOf(p.Finding)}
 		}
-		return subjectOf(p.Finding)
-	})
-	if left := len(g) - 1 - len(names); left > 0 {
-		names = append(names, groupThousands(int64(left))+" more")
+		namespace, name := p.Workload().NamespaceAndName()
+		return listedName{namespace, name}
+	}))[1:]
+	if len(names) == 0 {
+		return "the other places where it is deployed"
 	}
-	return joinWithAnd(names)
+	shown := names[:min(len(names), limit)]
+	parts := lists.Map(lists.GroupBy(shown, func(n listedName) string { return n.namespace }), func(same []listedName) string {
+		text := strings.Join(lists.Map(same, func(n listedName) string { return n.name }), ", ")
+		switch {
+		case same[0].namespace == "":
+			return text
+		case len(same) == 1:
+			return same[0].namespace + "/" + text
+		}
+		return text + " in " + same[0].namespace
+	})
+	if left := len(names) - len(shown); left > 0 {
+		parts = append(parts, groupThousands(int64(left))+" more")
+	}
+	return strings.Join(parts, "; ")
 }
+
+type listedName struct{ namespace, name string }
 
 // briefFixText describes a fix without its cost.
 func briefFixText(fix findings.Fix) string {

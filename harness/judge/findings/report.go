@@ -1,6 +1,9 @@
 package findings
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Report lists the workloads that were checked and the findings about them.
 type Report struct {
@@ -74,6 +77,18 @@ type WorkloadRef struct {
 	Manifest Location `json:"manifest"`
 	// DeployedAs names the overlay, Application or release that deploys the workload, if any.
 	DeployedAs string `json:"deployedAs,omitempty"`
+}
+
+// NamespaceAndName returns the parts of Name, which is also a stored ID: [KIND ][NAMESPACE/]NAME.
+func (w WorkloadRef) NamespaceAndName() (namespace, name string) {
+	name = w.Name
+	if _, rest, hasKind := strings.Cut(name, " "); hasKind {
+		name = rest
+	}
+	if namespace, name, isQualified := strings.Cut(name, "/"); isQualified {
+		return namespace, name
+	}
+	return "", name
 }
 
 // SkippedRule is a rule that could not be evaluated for some Rollouts.
