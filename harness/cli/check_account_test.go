@@ -27,7 +27,7 @@ func inTree(t *testing.T, trees ...map[string]string) {
 func TestCheckAccountsForEveryInput(t *testing.T) {
 	inTree(t, repositoriesWithErrors["Application"], withPayBase(map[string]string{
 		"README.md": "", ".github/ci.yaml": "", "base/old.yaml": bystander, "chart/values-ci.yaml": "a: 1\n", "empty.yaml": "# nothing\n",
-		"mixed.yaml": "apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\n---\nlint: true\n---\n\t" + blockingBudget,
+		"mixed.yaml": "apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata: {name: a}\n---\nlint: true\n---\n\t" + blockingBudget,
 	}))
 	_, r := checkReport(t)
 	got := lists.Map(r.Coverage.Inputs, func(in findings.Input) string { return fmt.Sprint(in.File, ":", in.Line, " ", in.State) })
@@ -65,6 +65,13 @@ func TestWhatFailsACheck(t *testing.T) {
 	plain := func(text string) map[string]string {
 		return map[string]string{"pay.yaml": safeRollout, "a/b.yaml": text}
 	}
+	exported := func(source string) string {
+		return strings.Replace(app(source), "name: pay", "name: pay\n  uid: '1'", 1)
+	}
+	staleExport := with(live, map[string]string{"state.yaml": exported("path: gone")})
+	exportedCopy := with(live, map[string]string{"records/a.yaml": exported("path: live")})
+	brokenBase := map[string]string{"apps/a.yaml": app("path: base"), "base/kustomization.yaml": "resources: [removed.yaml]\n",
+		"old/kustomization.yaml": "resources: [../base]\n", "pay.yaml": safeRollout}
 	for _, c := range []struct {
 		name  string
 		files map[string]string
@@ -120,8 +127,25 @@ func TestWhatFailsACheck(t *testing.T) {
 			"no directory gone"},
 		{"the example beside an Application with any path", with(live, map[string]string{"examples/a.yaml": app("path: gone"),
 			"apps/any.yaml": app("path: {{ path }}")}), "", exit.CodePass, "no directory gone"},
-		{"the Application in an export", with(live, map[string]string{"state.yaml": strings.Replace(app("path: gone"), "name: pay",
-			"name: pay\n  uid: '1'", 1)}), "", exit.CodePass, "no directory gone"},
+		{"the Application in an export", staleExport, "", exit.CodePass, "no directory gone"},
+		{"the export by name", staleExport, "state.yaml", exit.CodeFail, "no directory gone"},
+		{"a damaged document in an export", with(live, map[string]string{"state.yaml": exported("path: live") + "\n---\n\t" + blockingBudget}),
+			"", exit.CodeFail, "the manifest is not valid"},
+		{"an export of a declared Application", exportedCopy, "", exit.CodePass, "Checked 1 of 1 Rollout"},
+		{"two exports of an Application", map[string]string{"a.yaml": exported("path: live"), "b.yaml": exported("path: live"),
+			"live/pay.yaml": safeRollout}, "", exit.CodePass, "Checked 1 of 1 Rollout"},
+		{"an export with another directory", with(live, map[string]string{"records/a.yaml": exported("path: b"), "b/pay.yaml": safeRollout}),
+			"", exit.CodePass, "Checked 2 of 2 Rollouts"},
+		{"an unused overlay of a broken base", brokenBase, "", exit.CodeFail, "warning unchecked kustomization old"},
+		{"the overlay by name", brokenBase, "old", exit.CodeFail, "2 sources not rendered"},
+		{"a broken Application that is reached twice", map[string]string{"pay.yaml": safeRollout,
+			"a/app.yaml": strings.Replace(app("path: gone"), "name: pay", "name: pay\n  namespace: argocd", 1),
+			"a/kustomization.yaml": "resources: [app.yaml]\npatches:\n- target: {kind: Application}\n" +
+				`  patch: '[{"op": "add", "path": "/spec/project", "value": "a"}]'`,
+			"root.yaml": strings.Replace(app("path: a\ndirectory: {include: app.yaml}"), "name: pay", "name: root", 1)},
+			"", exit.CodeFail, "1 source not rendered"},
+		{"an invalid object in a kustomization", map[string]string{"a/kustomization.yaml": "resources: [b.yaml]\n", "pay.yaml": safeRollout,
+			"a/b.yaml": manifestOf("v1", "Rollout", "replicas: 1")}, "", exit.CodeFail, "builds, but an object in it is not valid"},
 		{"another tool's resources", plain("resources: [a]\n"), "", exit.CodePass, ""},
 		{"test data", with(live, map[string]string{"tests/a.yaml": strings.ReplaceAll(unsafeRollout, "pay", "a")}), "", exit.CodePass,
 			"not deployed: shop/a"},

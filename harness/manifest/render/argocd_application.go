@@ -410,6 +410,7 @@ func (p *planner) planAppRelease(d *appSource, l *loadedChart) error {
 func (p *planner) finishApplications() {
 	p.reportTemplates()
 	p.reportUncheckedRollouts()
+	p.dropExportedCopies()
 	type objectKey struct {
 		app         *application
 		group, name string
@@ -430,4 +431,29 @@ func (p *planner) finishApplications() {
 		}
 		return o.RenderingID == "" && p.argo.claimed[p.charts.repo.AbsPath(o.File)]
 	})
+}
+
+// dropExportedCopies removes the objects of an Application that was exported from a cluster, if the
+// repository declares that Application with the same directory, or if an earlier export has the same spec.
+func (p *planner) dropExportedCopies() {
+	type sourceKey struct{ app, dir string }
+	declared := map[sourceKey]bool{}
+	var exports []string
+	for name, d := range p.argo.sources {
+		if d.app.GetUID() == "" {
+			declared[sourceKey{d.app.String(), d.dir}] = true
+		} else if file := d.app.File; d.app.RenderingID == "" && file != manifest.StdinName &&
+			!p.kustomize.named[p.charts.repo.RealPath(file)] && !p.argo.claimed[p.charts.repo.AbsPath(file)] {
+			exports = append(exports, name)
+		}
+	}
+	slices.Sort(exports)
+	isCopy, seen := map[string]bool{}, map[string]bool{}
+	for _, name := range exports {
+		d := p.argo.sources[name]
+		digest := manifest.DigestOf(d.app.String(), d.app.Object.Object["spec"], d.index)
+		isCopy[name] = seen[digest] || declared[sourceKey{d.app.String(), d.dir}]
+		seen[digest] = true
+	}
+	p.found.Objects = slices.DeleteFunc(p.found.Objects, func(o manifest.Object) bool { return isCopy[o.RenderingID] })
 }

@@ -180,13 +180,23 @@ func (d deployedFiles) covers(file string) bool {
 func (p *planner) markUndeployed(set *manifest.Set, units map[string]unit) {
 	d := p.deployedFiles(set, units)
 	isGitOps := len(d.units) > 0
+	failsDeclared := map[string]bool{} // by location
+	for _, u := range set.Unrendered {
+		if u.Risk == manifest.RiskBroken && u.FailedBuildDir == "" {
+			failsDeclared[u.Location] = true
+		}
+	}
 	for i, u := range set.Unrendered {
 		if u.Risk != manifest.RiskBroken {
 			continue
 		}
 		file := u.File()
+		if u.FailedBuildDir != "" && failsDeclared[u.Location] { // the fault in the shared base has its own error
+			file = rootFile(manifest.Object{File: file}, units[rootBuildName(u.FailedBuildDir)])
+		}
 		isUnlisted := u.Name == "" && p.isUnlisted(p.charts.repo.RealPath(file)) && !d.files[p.charts.repo.RealPath(file)]
-		isAtTop := d.tops[path.Dir(p.charts.repo.RealPath(file))] // what a broken file holds is unknown
+		// What a broken file at the top holds is unknown, unlike an object that was read from an export.
+		isAtTop := d.tops[path.Dir(p.charts.repo.RealPath(file))] && (u.Name == "" || !d.exports[file])
 		if isUnlisted || (isGitOps || p.isInPublishedChart(file)) && !isAtTop && !d.covers(file) {
 			set.Unrendered[i].Risk = manifest.RiskUndeployed
 		}

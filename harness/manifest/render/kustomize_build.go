@@ -307,6 +307,8 @@ func (o *overlay) addChartOutputs(k *kustomization, spec *types.Kustomization, j
 	return nil
 }
 
+var errInvalidOutput = errors.New("its output is not valid")
+
 // parse parses a built resource. The result is empty for one that Reckon has no use for, such as an
 // object without a name.
 func (o *overlay) parse(r kustomize.Resource) (manifest.Object, error) {
@@ -329,7 +331,7 @@ func (o *overlay) parse(r kustomize.Resource) (manifest.Object, error) {
 		return found.Objects[0], nil
 	}
 	if len(found.Problems) > 0 && found.Problems[0].MayHideWorkload() {
-		return manifest.Object{}, errors.New("its output is not valid: " + found.Problems[0].Text)
+		return manifest.Object{}, fmt.Errorf("%w: %s", errInvalidOutput, found.Problems[0].Text)
 	}
 	return manifest.Object{}, nil
 }

@@ -31,6 +31,7 @@ var (
 	causeKustomizationTemplate = cause{manifest.RiskExternal, "the kustomization is a template for another tool",
 		"Check the directory that the tool generates."}
 	causeBuildFailed     = cause{manifest.RiskBroken, "the kustomization cannot be built", "Fix it, or the file that the message names."}
+	causeInvalidOutput   = cause{manifest.RiskBroken, "the kustomization builds, but an object in it is not valid", "Fix the object."}
 	causeUnrelatedBuild  = cause{manifest.RiskNone, "a kustomization without workloads cannot be built", ""}
 	causeSecretPlugin    = cause{manifest.RiskNone, "a kustomization generates Secrets with a plugin", ""}
 	causeGeneratorFile   = cause{manifest.RiskNone, "a file of a generated ConfigMap or Secret is not in the repository", ""}
@@ -121,7 +122,7 @@ func (o *overlay) chartProblems() (out []manifest.UnrenderedSource, failed bool)
 func (o *overlay) failedSource() manifest.UnrenderedSource {
 	location, name, detail := o.root.locate().String(), o.request.deployedAs, oneLine(o.failure)
 	if o.request.declaredBy == nil {
-		name = "kustomization " + o.root.dir
+		name = rootBuildName(o.root.dir)
 	}
 	if located, ok := errors.AsType[*templateError](o.failure); ok {
 		location, detail = located.place, located.text
@@ -146,9 +147,11 @@ func (o *overlay) failedSource() manifest.UnrenderedSource {
 		why = causeKustomizationTemplate
 	case o.loadError() == nil && invalid == nil && slices.ContainsFunc(o.missing(), func(p *missingPart) bool { return p.changesOthers }):
 		why = causeIncompleteBuild
+	case errors.Is(o.failure, errInvalidOutput):
+		why = causeInvalidOutput
 	}
 	out := why.at(location, name, detail, digestOfTexts(texts))
-	if why == causeBuildFailed && o.request.declaredBy == nil {
+	if why.risk == manifest.RiskBroken && o.request.declaredBy == nil {
 		out.FailedBuildDir = o.root.dir
 	}
 	return out

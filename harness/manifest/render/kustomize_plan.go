@@ -175,12 +175,15 @@ func (p *planner) noteUnusedComponent(component *kustomization) {
 	}
 }
 
+// rootBuildName returns the name of the build of a kustomization that no object declares.
+func rootBuildName(dir string) string { return "kustomization " + dir }
+
 func (p *planner) planRoot(k *kustomization) {
 	label := k.dir
 	if label == "." {
 		label = k.file
 	}
-	req := kustomizeRequest{dir: k.path, identity: identity{name: "kustomization " + k.dir, deployedAs: label, namespace: p.Namespace}}
+	req := kustomizeRequest{dir: k.path, identity: identity{name: rootBuildName(k.dir), deployedAs: label, namespace: p.Namespace}}
 	p.assumeDefaults(&req, k)
 	p.planKustomization(req)
 }

@@ -249,7 +249,7 @@ func (s *Result) renderAll(ctx context.Context, paths []string, o Options) (*pla
 	p.reportSkippedObjects()
 	p.reportUnusedValues()
 	p.reportDisabledRollouts()
-	found.Unrendered = lists.Unique(found.Unrendered)
+	found.Unrendered = mergeEqualFailures(lists.Unique(found.Unrendered))
 	found.Problems = slices.DeleteFunc(found.Problems, p.isAboutValuesFile)
 	s.dropExcluded(found, isExcluded)
 	return p, nil

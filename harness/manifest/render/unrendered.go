@@ -66,6 +66,26 @@ func (p *planner) addUnrendered(o manifest.Object, why cause, detail string, fie
 	p.report(why.at(p.fieldLocation(o, field...), o.String(), detail, o.Object["spec"]))
 }
 
+// mergeEqualFailures lists a broken source once, even if it is reached in several ways, such as an
+// Application that is both a plain manifest and a part of a kustomization.
+func mergeEqualFailures(all []manifest.UnrenderedSource) (out []manifest.UnrenderedSource) {
+	index := map[manifest.UnrenderedSource]int{}
+	for _, u := range all {
+		key := u
+		key.Digest, key.Namespace = "", ""
+		i, isListed := index[key]
+		if !isListed || u.Risk != manifest.RiskBroken {
+			index[key], out = len(out), append(out, u)
+			continue
+		}
+		out[i].Digest = digestOfTexts([]string{out[i].Digest, u.Digest})
+		if out[i].Namespace != u.Namespace {
+			out[i].Namespace = ""
+		}
+	}
+	return out
+}
+
 // A sourceError is the reason why a source of an Application or a Flux object is not rendered.
 type sourceError struct {
 	cause

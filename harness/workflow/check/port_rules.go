@@ -38,7 +38,7 @@ type servicePort struct {
 	isMetrics bool
 }
 
-var metricsName = regexp.MustCompile(`metrics|prometheus$|exporter|telemetry|monitoring$`)
+var metricsName = regexp.MustCompile(`metrics|prometheus$|exporter|telemetry|monitoring$|servicemonitor`)
 
 // balancedPorts returns the ports of the Services that balance connections over a workload's pods. The
 // clients of a headless Service choose a pod themselves.
