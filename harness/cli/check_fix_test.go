@@ -85,6 +85,19 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"test/kustomization.yaml": "namespace: test\nresources: [../base]\npatches:\n- target: {kind: Deployment}\n  patch: |\n" +
 			"    - {op: test, path: /spec/replicas, value: 1}\n",
 	}
+	mail := func(more string, replacements ...string) map[string]string {
+		return map[string]string{"mail.yaml": strings.NewReplacer(replacements...).Replace(undrainableDeployment) + more}
+	}
+	const (
+		podEnd, mount = "mail}]}}", "mail}], volumes: [{name: d, persistentVolumeClaim: {claimName: d}}]}}"
+		object        = "---\napiVersion: v1\nmetadata: {name: d}\n"
+		claim         = object + "kind: PersistentVolumeClaim\nspec: {accessModes: [ReadWriteOncePod]}\n"
+		service       = object + "kind: Service\nspec: {selector: {app: mail}, ports: [{port: 80}]}\n"
+	)
+	sleeping := func(command string) map[string]string {
+		return mail(service, podEnd, "mail, lifecycle: {preStop: {exec: {command: "+command+"}}}}]}}")
+	}
+	onlyMail := []string{"mail.yaml"}
 	for name, c := range map[string]struct {
 		files       map[string]string
 		dir, args   string
@@ -97,7 +110,7 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"workload":     {files: two, args: ". --fix --workload shop/b", code: exit.CodeFail, changed: []string{"b.yaml"}},
 		"rule":         {files: two, args: ". --fix --rule drain", code: exit.CodeFail, changed: []string{"mail.yaml"}, has: "replicas: 2", output: "Cost: one more pod"},
 		"second fix":   {files: two, args: "mail.yaml --fix --rule drain=2", changed: []string{"mail.yaml"}, has: "maxUnavailable: 1"},
-		"missing fix":  {files: two, args: ". --fix --rule drain=9", code: exit.CodeFail, output: "has no fix 9"},
+		"missing fix":  {files: two, args: ". --fix --rule drain=9", code: exit.CodeFail, output: "has no fix 9; fixes that work: 2"},
 		"diff":         {files: two, args: ". --diff --fix", code: exit.CodeFail, output: "+++ b/mail.yaml"},
 		"hint":         {files: two, args: ".", code: exit.CodeFail, output: "add --fix"},
 		"unknown rule": {files: two, args: ". --fix --rule drian", code: exit.CodeUsage, output: `did you mean "drain"`},
@@ -107,7 +120,7 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"pipe":         {files: two, args: "- --fix", code: exit.CodeUsage, output: "piped input"},
 		"diff as JSON": {files: two, args: ". --diff -o json", code: exit.CodeUsage, output: "FORMAT=FILE"},
 		"accepted": {files: map[string]string{"a.yaml": "# reckon.dev/accept: restart: it runs at night\n" + stoppingDeployment("a")},
-			args: ". --fix", output: "Fixed 0 findings"},
+			args: ". --fix --rule restart", output: "its findings are accepted"},
 		"link in the repository": {files: map[string]string{"a.yaml": "-> real/a.txt", "real/a.txt": stoppingDeployment("a")},
 			args: ". --fix", changed: []string{"real/a.txt"}},
 		"link to an allowed directory": {
@@ -119,10 +132,30 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"overlay that is excluded": {files: shared, args: ". --fix --exclude test", code: exit.CodeFail,
 			output: "test/kustomization.yaml cannot be rendered"},
 		"rule that is off": {files: map[string]string{".reckon.yaml": "rules: {restart: 'off'}\n", "a.yaml": stoppingDeployment("a")},
-			args: ". --fix", output: "Fixed 0 findings"},
+			args: ". --fix --rule restart", output: "it is off in .reckon.yaml"},
 		"overlay that was broken before": {args: ". --fix", code: exit.CodeFail, changed: []string{"base/all.yaml"}, files: map[string]string{
 			"base/kustomization.yaml": shared["base/kustomization.yaml"], "base/all.yaml": undrainableDeployment,
 			"prod/kustomization.yaml": shared["prod/kustomization.yaml"], "old/kustomization.yaml": "resources: [../base, gone.yaml]\n"}},
+		"claim for one pod": {files: mail(claim, podEnd, mount), args: ". --fix", code: exit.CodeFail, changed: onlyMail, has: "replicas: 1"},
+		"replicas share a claim": {files: mail(claim, podEnd, mount, "replicas: 1", "replicas: 2\n  strategy: {type: Recreate}"),
+			args: ". --fix", code: exit.CodeFail, output: "Only 1 of 2 pods can start"},
+		"full quota": {files: mail(object + "kind: ResourceQuota\nspec: {hard: {pods: '1'}}\n"), args: ". --fix --rule drain",
+			code: exit.CodeFail, changed: onlyMail, has: "maxUnavailable: 1"},
+		"weaker budget": {files: mail("", ": 1", ": 2"), args: ". --fix", code: exit.CodeFail, output: "it weakens the PodDisruptionBudget"},
+		"new warning": {files: mail("", podEnd, "mail}], affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "+
+			"[{topologyKey: kubernetes.io/hostname, labelSelector: {}}]}}}}"), args: ". --fix", code: exit.CodeFail, output: "the warning surge-nodes"},
+		"error of the change": {files: map[string]string{"a.yaml": strings.NewReplacer("100%", "1", ", namespace: shop", "").Replace(stoppingDeployment("a")) +
+			"---\n" + strings.ReplaceAll(autoscalerYAML("a"), "namespace: shop", "")},
+			args: ". --fix --rule apply", code: exit.CodeFail, output: "it adds the error replicas-removed"},
+		"base of another workload": {args: ". --fix --workload test/*", code: exit.CodeFail, output: "it also changes Deployment prod/mail",
+			files: map[string]string{"base/kustomization.yaml": shared["base/kustomization.yaml"], "base/all.yaml": undrainableDeployment,
+				"prod/kustomization.yaml": shared["prod/kustomization.yaml"], "test/kustomization.yaml": "namespace: test\nresources: [../base]\n"}},
+		"generated file": {files: map[string]string{"a.yaml": "---\n# Generated by flux. DO NOT EDIT.\n" + undrainableDeployment},
+			args: ". --fix", code: exit.CodeFail, output: "a.yaml is generated"},
+		"file beside the repository": {files: map[string]string{"repo/.git/HEAD": "", "o.yaml": undrainableDeployment},
+			dir: "repo", args: ". ../o.yaml --fix", code: exit.CodeFail, output: "o.yaml is outside the repository"},
+		"sleep command": {files: sleeping(`[sleep, "1"]`), args: ". --fix", changed: onlyMail, has: `[sleep, "5"]`},
+		"sleep script":  {files: sleeping(`[sh, -c, sleep 1s]`), args: ". --fix", changed: onlyMail, has: `[sh, -c, sleep 5]`},
 		"anchor": {files: map[string]string{"web.yaml": stoppingDeployment("web"), "list.yaml": anchoredList}, args: ". --fix", code: exit.CodeFail,
 			changed: []string{"web.yaml"}, output: "it adds the error drain to Deployment shop/queue"},
 	} {
@@ -141,6 +174,25 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 				t.Errorf("%q is missing from:\n%s", c.has, after[changed[0]])
 			}
 		})
+	}
+}
+
+func TestDiffsShowNoSecret(t *testing.T) {
+	const secret = "{stringData: {password: hunter2}, apiVersion: v1, kind: Secret, metadata: {name: s}}\n"
+	list := "apiVersion: v1\nkind: List\nitems:\n- " + strings.ReplaceAll(stoppingDeployment("a"), "\n", "\n  ") + "\n- " + secret
+	for _, c := range []struct {
+		text, flag string
+		hasDiff    bool
+	}{
+		{stoppingDeployment("a") + "---\n" + secret, "-ojson", true},
+		{stoppingDeployment("a") + "---\n" + secret, "--diff", true},
+		{list, "-ojson", false},
+	} {
+		enterTree(t, map[string]string{"a.yaml": c.text})
+		_, stdout, _ := inProcess(t, "check", ".", c.flag)
+		if strings.Contains(stdout, "hunter2") || strings.Contains(stdout, "+++ b/a.yaml") != c.hasDiff {
+			t.Errorf("%s:\n%s", c.flag, stdout)
+		}
 	}
 }
 

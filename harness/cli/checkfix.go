@@ -91,6 +91,9 @@ func (a *app) applyFixes(ctx context.Context, f *checkFlags, selection check.Fix
 		return nil, err
 	}
 	summary = fmt.Sprintf(summary, plural.Count(len(plan.Fixed), "finding"), plural.Count(len(plan.Files), "file"))
+	for _, note := range slices.Backward(plan.Notes) {
+		summary = report.Sanitize(note) + "\n" + summary
+	}
 	if f.fix.diff && plan.PatchDir != "" {
 		summary += "Apply it in " + report.Sanitize(plan.PatchDir) + ".\n"
 	}

@@ -12,7 +12,6 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
-	"reckon.dev/reckon/harness/util/unidiff"
 	"reckon.dev/reckon/harness/util/yamledit"
 )
 
@@ -24,8 +23,9 @@ type Patch struct {
 	// SharedFiles are the changed files that other releases or overlays also use.
 	SharedFiles []string
 	// Objects are rendered from the changed files.
-	Objects EditedObjects
-	changes []fileChange
+	Objects     EditedObjects
+	changes     []fileChange
+	showsSecret bool
 }
 
 // maxRendersPerPatch limits how many changes of existing lines TryEdits renders.
@@ -130,7 +130,8 @@ func (t *patchSearch) try(changes []fileChange, effects []Edit) (Patch, error) {
 		return Patch{}, errNoPatch
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		out.Diff += unidiff.Diff(t.diffName(name), string(t.editableText(name)), string(files[name]))
+		diff, showsSecret := FileDiff(t.diffName(name), t.editableText(name), files[name])
+		out.Diff, out.showsSecret = out.Diff+diff, out.showsSecret || showsSecret
 		if slices.ContainsFunc(changes, func(c fileChange) bool { return c.file == name && c.shared }) {
 			out.SharedFiles = append(out.SharedFiles, name)
 		}

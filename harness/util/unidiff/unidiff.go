@@ -3,8 +3,8 @@ package unidiff
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/pmezard/go-difflib/difflib"
@@ -19,8 +19,15 @@ const (
 
 // Diff returns the changes to one file, or "" if the texts are equal.
 func Diff(file, before, after string) string {
+	diff, _ := DiffHiding(file, before, after, nil)
+	return diff
+}
+
+// DiffHiding is like Diff, but the context ends at the hidden lines of before, which count from 0. It
+// reports whether one is shown anyway, because it changes or because Git needs a line below a change.
+func DiffHiding(file, before, after string, hidden map[int]bool) (diff string, showsHidden bool) {
 	if before == after {
-		return ""
+		return "", false
 	}
 	a, b := slices.Collect(strings.Lines(before)), slices.Collect(strings.Lines(after))
 	// Matching takes quadratic time, so it sees only the part that differs.
@@ -40,25 +47,45 @@ func Diff(file, before, after string) string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "--- %s\n+++ %s\n", quote("a/"+file), quote("b/"+file))
 	context := minContext
+	extent := func(changes []difflib.OpCode) (from, to int) {
+		first, last := changes[0].I1, changes[len(changes)-1].I2
+		from, to = first, last
+		for from > max(0, first-context) && !hidden[from-1] {
+			from--
+		}
+		for to < min(len(a), last+context) && (to == last || !hidden[to]) {
+			to++
+		}
+		return from, to
+	}
 	isAmbiguous := func(changes []difflib.OpCode) bool {
-		from, to := max(0, changes[0].I1-context), min(len(a), changes[len(changes)-1].I2+context)
+		from, to := extent(changes)
 		lines := strings.Join(a[from:to], "")
 		return strings.Index(before, lines) != strings.LastIndex(before, lines)
 	}
-	for context < maxContext && slices.ContainsFunc(hunks(codes, context), isAmbiguous) {
+	for context < maxContext && slices.ContainsFunc(hunks(codes, context, hidden), isAmbiguous) {
 		context += minContext
 	}
-	for _, changes := range hunks(codes, context) {
-		writeHunk(&out, a, b, changes, context)
+	for _, changes := range hunks(codes, context, hidden) {
+		from, to := extent(changes)
+		writeHunk(&out, a, b, changes, from, to)
+		showsHidden = showsHidden || hasAny(hidden, from, to)
 	}
-	return out.String()
+	return out.String(), showsHidden
+}
+
+func hasAny(lines map[int]bool, from, to int) bool {
+	for from < to && !lines[from] {
+		from++
+	}
+	return from < to
 }
 
 // hunks groups the changes whose context lines touch.
-func hunks(codes []difflib.OpCode, context int) (out [][]difflib.OpCode) {
+func hunks(codes []difflib.OpCode, context int, hidden map[int]bool) (out [][]difflib.OpCode) {
 	for len(codes) > 0 {
 		n := 1
-		for n < len(codes) && codes[n].I1-codes[n-1].I2 <= 2*context {
+		for n < len(codes) && codes[n].I1-codes[n-1].I2 <= 2*context && !hasAny(hidden, codes[n-1].I2, codes[n].I1) {
 			n++
 		}
 		out, codes = append(out, codes[:n]), codes[n:]
@@ -66,9 +93,9 @@ func hunks(codes []difflib.OpCode, context int) (out [][]difflib.OpCode) {
 	return out
 }
 
-func writeHunk(out *strings.Builder, a, b []string, changes []difflib.OpCode, context int) {
+func writeHunk(out *strings.Builder, a, b []string, changes []difflib.OpCode, from, to int) {
 	first, last := changes[0], changes[len(changes)-1]
-	above, below := min(context, first.I1), min(context, len(a)-last.I2)
+	above, below := first.I1-from, to-last.I2
 	fmt.Fprintf(out, "@@ -%s +%s @@\n", lineRange(first.I1-above, last.I2+below), lineRange(first.J1-above, last.J2+below))
 	at := first.I1 - above
 	for _, c := range changes {
@@ -92,10 +119,18 @@ func writeLines(out *strings.Builder, prefix string, lines []string) {
 // lineRange formats lines[from:to] for a hunk header. An empty range names the line before it.
 func lineRange(from, to int) string { return fmt.Sprintf("%d,%d", min(from+1, to), to-from) }
 
-// quote escapes a file name that has quotes or control characters.
+// quote escapes a file name that has quotes or control characters. Git knows only octal escapes.
 func quote(name string) string {
-	if quoted := strconv.Quote(name); len(quoted) > len(name)+2 {
-		return quoted
+	escaped := special.ReplaceAllStringFunc(name, func(c string) (octal string) {
+		for _, b := range []byte(c) {
+			octal += fmt.Sprintf(`\%03o`, b)
+		}
+		return octal
+	})
+	if escaped == name {
+		return name
 	}
-	return name
+	return `"` + escaped + `"`
 }
+
+var special = regexp.MustCompile(`["\\\pC]`)

@@ -20,17 +20,19 @@ func TestGitAppliesDiff(t *testing.T) {
 		"CRLF":             {"\ufeffa\r\nb\r\n", "\ufeffb\r\n"},
 		"emptied":          {"a\n", ""},
 		"filled":           {"", "a\n"},
+		"t\tx\x1b\u0085\\": {"a\n", "b\n"},
+		"hidden lines":     {"hide\na\nb\nhide\nc\nd\nhide\n", "hide\nA\nb\nhide\nC\nd\nhide\n"},
 		`"quoted"`:         {"a\n", "b\n"},
 	} {
 		file := filepath.Join(t.TempDir(), name)
 		if err := os.WriteFile(file, []byte(c.before), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		diff := unidiff.Diff(name, c.before, c.after)
+		diff, _ := unidiff.DiffHiding(name, c.before, c.after, map[int]bool{0: true, 3: true, 6: true})
 		git := exec.CommandContext(t.Context(), "git", "apply")
 		git.Dir, git.Stdin = filepath.Dir(file), strings.NewReader(diff)
 		output, err := git.CombinedOutput()
-		if got, _ := os.ReadFile(file); err != nil || string(got) != c.after {
+		if got, _ := os.ReadFile(file); err != nil || string(got) != c.after || strings.Contains(diff, "hide") {
 			t.Errorf("%s: got %q, want %q: %s\n%s", name, got, c.after, output, diff)
 		}
 	}

@@ -19,7 +19,32 @@ func (e entry) replace(value any) splice {
 	if e.key == nil {
 		return splice{e.start(), e.stop(), formatBlock([]any{value}, e.indent())}
 	}
-	return splice{e.start(), e.stop(), e.formatEntry(e.key.Value, value)}
+	text, to := e.formatEntry(e.key.Value, value), e.stop()
+	if from, end := e.comment(); from < end {
+		first, _, _ := strings.Cut(text, "\n")
+		text = first + " " + string(e.text[from:end]) + text[len(first):]
+	}
+	if !isFlow(e.parent) && isImplicitNull(old) { // keep the comments below it
+		to = e.lineEnd(e.start())
+	} else if !isFlow(e.parent) && isFlow(old) {
+		to = e.lineEnd(e.inlineEnd(old, false))
+	}
+	return splice{e.start(), to, text}
+}
+
+// comment returns the range of the comment on the first line of a field in block style. It may be empty.
+func (e entry) comment() (from, to int) {
+	if e.key == nil || isFlow(e.parent) {
+		return 0, 0
+	}
+	from, to = e.start()+len(e.key.Value), e.lineEnd(e.start())
+	if !isImplicitNull(e.value) && e.value.Line == e.key.Line {
+		from = e.inlineEnd(e.value, false)
+	}
+	if i := bytes.IndexByte(e.text[min(from, to):to], '#'); i >= 0 {
+		return from + i, to
+	}
+	return 0, 0
 }
 
 // replaceRoot returns the splice that fills a document without fields.
@@ -57,7 +82,9 @@ func remove(entries []entry, i int) splice {
 	from, to := e.start(), e.stop()
 	rest := bytes.TrimSpace(e.text[to:e.lineEnd(to)])
 	hasNext := i+1 < len(entries)
-	switch {
+	switch comment, end := e.comment(); {
+	case comment < end && end == to && e.startsLine(from): // the comment stays as a line of its own
+		to = comment
 	case e.startsLine(from) && (!isFlow(e.parent) || string(rest) == ","):
 		from, to = e.lineStart(from), nextLine(e.text, to)
 	case hasNext: // in block style, the next field moves up behind the dash

@@ -106,7 +106,8 @@ func ApplyMasked(text, masked []byte, c Change) ([]byte, error) {
 	if s.from > s.to {
 		return nil, errUnsupported
 	}
-	if bytes.Contains(text[:nextLine(text, 0)], []byte("\r\n")) {
+	// New lines end like the edited one, or like the one before it if it has no line break.
+	if end := bytes.LastIndexByte(text[:nextLine(text, s.from)], '\n'); end > 0 && text[end-1] == '\r' {
 		s.text = strings.ReplaceAll(s.text, "\n", "\r\n")
 	}
 	if err := d.verify(s.applyTo(masked), c); err != nil {

@@ -48,6 +48,13 @@ func (c workloadChange) locate(f *ruleFinding, field string) {
 // addChangeFindings adds the findings to after that come from the step between two revisions, and not
 // from either of them. before and after are the reports of the revisions.
 func addChangeFindings(old, now *revision, before, after *findings.Report, strict bool) {
+	for _, f := range changeFindings(old, now, before, after) {
+		f.identify()
+		addFinding(after, f, strict)
+	}
+}
+
+func changeFindings(old, now *revision, before, after *findings.Report) (out []ruleFinding) {
 	pairs, previous := after.PairWorkloads(before), byReference(workloadsOf(old.objects))
 	for _, o := range workloadsOf(now.objects) {
 		was, existed := previous[pairs[rolloutOf(o)]]
@@ -56,19 +63,12 @@ func addChangeFindings(old, now *revision, before, after *findings.Report, stric
 		}
 		c := workloadChange{was: was, now: o, wasRevision: old, nowRevision: now, version: after.ArgoRolloutsVersion}
 		for _, r := range rules {
-			if r.checkChange == nil || !r.appliesTo(o) {
-				continue
-			}
-			for _, f := range r.checkChange(c) {
-				f.identify()
-				addFinding(after, f, strict)
+			if r.checkChange != nil && r.appliesTo(o) {
+				out = append(out, r.checkChange(c)...)
 			}
 		}
 	}
-	for _, f := range objectChangeFindings(old, now, after.MayHideObjectsOf(before)) {
-		f.identify()
-		addFinding(after, f, strict)
-	}
+	return append(out, objectChangeFindings(old, now, after.MayHideObjectsOf(before))...)
 }
 
 // objectChange is an object of any kind in the newer of two revisions.

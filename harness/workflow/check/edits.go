@@ -58,9 +58,9 @@ func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
 		out = append(out, candidateFix{
 			kind: "rollbackWindow",
 			Edit: editOf(field, fmt.Sprintf("%d revisions", w.Revisions), "delete it: a rollback then runs all steps like any other update"),
-			proposedFix: proposedFix{"remove rollbackWindow",
-				"a rollback walks all steps" + formatStepsLength(of.steps()) + "; promote --full skips them",
-				[]render.Edit{{Op: yamledit.Delete, Field: field}}},
+			proposedFix: proposedFix{description: "remove rollbackWindow",
+				cost:  "a rollback walks all steps" + formatStepsLength(of.steps()) + "; promote --full skips them",
+				edits: []render.Edit{{Op: yamledit.Delete, Field: field}}},
 			normalizedSpec: of.with(func(spec *v1alpha1.RolloutSpec) { spec.RollbackWindow = nil }),
 		})
 	}
@@ -88,8 +88,8 @@ func (of *normalizedSpec) withCanary(change func(*v1alpha1.CanaryStrategy)) *nor
 // combinedWith combines e with a fix of another field that was applied on top of it.
 func (e candidateFix) combinedWith(second candidateFix) candidateFix {
 	e.Instruction += fmt.Sprintf(", and of %s %s: %s", second.Field, second.CurrentValue, second.Instruction)
-	e.proposedFix = proposedFix{e.description + ", and " + second.description, e.cost + "; " + second.cost,
-		slices.Concat(e.edits, second.edits)}
+	e.proposedFix = proposedFix{description: e.description + ", and " + second.description, cost: e.cost + "; " + second.cost,
+		edits: slices.Concat(e.edits, second.edits), weakens: cmp.Or(e.weakens, second.weakens)}
 	e.kind, e.normalizedSpec = e.kind+"+"+second.kind, second.normalizedSpec
 	e.lostStages += second.lostStages
 	return e
@@ -110,7 +110,7 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 	var out []candidateFix
 	remove := func(name string, now any, cost string, change func(*v1alpha1.CanaryStrategy)) {
 		out = append(out, candidateFix{editOf(strategy+name, now, "delete it"),
-			proposedFix{"remove " + name, cost, []render.Edit{{Op: yamledit.Delete, Field: strategy + name}}},
+			proposedFix{description: "remove " + name, cost: cost, edits: []render.Edit{{Op: yamledit.Delete, Field: strategy + name}}},
 			name, of.withCanary(change), 0})
 	}
 	if c.TrafficRouting == nil && c.StableService != "" {
@@ -133,8 +133,8 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 	if n := c.MinPodsPerReplicaSet; n != nil && int(*n) > lower {
 		const name = "minPodsPerReplicaSet"
 		out = append(out, candidateFix{editOf(strategy+name, *n, fmt.Sprintf("make it %d, no more than replicas", lower)),
-			proposedFix{fmt.Sprintf("lower %s to %d", name, lower), "a canary may run with only " + plural.Count(lower, "pod"),
-				[]render.Edit{{Field: strategy + name, Value: int64(lower)}}},
+			proposedFix{description: fmt.Sprintf("lower %s to %d", name, lower), cost: "a canary may run with only " + plural.Count(lower, "pod"),
+				edits: []render.Edit{{Field: strategy + name, Value: int64(lower)}}},
 			name, of.withCanary(func(c *v1alpha1.CanaryStrategy) { c.MinPodsPerReplicaSet = new(int32(lower)) }), 0})
 	}
 	return out
@@ -145,8 +145,8 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 func surgeFix(of *normalizedSpec, c v1alpha1.CanaryStrategy) candidateFix {
 	out := candidateFix{
 		kind: surgeFixKind, Edit: editOf(strategy+"maxUnavailable", "25%", "make it 0"),
-		proposedFix: proposedFix{"set maxUnavailable to 0", "an update needs room for the pods of maxSurge, and may take longer",
-			[]render.Edit{{Field: strategy + "maxUnavailable", Value: int64(0)}}},
+		proposedFix: proposedFix{description: "set maxUnavailable to 0", cost: "an update needs room for the pods of maxSurge, and may take longer",
+			edits: []render.Edit{{Field: strategy + "maxUnavailable", Value: int64(0)}}},
 	}
 	if c.MaxUnavailable != nil {
 		out.CurrentValue = c.MaxUnavailable.String()
@@ -209,7 +209,7 @@ func canaryScaleFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candida
 	const description = "release setCanaryScale with matchTrafficWeight: true before the canary gets traffic"
 	edit := editOf(stepsField, formatSteps(steps), description)
 	edit.OffendingPath = stepField(firstPin)
-	return []candidateFix{{edit, proposedFix{description, "the canary runs as many pods as its weight needs", edits},
+	return []candidateFix{{edit, proposedFix{description: description, cost: "the canary runs as many pods as its weight needs", edits: edits},
 		"setCanaryScale", of.withCanary(func(c *v1alpha1.CanaryStrategy) { c.Steps = fixed }), 0}}
 }
 
@@ -251,6 +251,9 @@ func weightFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix
 		if start != first {
 			fix.lostStages++
 			fix.edits = []render.Edit{{Field: stepField(at[0]) + ".setWeight", Value: int64(start)}}
+		}
+		if fix.lostStages > 0 {
+			fix.weakens = "the canary steps"
 		}
 		pauses := surplusPauses(steps, at[kept:])
 		if len(pauses) > 0 {

@@ -42,17 +42,19 @@ type fixer struct {
 	request   Request
 	selection FixSelection
 	area      fixArea
-	// now is the check with all fixes so far. whole is the report on the whole repository in that state.
+	// now is the check with all fixes so far. whole is the check of the whole repository in that state.
 	// It is nil if the request covers that, and before the first fix is tried.
-	now   *checkedState
-	whole *findings.Report
+	now, whole *checkedState
 }
 
 func (x *fixer) run(ctx context.Context) (_ *FixPlan, err error) {
 	if x.now, err = x.request.checkEdited(ctx, nil); err != nil {
 		return nil, err
 	}
-	defer func() { x.now.close() }()
+	defer func() {
+		x.now.close()
+		x.whole.close()
+	}()
 	type milestone struct {
 		counts map[findingKind]int
 		files  render.EditedFiles
@@ -67,7 +69,9 @@ func (x *fixer) run(ctx context.Context) (_ *FixPlan, err error) {
 			return nil, err
 		}
 		if len(applied) == 0 {
-			return x.area.plan(x.now.files, fixed, refused), nil
+			plan := x.area.plan(x.now.files, fixed, refused)
+			plan.Notes = x.selection.explainIdleRules(x.now, slices.Concat(fixed, refused))
+			return plan, nil
 		}
 		fixed = append(fixed, applied...)
 		// If the findings repeat, go back to their first state. Another run then returns to it too.
@@ -102,7 +106,7 @@ func (x *fixer) round(ctx context.Context) (applied, refused []findings.FixOutco
 		next := lists.Map(queues, func(queue []*candidate) *candidate { return queue[0] })
 		x.request.Render.Progress.For("verifying fixes", len(next), func(i int) {
 			c := next[i]
-			r.start.verifier.choose(c, max(1, x.selection.Rules[c.Rule]))
+			r.start.verifier.choose(c, x.selection)
 			c.Obstacle = cmp.Or(c.Obstacle, x.area.obstacle(c.Files))
 		})
 		r.apply(ctx, lists.Filter(next, func(c *candidate) bool { return c.Obstacle == "" }))
@@ -181,14 +185,15 @@ func (r *fixRound) advance(ctx context.Context, batch *render.Batch, added []*ca
 	if r.now != r.start {
 		r.now.close()
 	}
+	r.whole.close()
 	r.now, r.whole = next, whole
 	return nil
 }
 
-// admit returns an error unless the fixes remove their findings and add no error anywhere in the
+// admit returns an error unless the fixes remove their findings and do no harm anywhere in the
 // repository. It returns the new value of r.whole.
-func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candidate) (_ *findings.Report, err error) {
-	if harm := regression(r.now.Report, next.Report); harm != "" {
+func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candidate) (_ *checkedState, err error) {
+	if harm := r.selection.regression(r.now, next); harm != "" {
 		return nil, errors.New(harm)
 	}
 	if slices.ContainsFunc(added, func(c *candidate) bool { return next.counts[c.kind] >= r.start.counts[c.kind] }) {
@@ -203,27 +208,27 @@ func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candi
 		}
 	}
 	whole, err := r.checkWhole(ctx, next.files)
-	if err != nil {
-		return nil, err
+	if err != nil || whole == nil || r.whole == nil {
+		return whole, err
 	}
-	if harm := regression(r.whole, whole); harm != "" {
+	if harm := r.selection.regression(r.whole, whole); harm != "" {
+		whole.close()
 		return nil, errors.New(harm)
 	}
 	return whole, nil
 }
 
 // checkWhole checks the repositories of the requested paths. It leaves out the requested values files and
-// exclusions, which would hide other releases and overlays.
-func (x *fixer) checkWhole(ctx context.Context, files render.EditedFiles) (*findings.Report, error) {
+// exclusions, which would hide other releases and overlays. It returns nil if there is no workload.
+func (x *fixer) checkWhole(ctx context.Context, files render.EditedFiles) (*checkedState, error) {
 	q := x.request
 	q.Paths, q.BaselineFile, q.Strict, q.includesExcluded = x.area.paths(), "", true, true
 	q.Render.ValuesFiles, q.Render.ReleaseName = nil, ""
 	s, err := q.checkEdited(ctx, files)
 	if errors.As(err, new(manifest.NoWorkloadError)) {
-		return &findings.Report{}, nil
+		return nil, nil
 	} else if err != nil {
 		return nil, fmt.Errorf("the rest of the repository cannot be checked: %w", err)
 	}
-	s.close()
-	return s.Report, nil
+	return s, nil
 }

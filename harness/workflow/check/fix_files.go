@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,7 +17,6 @@ import (
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/unidiff"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -25,6 +25,8 @@ type fixArea struct {
 	// names only resolves paths.
 	names *repofs.FS
 	roots []string
+	// writable holds the roots that are Git repositories, or all roots if none is.
+	writable []string
 	// isCovered reports whether the request checks every workload in the area that is not excluded.
 	isCovered bool
 }
@@ -42,6 +44,13 @@ func newFixArea(q Request) (fixArea, error) {
 		}
 	}
 	a := fixArea{names: names, roots: lists.Unique(lists.Map(q.Paths, names.RepositoryOf))}
+	a.writable = lists.Filter(a.roots, func(root string) bool {
+		_, isGit := names.GitRoot(root)
+		return isGit
+	})
+	if len(a.writable) == 0 {
+		a.writable = a.roots
+	}
 	a.isCovered = slices.Equal(a.roots, lists.Map(q.Paths, names.RealPath)) && len(q.Render.ValuesFiles) == 0
 	return a, nil
 }
@@ -53,12 +62,18 @@ func isBelow(dir, path string) bool {
 	return err == nil && filepath.IsLocal(rel)
 }
 
+var leadingComments = regexp.MustCompile(`^\x{feff}?(\s*(#.*|---))*`)
+
 // obstacle tells why one of the files must not be changed, or returns "".
 func (a fixArea) obstacle(files []string) string {
 	for _, file := range files {
 		real := a.names.RealPath(file)
-		if !slices.ContainsFunc(a.roots, func(root string) bool { return isBelow(root, real) }) {
+		if !slices.ContainsFunc(a.writable, func(root string) bool { return isBelow(root, real) }) {
 			return file + " is outside the repository"
+		}
+		text, _ := os.ReadFile(real) // Write reports a file that cannot be read
+		if header := bytes.ToLower(leadingComments.Find(text)); bytes.Contains(header, []byte("generated")) && bytes.Contains(header, []byte("do not edit")) {
+			return file + " is generated; change its source"
 		}
 	}
 	return ""
@@ -70,7 +85,9 @@ type FixPlan struct {
 	Files           []atomicfile.Replacement
 	// PatchDir is the directory in which Patch applies, or "" for the working directory.
 	PatchDir string
-	base     string
+	// Notes has a sentence for each named rule that had nothing to fix.
+	Notes []string
+	base  string
 }
 
 func (a fixArea) plan(files render.EditedFiles, fixed, notFixed []findings.FixOutcome) *FixPlan {
@@ -97,7 +114,8 @@ func (p *FixPlan) Patch() string {
 	var out strings.Builder
 	for _, f := range p.Files {
 		name, _ := filepath.Rel(p.base, f.Path) // both are absolute
-		out.WriteString(unidiff.Diff(filepath.ToSlash(name), string(f.Old), string(f.New)))
+		diff, _ := render.FileDiff(filepath.ToSlash(name), f.Old, f.New)
+		out.WriteString(diff)
 	}
 	return out.String()
 }

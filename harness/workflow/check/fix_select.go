@@ -3,12 +3,14 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/util/wildcard"
@@ -37,8 +39,8 @@ type candidate struct {
 	patch render.Patch
 }
 
-// selectWorkloads returns the workloads that the patterns match. Each pattern must match one.
-func (s FixSelection) selectWorkloads(f *manifest.Set) (map[findings.WorkloadRef]bool, error) {
+// selectWorkloads returns the workloads that the patterns match. It also returns an error if one matches none.
+func (s FixSelection) selectWorkloads(f *manifest.Set) (_ map[findings.WorkloadRef]bool, err error) {
 	all, out := workloadsOf(f), map[findings.WorkloadRef]bool{}
 	for _, pattern := range s.Workloads {
 		matches, name := wildcard.Compile(pattern, wildcard.Braces), func(o manifest.Object) string { return o.GetName() }
@@ -46,16 +48,16 @@ func (s FixSelection) selectWorkloads(f *manifest.Set) (map[findings.WorkloadRef
 			name = manifest.Object.QualifiedName
 		}
 		found := lists.Filter(all, func(o manifest.Object) bool { return matches(name(o)) })
-		if len(found) == 0 {
+		if len(found) == 0 && err == nil {
 			names := lists.Unique(lists.Map(all, name))
-			return nil, fmt.Errorf("--workload %s: no workload matches%s; the files contain %s", pattern,
+			err = fmt.Errorf("--workload %s: no workload matches%s; the files contain %s", pattern,
 				suggest.DidYouMean(pattern, names), cmp.Or(suggest.List(names, 8), "none"))
 		}
 		for _, o := range found {
 			out[rolloutOf(o)] = true
 		}
 	}
-	return out, nil
+	return out, err
 }
 
 // candidates returns the selected findings that the report shows and that propose a fix, worst first.
@@ -96,8 +98,8 @@ func (p proposedFix) hasEdits() bool { return len(p.edits) > 0 }
 
 // choose verifies a finding's fixes up to the one that a report shows under a number, and stores that
 // one in c. It never falls back to a later fix, because those are more drastic.
-func (v *fixVerifier) choose(c *candidate, number int) {
-	f, offered := c.finding, len(c.finding.Fixes)
+func (v *fixVerifier) choose(c *candidate, s FixSelection) {
+	f, offered, number := c.finding, len(c.finding.Fixes), max(1, s.Rules[c.Rule])
 	for _, p := range f.proposed {
 		var t *fixTrial
 		if p.hasEdits() {
@@ -112,13 +114,35 @@ func (v *fixVerifier) choose(c *candidate, number int) {
 		if offered < number {
 			continue
 		}
-		if offered > number || fix.Diff == "" {
+		if offered > number || fix.Unverified || t.patch.Diff == "" {
 			c.Obstacle = fmt.Sprintf("fix %d must be made by hand", number)
 			return
 		}
 		c.Description, c.Files, c.patch = fix.Description, t.patch.Files(), t.patch
 		c.Cost = t.costOf(f, p.cost, "a changed file") // without names, so that equal fixes are printed once
+		if p.weakens != "" && len(s.Rules) == 0 {
+			c.Obstacle = "it weakens " + p.weakens + nameTheRule
+		}
 		return
 	}
-	c.Obstacle = fmt.Sprintf("the finding has no fix %d that works", number)
+	c.Obstacle = fmt.Sprintf("the finding has no fix %d; fixes that work: %d", number, offered)
+}
+
+// explainIdleRules tells for each named rule without an outcome why it had nothing to fix.
+func (s FixSelection) explainIdleRules(in *checkedState, outcomes []findings.FixOutcome) (notes []string) {
+	for _, id := range slices.Sorted(maps.Keys(s.Rules)) {
+		reason := "it has no finding"
+		switch {
+		case slices.ContainsFunc(outcomes, func(o findings.FixOutcome) bool { return o.Rule == id }):
+			continue
+		case in.revision.settings.Rules[string(id)] == settingsfile.LevelOff:
+			reason = "it is off in " + in.revision.settings.Name
+		case slices.ContainsFunc(in.shown(), func(f findings.Finding) bool { return f.Rule == id }):
+			reason = "no selected finding has a fix that edits a file"
+		case slices.ContainsFunc(in.found, func(f ruleFinding) bool { return f.Rule == id }):
+			reason = "its findings are accepted"
+		}
+		notes = append(notes, fmt.Sprintf("--rule %s fixes nothing, because %s.", id, reason))
+	}
+	return notes
 }

@@ -1,12 +1,16 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -44,15 +48,20 @@ func (q Request) checkEdited(ctx context.Context, files render.EditedFiles) (*ch
 	return s, nil
 }
 
-func (s *checkedState) close() { s.source.Close() }
+func (s *checkedState) close() {
+	if s != nil {
+		s.source.Close()
+	}
+}
 
 // shown returns the findings of all severities that are not accepted.
 func (s *checkedState) shown() []findings.Finding {
 	return slices.Concat(s.Report.Findings, s.Report.Advisories)
 }
 
-// regression describes an error that is new or worse after a change, or returns "".
-func regression(before, after *findings.Report) string {
+// regression describes the harm of a change, or returns "".
+func (s FixSelection) regression(was, now *checkedState) string {
+	before, after := was.Report, now.Report
 	// Compare would also count a source that was not rendered before, if the change edits one of its files.
 	type failure struct{ file, name, cause string }
 	failureOf := func(s findings.UnrenderedSource) failure { return failure{s.Location.File, s.Name, s.Cause} }
@@ -64,17 +73,69 @@ func regression(before, after *findings.Report) string {
 	}
 	compared := *after
 	compared.Compare(before, "", "")
-	for _, f := range compared.Diff.Added {
-		switch {
-		case f.Source != nil || f.Severity != findings.SeverityError:
-		case f.DeployedAs != "":
-			return fmt.Sprintf("it adds the error %s to %s (%s)", f.Rule, f.WorkloadName, f.DeployedAs)
-		default:
-			return fmt.Sprintf("it adds the error %s to %s", f.Rule, f.WorkloadName)
+	added := slices.Concat(compared.Diff.Added, compared.Diff.AddedAdvisories)
+	for _, f := range changeFindings(was.revision, now.revision, before, after) {
+		f.identify()
+		if now.revision.settings.Rules[string(f.Rule)] != settingsfile.LevelOff {
+			added = append(added, f.Finding)
 		}
+	}
+	if harm := cmp.Or(s.objection(added), s.unselectedChange(was, now)); harm != "" {
+		return harm
 	}
 	if after.Coverage.Total().Checked < before.Coverage.Total().Checked {
 		return "with it, a workload can no longer be checked"
 	}
 	return ""
+}
+
+// objection describes a new or worse finding that forbids a fix, or returns "". Naming the rules allows warnings.
+func (s FixSelection) objection(added []findings.Finding) (reason string) {
+	for _, f := range added {
+		switch name := nameWithSource(f.WorkloadName, f.DeployedAs); {
+		case f.Source != nil:
+		case f.Severity == findings.SeverityError:
+			return fmt.Sprintf("it adds the error %s to %s", f.Rule, name)
+		case f.Severity == findings.SeverityWarning && len(s.Rules) == 0 && reason == "":
+			reason = fmt.Sprintf("it adds or worsens the warning %s of %s%s", f.Rule, name, nameTheRule)
+		}
+	}
+	return reason
+}
+
+const nameTheRule = "; to apply it anyway, name its rule with --rule"
+
+func nameWithSource(name, deployedAs string) string {
+	if deployedAs == "" {
+		return name
+	}
+	return name + " (" + deployedAs + ")"
+}
+
+// unselectedChange names a workload that --workload does not select and that has changed, or returns "".
+func (s FixSelection) unselectedChange(was, now *checkedState) string {
+	if len(s.Workloads) == 0 {
+		return ""
+	}
+	pairs, previous := now.Report.PairWorkloads(was.Report), byReference(workloadsOf(was.Manifests))
+	selected, _ := s.selectWorkloads(now.Manifests) // the patterns were validated for the requested paths
+	for _, o := range workloadsOf(now.Manifests) {
+		old, existed := previous[pairs[rolloutOf(o)]]
+		if existed && !selected[rolloutOf(o)] && !reflect.DeepEqual(was.contentOf(old), now.contentOf(o)) {
+			return "it also changes " + nameWithSource(o.String(), o.DeployedAs) + ", which --workload does not select"
+		}
+	}
+	return ""
+}
+
+// contentOf returns a workload and the objects that belong to it, by name. An Application has settings
+// for each of its workloads, so it is left out.
+func (s *checkedState) contentOf(o manifest.Object) map[string]map[string]any {
+	out := map[string]map[string]any{o.String(): o.Object}
+	for _, related := range slices.Concat(s.Manifests.AutoscalerAndPDBsOf(o), s.source.Related(o)) {
+		if related.GetKind() != "Application" {
+			out[related.String()] = related.Object
+		}
+	}
+	return out
 }

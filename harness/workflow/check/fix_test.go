@@ -33,7 +33,8 @@ func TestFixesThatUndoEachOtherAreLeftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	for run, wantFixed := range []int{1, 0} {
-		plan, err := PlanFixes(t.Context(), Request{Paths: []string{"."}, Render: render.Options{BaseDir: dir}}, FixSelection{})
+		plan, err := PlanFixes(t.Context(), Request{Paths: []string{"."}, Render: render.Options{BaseDir: dir}},
+			FixSelection{Rules: map[findings.RuleID]int{"left": 1, "right": 1, "restart": 1}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,12 +20,12 @@ type Inspection struct {
 	Limits            map[string]float64
 	PrometheusVersion string
 	source            *render.Result
-	assumptionsFor    func(manifest.Object) settingsfile.Assumptions
+	revision          *revision
 }
 
 func (v *revision) inspection(q Request, r *findings.Report) *Inspection {
 	return &Inspection{Report: r, Manifests: v.objects, Limits: q.Limits, PrometheusVersion: q.PrometheusVersion, source: v.source,
-		assumptionsFor: v.assumptionsFor}
+		revision: v}
 }
 
 // A Workload is a Rollout, Deployment or StatefulSet, with what a check has derived about it.
@@ -55,7 +55,7 @@ func (in *Inspection) Workloads() (out []Workload) {
 	}
 	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
 		w := Workload{Object: o, Ref: rolloutOf(o), Reference: in.source.FullReferenceTo(o), Problem: o.InvalidReason,
-			Assumptions: in.assumptionsFor(o)}
+			Assumptions: in.revision.assumptionsFor(o)}
 		switch owner := owners[o]; {
 		case w.Problem != "":
 		case o.GetKind() == "Rollout":

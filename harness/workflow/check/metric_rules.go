@@ -99,7 +99,7 @@ func (w *reportBuilder) metricFinding(m metricUse, rule findings.RuleID, shownBy
 
 // setting returns the fix that sets a field of the metric.
 func (m metricUse) setting(field string, value any, description, cost string) []proposedFix {
-	return []proposedFix{{description, cost, []render.Edit{{Object: m.Template, Field: m.Field + field, Value: value}}}}
+	return []proposedFix{{description: description, cost: cost, edits: []render.Edit{{Object: m.Template, Field: m.Field + field, Value: value}}}}
 }
 
 // victoriaMetrics matches the usual names, ports and paths of that server.
@@ -220,11 +220,11 @@ func (w *reportBuilder) checkExperimentDuration(m metricUse) []ruleFinding {
 	field := stepField(m.analysis.Step) + ".experiment.duration"
 	w.locate(&out.Finding, m.rollout, field)
 	longer := fmt.Sprintf("%.0fs", (earliest + max(2*s.Interval, 30*time.Second)).Seconds())
-	out.proposed = []proposedFix{{"set the Experiment's duration to " + longer, "each update takes longer",
-		[]render.Edit{{Object: m.rollout, Field: field, Value: longer}}}}
+	out.proposed = []proposedFix{{description: "set the Experiment's duration to " + longer, cost: "each update takes longer",
+		edits: []render.Edit{{Object: m.rollout, Field: field, Value: longer}}}}
 	if !slices.ContainsFunc(m.analysis.Metrics, func(m rolloutvalidation.Metric) bool { return m.EffectiveCount() == nil }) {
-		out.proposed = slices.Insert(out.proposed, 0, proposedFix{"set requiredForCompletion", "the Experiment ends when its analysis does",
-			[]render.Edit{{Object: m.rollout, Field: m.analysis.Field + ".requiredForCompletion", Value: true}}})
+		out.proposed = slices.Insert(out.proposed, 0, proposedFix{description: "set requiredForCompletion", cost: "the Experiment ends when its analysis does",
+			edits: []render.Edit{{Object: m.rollout, Field: m.analysis.Field + ".requiredForCompletion", Value: true}}})
 	}
 	return []ruleFinding{out}
 }

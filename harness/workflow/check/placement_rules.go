@@ -112,15 +112,14 @@ func (w *reportBuilder) checkSurgeVolume(f *manifest.Set, o podOwner) []ruleFind
 		if volume.PersistentVolumeClaim == nil {
 			continue
 		}
-		claim, exists := f.Neighbor(o.Object, manifest.Reference{Kind: "PersistentVolumeClaim", Namespace: o.GetNamespace(),
-			Name: volume.PersistentVolumeClaim.ClaimName})
-		s := o.surges()[0]
-		if !exists || !s.overlaps {
+		claim, modes := o.claimOf(f, volume)
+		s, isForOnePod := o.surges()[0], slices.Equal(modes, []string{string(corev1.ReadWriteOncePod)})
+		if !s.overlaps && (!isForOnePod || s.replicas == 1) {
 			continue
 		}
 		severity, outcome := findings.SeverityWarning, ""
-		switch modes := tree.StringsAt(claim.Object.Object, "spec", "accessModes"); {
-		case slices.Equal(modes, []string{string(corev1.ReadWriteOncePod)}):
+		switch {
+		case isForOnePod:
 			outcome = "An update never finishes: the new pod cannot use the ReadWriteOncePod claim"
 			if claim.IsCertain {
 				severity = findings.SeverityError
@@ -135,10 +134,35 @@ func (w *reportBuilder) checkSurgeVolume(f *manifest.Set, o podOwner) []ruleFind
 			Summary:    fmt.Sprintf("%s %s, and the old pod keeps it until the new one is ready.", outcome, claim.GetName()),
 			Violations: []findings.Violation{{BadOutcome: "the new pod never starts"}},
 		}}
+		if isForOnePod && s.replicas > 1 {
+			out.Summary = fmt.Sprintf("Only 1 of %d pods can start, because they share the ReadWriteOncePod claim %s.", s.replicas, claim.GetName())
+			out.proposed = []proposedFix{{description: "run 1 replica, or use a StatefulSet with a claim for each pod"}}
+		}
 		w.locate(&out.Finding, o.templateSource, fmt.Sprintf("spec.template.spec.volumes[%d]", i))
 		return []ruleFinding{out}
 	}
 	return nil
+}
+
+// claimOf returns the claim of a volume and its access modes. There are none if the files do not have it.
+func (o podOwner) claimOf(f *manifest.Set, volume corev1.Volume) (_ manifest.Neighbor, modes []string) {
+	claim, exists := f.Neighbor(o.Object, manifest.Reference{Kind: "PersistentVolumeClaim", Namespace: o.GetNamespace(),
+		Name: volume.PersistentVolumeClaim.ClaimName})
+	if exists {
+		modes = tree.StringsAt(claim.Object.Object, "spec", "accessModes")
+	}
+	return claim, modes
+}
+
+// mayHaveExclusiveClaim reports whether the pods mount a claim that is not known to be for several nodes.
+func (o podOwner) mayHaveExclusiveClaim(f *manifest.Set) bool {
+	return slices.ContainsFunc(o.PodSpec.Volumes, func(volume corev1.Volume) bool {
+		if volume.PersistentVolumeClaim == nil {
+			return false
+		}
+		_, modes := o.claimOf(f, volume)
+		return !slices.Contains(modes, string(corev1.ReadWriteMany)) && !slices.Contains(modes, string(corev1.ReadOnlyMany))
+	})
 }
 
 // choosesItsNode reports whether a required affinity names nodes, or puts the pod on the node of another.

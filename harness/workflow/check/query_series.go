@@ -81,8 +81,8 @@ func (w *reportBuilder) checkMonitor(m metricUse) []ruleFinding {
 	out.related = append(out.related, failure.Monitor)
 	w.locate(&out.Finding, failure.Monitor, failure.Field)
 	if errors.Is(failure.Err, monitors.ErrLongTimeout) {
-		out.proposed = []proposedFix{{"remove scrapeTimeout", "a scrape ends after Prometheus' default timeout, or after the interval",
-			[]render.Edit{{Object: failure.Monitor, Op: yamledit.Delete, Field: failure.Field}}}}
+		out.proposed = []proposedFix{{description: "remove scrapeTimeout", cost: "a scrape ends after Prometheus' default timeout, or after the interval",
+			edits: []render.Edit{{Object: failure.Monitor, Op: yamledit.Delete, Field: failure.Field}}}}
 	}
 	return []ruleFinding{out}
 }

@@ -52,7 +52,7 @@ func (w *reportBuilder) checkSurgeQuota(f *manifest.Set, o podOwner) (out []rule
 
 func quotaFinding(o podOwner, s surge, quota manifest.Neighbor, u *quotaUsage) (ruleFinding, bool) {
 	charge, added := u.chargeOf(u.admitted(o.PodSpec)), s.replicas-u.replicas[o.String()]+s.extraPods
-	raise := proposedFix{cost: "the namespace may use that much, and the nodes need room for it"}
+	raise := proposedFix{cost: "the namespace may use that much, and the nodes need room for it", weakens: "the quota"}
 	var shortages, raised []string
 	isCertain, fitsWithoutSurge := false, true
 	for _, name := range slices.Sorted(maps.Keys(u.spec.Hard)) {
@@ -116,4 +116,18 @@ func (w *reportBuilder) checkQuotaResources(f *manifest.Set, o podOwner) []ruleF
 		return []ruleFinding{out}
 	}
 	return nil
+}
+
+// fillsQuota reports whether a ResourceQuota would refuse one more pod of the workload.
+func (w *reportBuilder) fillsQuota(f *manifest.Set, o podOwner) bool {
+	for _, quota := range f.Neighbors(o.Object, "ResourceQuota") {
+		u := w.usageOf(f, quota.Object)
+		charge := u.chargeOf(u.admitted(o.PodSpec))
+		for name, hard := range u.spec.Hard {
+			if each := charge[name]; !each.IsZero() && hard.Cmp(plusTimes(u.used[name], each, 1)) < 0 {
+				return true
+			}
+		}
+	}
+	return false
 }

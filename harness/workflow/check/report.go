@@ -190,4 +190,6 @@ type ruleFinding struct {
 type proposedFix struct {
 	description, cost string
 	edits             []render.Edit
+	// weakens names the safeguard that the fix weakens, if any. --fix applies it only if its rule is named.
+	weakens string
 }

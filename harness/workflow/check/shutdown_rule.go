@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -165,6 +166,9 @@ func preStopField(container int) string {
 	return fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", container)
 }
 
+// sleepArgument matches the time of a sleep, in a script or as an argument of its own.
+var sleepArgument = regexp.MustCompile(`(^|\bsleep\s+)[0-9.]+[smhd]?\b`)
+
 // preStopFixes returns a fix that gives the serving container a sleep, and the pod enough time to exit after
 // it. The fix keeps what else the hook does, and there is none if that is unknown.
 func (s podShutdown) preStopFixes(o podOwner) []proposedFix {
@@ -188,6 +192,14 @@ func (s podShutdown) preStopFixes(o podOwner) []proposedFix {
 		fix.description, fix.cost = fmt.Sprintf("run %q with sh -c", script), "pods take longer to stop; the image needs a shell"
 	}
 	fix.edits = []render.Edit{{Object: o.templateSource, Field: preStopField(i), Value: handler}}
+	if s.hook.Then == prestop.Ends && s.hook.Script != "" { // the sleep action would need a newer cluster
+		command := o.PodSpec.Containers[i].Lifecycle.PreStop.Exec.Command
+		if last := len(command) - 1; len(sleepArgument.FindAllString(command[last], 2)) == 1 {
+			fix.cost = "pods take that long to stop"
+			fix.edits[0].Field += fmt.Sprintf(".exec.command[%d]", last)
+			fix.edits[0].Value = sleepArgument.ReplaceAllString(command[last], fmt.Sprint("${1}", seconds))
+		}
+	}
 	if grace := gracePeriod(o.PodSpec); grace < seconds+minExitSeconds {
 		enough := seconds + max(grace, minExitSeconds)
 		fix.description += fmt.Sprintf(", and set terminationGracePeriodSeconds to %d", enough)

@@ -71,7 +71,7 @@ func (t *fixTrial) offer(f ruleFinding, p proposedFix) (findings.Fix, bool) {
 	case t.err != nil || !t.removes(f) || len(t.newErrors()) > 0 && !revealsErrors(f):
 		return fix, false
 	default:
-		fix.Diff, fix.Cost = t.patch.Diff, t.costOf(f, p.cost, strings.Join(t.patch.SharedFiles, " and "))
+		fix.Diff, fix.Cost = t.patch.ReportedDiff(), t.costOf(f, p.cost, strings.Join(t.patch.SharedFiles, " and "))
 	}
 	return fix, true
 }

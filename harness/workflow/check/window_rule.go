@@ -111,6 +111,6 @@ func widerWindowFix(e expression, window time.Duration) []proposedFix {
 	if query == written {
 		return nil
 	}
-	return []proposedFix{{"widen the range to " + wider, "the query reacts later, and increase() counts more events",
-		[]render.Edit{{Object: e.object, Field: e.field, Value: query}}}}
+	return []proposedFix{{description: "widen the range to " + wider, cost: "the query reacts later, and increase() counts more events",
+		edits: []render.Edit{{Object: e.object, Field: e.field, Value: query}}}}
 }

@@ -34,7 +34,7 @@ func (o podOwner) secondReplicaFixes() []proposedFix {
 
 func (o podOwner) allowEvictionFixes() []proposedFix {
 	pdb := o.SourceOf("limit")
-	fix := proposedFix{description: "give PodDisruptionBudget " + pdb.GetName() + " maxUnavailable: 1",
+	fix := proposedFix{description: "give PodDisruptionBudget " + pdb.GetName() + " maxUnavailable: 1", weakens: "the PodDisruptionBudget",
 		cost:  fmt.Sprintf("a drain leaves %d of %s running until the replacement is ready", o.pdbPods-1, plural.Count(o.pdbPods, "pod")),
 		edits: []render.Edit{{Object: pdb, Field: "spec.maxUnavailable", Value: int64(1)}}}
 	if o.FormatValue("budget") == "minAvailable" {

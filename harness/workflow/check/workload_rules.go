@@ -35,7 +35,7 @@ const drainRuleID, applyRuleID findings.RuleID = "drain", "apply"
 
 func init() {
 	for _, h := range workloadRules {
-		h.checkWorkload = func(w *reportBuilder, _ *manifest.Set, o podOwner) []ruleFinding { return w.checkRule(h, o) }
+		h.checkWorkload = func(w *reportBuilder, f *manifest.Set, o podOwner) []ruleFinding { return w.checkRule(f, h, o) }
 		register(h.Rule)
 	}
 }

@@ -113,7 +113,7 @@ func (w *reportBuilder) workload(set *manifest.Set, o podOwner) []ruleFinding {
 	return out
 }
 
-func (w *reportBuilder) checkRule(h workloadRule, m podOwner) []ruleFinding {
+func (w *reportBuilder) checkRule(f *manifest.Set, h workloadRule, m podOwner) []ruleFinding {
 	if h.appliesAtMinimum {
 		m = m.atMinimum()
 	}
@@ -138,6 +138,9 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) []ruleFinding {
 		return []ruleFinding{out}
 	}
 	for _, r := range h.remedies {
+		if h.ID == drainRuleID && r.param == "replicas" && (m.mayHaveExclusiveClaim(f) || w.fillsQuota(f, m)) {
+			continue
+		}
 		if then := w.evaluateWorkload(h, s, m, slices.Concat(h.ParamOverrides, r.set)); then.unsupported != nil || len(then.violations) > 0 {
 			continue
 		}
