@@ -6,11 +6,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/atomicfile"
 )
@@ -43,6 +45,8 @@ func parseOutputs(given, formats, taken []string) ([]output, error) {
 			return nil, fmt.Errorf("--output %s: %w", one, err)
 		} else if slices.ContainsFunc(taken, func(other string) bool { return isSameFile(other, file) }) {
 			return nil, fmt.Errorf("--output %s: %s is already used as an input or output, expected another file", one, file)
+		} else if holdsManifests(file) {
+			return nil, fmt.Errorf("--output %s: %s holds manifests or settings, which the report would overwrite; name another file", one, file)
 		}
 		taken = append(taken, file)
 		out = append(out, output{format, file})
@@ -51,6 +55,19 @@ func parseOutputs(given, formats, taken []string) ([]output, error) {
 		out = append(out, output{"text", ""})
 	}
 	return out, nil
+}
+
+// yamlStart matches the start of a YAML mapping or of a template. No report starts in that way.
+var yamlStart = regexp.MustCompile(`\A\x{feff}?(\s|#.*\n|---)*([\w."/-]+:\s|\{\{)`)
+
+// holdsManifests reports whether a file has Kubernetes objects, or YAML such as a kustomization or values.
+func holdsManifests(file string) bool {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	text, _ := os.ReadFile(file) // a check cannot read it either
+	isYAML := slices.Contains([]string{".yaml", ".yml", ".tpl"}, filepath.Ext(file))
+	return isYAML && yamlStart.Match(text) || len(manifest.Parse(file, text).Objects) > 0
 }
 
 // isSameFile reports whether two paths name one file, which may not exist yet.

@@ -304,3 +304,25 @@ func TestBadInputToTestGetsOneError(t *testing.T) {
 		expectPlainWords(t, stderr)
 	}
 }
+
+func TestAReportReplacesNoManifest(t *testing.T) {
+	t.Parallel()
+	const service = `{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}}`
+	for _, c := range []struct {
+		name, text string
+		isKept     bool
+	}{
+		{"web.json", service, true}, {"values.yaml", "# prod\nreplicas: 3\n", true},
+		{"report.json", `{"findings": []}`, false}, {"report.yaml", `{"findings": []}`, false},
+	} {
+		dir := t.TempDir()
+		file := filepath.Join(dir, c.name)
+		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		code, _, stderr := inProcess(t, "check", dir, "-o", "json="+file)
+		if strings.Contains(stderr, "would overwrite") != c.isKept || c.isKept && code != exit.CodeUsage {
+			t.Errorf("%s: code %d, %s", c.name, code, stderr)
+		}
+	}
+}

@@ -25,7 +25,7 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 		switch o.GroupVersionKind().GroupKind().String() {
 		case "Deployment.apps", "StatefulSet.apps":
 			normalize(&o, namespace)
-			if tree.MapAt(o.Object, "spec", "selector") != nil && !referred[o.GetNamespace()+"/"+o.GetName()] {
+			if tree.MapAt(o.Object, "spec")["selector"] != nil && !referred[o.GetNamespace()+"/"+o.GetName()] {
 				f.Workloads = append(f.Workloads, o)
 			}
 		case "HorizontalPodAutoscaler.autoscaling", "ScaledObject.keda.sh":

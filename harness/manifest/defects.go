@@ -23,6 +23,11 @@ var sourceKeys = []string{"helm", "kustomize", "directory"}
 func Defect(o Object) string {
 	gvk := o.GroupVersionKind()
 	spec := tree.MapAt(o.Object, "spec")
+	if t := specTypes[o.GetAPIVersion()+" "+gvk.Kind]; t != nil && gvk.Group == "" && !o.ExportedFromCluster && o.GetUID() == "" {
+		if unknown := UnknownFields(spec, t, []string{"spec"}); len(unknown) > 0 {
+			return unknown[0].Text
+		}
+	}
 	switch {
 	case !isKnownKind(gvk) && slices.Contains([]string{"Rollout", "Deployment", "StatefulSet", "HelmRelease"}, gvk.Kind):
 		return fmt.Sprintf("it is not checked, because its apiVersion is %s", o.GetAPIVersion())

@@ -246,6 +246,7 @@ func TestInvalidRolloutsAreMarked(t *testing.T) {
 		"a patch": {"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: web}\nspec: {replicas: 30}\n",
 			"neither spec.selector nor spec.workloadRef"},
 		"a Helm template":    {change("name: cart", `name: "{{ .Release.Name }}-cart"`), "it is a Helm template; render it first"},
+		"a list as a number": {change("spec:", "spec:\n  replicas: [1]"), "spec.replicas is a list, expected int32"},
 		"a text as a number": {change("spec:", "spec:\n  replicas: three"), "spec.replicas is a string, expected int32"},
 		"a number as a text": {change("setWeight: 20", `setWeight: "20"`), "setWeight is a string, expected int32"},
 		"a missing Service":  {change("canary: {", "canary: {stableService: gone, "), "refers to Service shop/gone, which"},

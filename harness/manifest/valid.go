@@ -62,7 +62,12 @@ type TypeError struct {
 }
 
 func (e *TypeError) Error() string {
-	return fmt.Sprintf("%s is a %s, expected %s", e.Field, e.Got, e.Want)
+	return e.Field + " is " + e.Mismatch()
+}
+
+// Mismatch describes both types, such as "a string, expected int32".
+func (e *TypeError) Mismatch() string {
+	return fmt.Sprintf("a %s, expected %s", strings.NewReplacer("array", "list", "object", "mapping").Replace(e.Got), e.Want)
 }
 
 // ConvertUnstructured converts an unstructured object to its API type. Unlike the standard converter, it names

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // This file completes the account of all inputs. Package manifest gives each document a state by its
@@ -16,6 +17,7 @@ import (
 var (
 	causeEmptyFile    = cause{manifest.RiskNone, "the file is empty", ""}
 	causeUnidentified = cause{manifest.RiskNone, "the document may be a damaged manifest, but names no Kubernetes kind", ""}
+	causeRejected     = cause{manifest.RiskBroken, "the API server rejects the object", "Correct the field."}
 	causeDefect       = cause{manifest.RiskNone, "an object is not read in full", ""}
 )
 
@@ -164,6 +166,25 @@ func (s *Result) suspectInputs(set *manifest.Set, objects []manifest.Object) []m
 		}
 	}
 	return out
+}
+
+// rejectedObjects returns the objects that the API server rejects, apart from workloads, which have a rule for that.
+func (s *Result) rejectedObjects(objects []manifest.Object) (out []manifest.UnrenderedSource) {
+	for _, o := range objects {
+		if o.GroupVersionKind().Group == "apps" {
+			continue
+		}
+		if field, reason := manifest.RejectedField(o); reason != "" {
+			at := s.FieldOrigin(o, field)
+			u := causeRejected.at(manifest.Input{File: at.File, Line: at.Line}.Location(), o.GetKind()+" "+o.GetName(), field+": "+reason)
+			u.Digest = manifest.DigestOf(u.Name, u.Detail)
+			if o.HasOnlyChartDefaults { // the chart may leave the value to its users
+				u.Risk = manifest.RiskNone
+			}
+			out = append(out, u)
+		}
+	}
+	return lists.Unique(out)
 }
 
 // plannedApplications returns the Applications that have a rendered source, which no result holds.

@@ -207,9 +207,11 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 		return nil, err
 	}
 	markAddOns(f.Unrendered)
+	objects := slices.Concat(found.Objects, p.plannedApplications())
+	f.Unrendered = append(f.Unrendered, s.rejectedObjects(objects)...)
 	p.markUndeployed(f, s.units)
 	p.account(f, s.units)
-	f.Suspects = lists.Unique(s.suspectInputs(f, slices.Concat(found.Objects, p.plannedApplications())))
+	f.Suspects = lists.Unique(s.suspectInputs(f, objects))
 	return f, nil
 }
 

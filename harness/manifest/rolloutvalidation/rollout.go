@@ -121,7 +121,7 @@ func typeProblems(o manifest.Object, err error) []Problem {
 	}
 	fields := expandLists(o.Object, "", strings.Split(wrong.Field, "."))
 	problems := lists.Map(fields, func(field string) Problem { return Problem{Object: o, Field: field} })
-	if slices.ContainsFunc(problems, func(p Problem) bool { return p.Value() != nil && mayBeSubstituted(p.Value()) }) {
+	if slices.ContainsFunc(problems, func(p Problem) bool { return p.Value() != nil && manifest.MayBeSubstituted(p.Value()) }) {
 		return nil
 	}
 	problems = append(problems, entriesOf(problems)...) // the error does not name the key in a map of strings
@@ -129,7 +129,7 @@ func typeProblems(o manifest.Object, err error) []Problem {
 	if i := slices.IndexFunc(problems, func(p Problem) bool { return jsonType(p.Value()) == strings.Fields(wrong.Got)[0] }); i >= 0 {
 		p = problems[i]
 	}
-	p.Message = fmt.Sprintf("the value is a %s, expected %s", wrong.Got, wrong.Want)
+	p.Message = "the value is " + wrong.Mismatch()
 	return []Problem{p}
 }
 
@@ -144,15 +144,6 @@ func entriesOf(problems []Problem) (out []Problem) {
 		}
 	}
 	return out
-}
-
-// mayBeSubstituted reports whether a value is a placeholder. YAML reads an unquoted {{ x }} as a map.
-func mayBeSubstituted(value any) bool {
-	fields, isMap := value.(map[string]any)
-	for _, v := range fields {
-		isMap = isMap && v == nil
-	}
-	return manifest.HasPlaceholder(value) || isMap && len(fields) == 1
 }
 
 // expandLists returns the paths, with list indexes, of the values that a path without indexes names.

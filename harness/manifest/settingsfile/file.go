@@ -28,6 +28,12 @@ type Settings struct {
 // A Level is the severity of a rule's findings, or LevelOff.
 type Level string
 
+// UnmarshalJSON takes any value as text, so that validation can list the levels for one such as false.
+func (l *Level) UnmarshalJSON(text []byte) error {
+	*l = Level(strings.Trim(string(text), `"`))
+	return nil
+}
+
 // LevelOff removes a rule's findings.
 const LevelOff Level = "off"
 

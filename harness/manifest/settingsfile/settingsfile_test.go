@@ -43,6 +43,7 @@ var mistakes = []struct {
 	{"rules:\n", ":1: rules: the value is missing", true},
 	{"rules:\n  rolback: warning", `:2: rules.rolback: unknown rule "rolback", did you mean "rollback"?`, true},
 	{"rules: {drain: warn}", `:1: rules.drain: unknown level "warn", did you mean "warning"?`, true},
+	{"rules: {drain: false}", `:1: rules.drain: unknown level "false"; expected one of error, warning, info, off`, true},
 	{"rules: {unchecked: info}", ":1: rules.unchecked: the level of this rule is fixed", true},
 	{"limits: {overlaod: 2}", `:1: limits.overlaod: unknown guard "overlaod", did you mean "overload"?`, true},
 	{"limits: {overload: 0.5}", ":1: limits.overload: expected a multiple of a pod's normal load from 1", true},

@@ -44,6 +44,8 @@ type Workload struct {
 	// PDBPods counts the pods that its PodDisruptionBudget selects, including those of other workloads.
 	PDBPods int
 	Updates Updates
+
+	revision *revision
 }
 
 // Workloads returns all workloads, Rollouts first.
@@ -55,7 +57,7 @@ func (in *Inspection) Workloads() (out []Workload) {
 	}
 	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
 		w := Workload{Object: o, Ref: rolloutOf(o), Reference: in.source.FullReferenceTo(o), Problem: o.InvalidReason,
-			Assumptions: in.revision.assumptionsFor(o)}
+			Assumptions: in.revision.assumptionsFor(o), revision: in.revision}
 		switch owner := owners[o]; {
 		case w.Problem != "":
 		case o.GetKind() == "Rollout":

@@ -141,6 +141,7 @@ func (q Request) applySettings(r *findings.Report, now, old *revision) {
 		})
 		q.noteUnusedAssumptions(r, now)
 	}
+	q.noteUnusedExclusions(r, now)
 	if old != nil && len(old.settingsChanges) > 0 {
 		at := findings.Location{File: old.settings.Name, Line: 1}
 		if r.Settings != nil {
@@ -196,6 +197,41 @@ func (q Request) noteUnusedAssumptions(r *findings.Report, now *revision) {
 			r.NoteSetting("%s:%d: the assumption matches no workload; remove or correct it", q.settings.Name, q.settings.Line(fmt.Sprintf("assume[%d]", i)))
 		}
 	}
+}
+
+func (q Request) noteUnusedExclusions(r *findings.Report, now *revision) {
+	base, _ := filepath.Abs(q.Render.BaseDir) // the files were read from there
+	isUnused := func(pattern string) bool {
+		matches := manifest.CompilePaths([]string{manifest.ResolveRelativePath(manifest.QuotePattern(base), pattern)})
+		return now.source != nil && !slices.ContainsFunc(now.objects.Inputs, func(in manifest.Input) bool {
+			return matches(manifest.ResolveRelativePath(base, in.File))
+		})
+	}
+	for _, pattern := range lists.Filter(q.Render.Exclude, isUnused) {
+		r.NoteSetting("--exclude %s matches nothing that would be checked; remove or correct it", pattern)
+	}
+	for i, pattern := range q.settings.Exclusions() {
+		if len(q.Render.Exclude) == 0 && q.coversRepository() && isUnused(pattern) {
+			r.NoteSetting("%s:%d: the exclusion of %s matches nothing that would be checked; remove or correct it", q.settings.Name,
+				q.settings.Line(fmt.Sprintf("exclude[%d]", i)), q.settings.Exclude[i])
+		}
+	}
+}
+
+// AcceptReason returns why the workload's annotation or the settings file accepts a rule's findings, or "".
+func (w Workload) AcceptReason(rule findings.RuleID) string {
+	for id, reason := range findings.Acceptances(w.GetAnnotations()[findings.AcceptAnnotation]) {
+		if id == string(rule) && reason != "" {
+			return reason
+		}
+	}
+	for _, a := range w.revision.settings.Accept {
+		if a.Rule == string(rule) && !a.HasExpired(time.Now()) &&
+			w.revision.settings.Selects(a.Selector, w.QualifiedName(), w.revision.filesOf(w.Object)...) {
+			return a.Reason
+		}
+	}
+	return ""
 }
 
 // evaluates reports whether this check can have findings of a rule.

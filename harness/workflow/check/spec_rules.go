@@ -141,11 +141,11 @@ func (w *reportBuilder) rejectionFinding(ro manifest.Object, problems []rolloutv
 	return out
 }
 
-// invalidDefaultsFinding returns the warning that a Rollout is not checked, because its chart leaves
+// invalidDefaultsFinding returns the warning that a workload is not checked, because its chart leaves
 // required settings to the user.
 func invalidDefaultsFinding(ro manifest.Object, problems []rolloutvalidation.Problem, at findings.Location) ruleFinding {
 	fields := lists.Unique(lists.Map(problems, func(p rolloutvalidation.Problem) string { return p.Field }))
-	out := uncheckedWorkload(ro, "the chart's default values do not give a valid Rollout ("+suggest.List(fields, 3)+
+	out := uncheckedWorkload(ro, "the chart's default values do not give a valid "+ro.GetKind()+" ("+suggest.List(fields, 3)+
 		"); pass yours with --values")
 	out.Severity, out.FixLocation = findings.SeverityWarning, at
 	return out
@@ -158,6 +158,10 @@ func (w *reportBuilder) unreadableWorkloadFinding(o manifest.Object, err error) 
 	if len(problems) == 0 {
 		return uncheckedWorkload(o, err.Error())
 	}
+	return w.rejectedWorkloadFinding(o, problems)
+}
+
+func (w *reportBuilder) rejectedWorkloadFinding(o manifest.Object, problems []rolloutvalidation.Problem) ruleFinding {
 	out, problems := w.problemFinding(findings.RuleIDInvalidSpec, o, problems)
 	out.Summary = fmt.Sprintf("The API server rejects this %s: %s.", o.GetKind(), problems[0])
 	return out

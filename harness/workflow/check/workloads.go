@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/k8sversion"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/parallel"
@@ -98,6 +99,14 @@ func (w *reportBuilder) workloadFindings(f *manifest.Set) []ruleFinding {
 }
 
 func (w *reportBuilder) workload(set *manifest.Set, o podOwner) []ruleFinding {
+	if field, reason := manifest.RejectedField(o.Object); reason != "" {
+		problems := []rolloutvalidation.Problem{{Object: o.Object, Field: field, Message: reason}}
+		out := w.rejectedWorkloadFinding(o.Object, problems)
+		if o.HasOnlyChartDefaults && o.err == nil {
+			out = invalidDefaultsFinding(o.Object, problems, out.FixLocation)
+		}
+		return []ruleFinding{out}
+	}
 	if o.err != nil {
 		return []ruleFinding{w.unreadableWorkloadFinding(o.Object, o.err)}
 	}

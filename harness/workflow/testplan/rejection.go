@@ -43,11 +43,7 @@ func (w *testedWorkload) validateCompanions() {
 		f := findings.Finding{Rule: check.RuleBrokenReference, Severity: findings.SeverityError, WorkloadName: w.Ref.Name,
 			Manifest: w.Ref.Manifest, DeployedAs: w.Ref.DeployedAs, FixLocation: findings.Location{File: o.File, Line: o.Line},
 			Summary: fmt.Sprintf("Argo Rollouts rejects this Rollout if it is deployed with the %s at %s: %s.", o.GetKind(), o.Location(), problem)}
-		for rule, reason := range findings.Acceptances(w.GetAnnotations()[findings.AcceptAnnotation]) {
-			if findings.RuleID(rule) == f.Rule {
-				f.AcceptReason = reason
-			}
-		}
+		f.AcceptReason = w.AcceptReason(f.Rule)
 		w.rejections = append(w.rejections, f)
 	}
 }

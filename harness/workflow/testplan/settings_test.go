@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/workflow/check"
 )
 
 func TestRunsFollowTheSettings(t *testing.T) {
@@ -28,5 +29,22 @@ func TestRunsFollowTheSettings(t *testing.T) {
 	}
 	if notes := strings.Join(g.Scorecard.Notes, "\n"); !strings.Contains(notes, ".reckon.yaml: 1 path excluded") {
 		t.Errorf("notes %q", notes)
+	}
+}
+
+func TestSettingsAcceptARejectionThatOnlyATestFinds(t *testing.T) {
+	for entry, want := range map[string]string{"workloads: [web]": "known", "workloads: [other]": "", "expires: 2020-01-01": ""} {
+		q := inRepository(t, map[string]string{"rollouts/web.yaml": routedYAML(""),
+			"base/kustomization.yaml": "resources: [ingress.yaml]\n", "base/ingress.yaml": ingressYAML("other"),
+			".reckon.yaml": "accept: [{rule: broken-reference, reason: known, " + entry + "}]"})
+		in, err := check.Inspect(t.Context(), q.Request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := workloadsOf(in)[0]
+		w.findRejections()
+		if len(w.rejections) != 1 || w.rejections[0].AcceptReason != want {
+			t.Errorf("%s: got %+v, want the reason %q", entry, w.rejections, want)
+		}
 	}
 }
