@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/util/lists"
 )
 
 // This file completes the account of all inputs. Package manifest gives each document a state by its
@@ -170,6 +169,7 @@ func (s *Result) suspectInputs(set *manifest.Set, objects []manifest.Object) []m
 
 // rejectedObjects returns the objects that the API server rejects, apart from workloads, which have a rule for that.
 func (s *Result) rejectedObjects(objects []manifest.Object) (out []manifest.UnrenderedSource) {
+	seen := map[[2]string]bool{} // several objects may be rendered from one line
 	for _, o := range objects {
 		if o.GroupVersionKind().Group == "apps" {
 			continue
@@ -181,10 +181,12 @@ func (s *Result) rejectedObjects(objects []manifest.Object) (out []manifest.Unre
 			if o.HasOnlyChartDefaults { // the chart may leave the value to its users
 				u.Risk = manifest.RiskNone
 			}
-			out = append(out, u)
+			if key := [2]string{u.Location, field}; !seen[key] {
+				seen[key], out = true, append(out, u)
+			}
 		}
 	}
-	return lists.Unique(out)
+	return out
 }
 
 // plannedApplications returns the Applications that have a rendered source, which no result holds.
