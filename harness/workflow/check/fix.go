@@ -125,8 +125,9 @@ func (x *fixer) round(ctx context.Context) (applied, refused []findings.FixOutco
 	return lists.Map(r.applied, func(c *candidate) findings.FixOutcome { return c.FixOutcome }), refused, ctx.Err()
 }
 
-// apply checks the fixes together, and bisects them if that fails. It sets the Obstacle of those that do
-// harm. A fix that conflicts with an applied one waits for the next round.
+// apply checks the fixes together, and sets the Obstacle of those that do harm. Each attempt renders the
+// whole repository, so it bisects only if no fix has harmed its own workload. A fix that conflicts with
+// an applied one waits for the next round.
 func (r *fixRound) apply(ctx context.Context, fixes []*candidate) {
 	batch := r.start.source.NewBatch()
 	byManifest := map[findings.Location][]*candidate{}
@@ -146,9 +147,16 @@ func (r *fixRound) apply(ctx context.Context, fixes []*candidate) {
 	if len(added) == 0 || ctx.Err() != nil {
 		return
 	}
-	switch err := r.advance(ctx, batch, added); {
+	err := r.advance(ctx, batch, added)
+	harm, _ := errors.AsType[workloadHarm](err)
+	for _, c := range added {
+		c.Obstacle = harm.reasons[c.kind.workload]
+	}
+	switch rest := lists.Filter(fixes, func(c *candidate) bool { return c.Obstacle == "" }); {
 	case err == nil:
 		r.applied = append(r.applied, added...)
+	case len(rest) < len(fixes):
+		r.apply(ctx, rest)
 	case len(fixes) == 1:
 		fixes[0].Obstacle = err.Error()
 	default:
@@ -193,11 +201,17 @@ func (r *fixRound) advance(ctx context.Context, batch *render.Batch, added []*ca
 // admit returns an error unless the fixes remove their findings and do no harm anywhere in the
 // repository. It returns the new value of r.whole.
 func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candidate) (_ *checkedState, err error) {
-	if harm := r.selection.regression(r.now, next); harm != "" {
-		return nil, errors.New(harm)
+	if err := r.selection.regression(r.now, next); err != nil {
+		return nil, err
 	}
-	if slices.ContainsFunc(added, func(c *candidate) bool { return next.counts[c.kind] >= r.start.counts[c.kind] }) {
-		return nil, errors.New("the finding remains with it")
+	futile := workloadHarm{errors.New("the finding remains with it"), map[findings.WorkloadRef]string{}}
+	for _, c := range added {
+		if next.counts[c.kind] >= r.start.counts[c.kind] {
+			futile.reasons[c.kind.workload] = futile.Error()
+		}
+	}
+	if len(futile.reasons) > 0 {
+		return nil, futile
 	}
 	if r.area.isCovered && !slices.ContainsFunc(next.Manifests.Inputs, func(in manifest.Input) bool { return in.IsExcluded }) {
 		return nil, nil
@@ -211,9 +225,9 @@ func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candi
 	if err != nil || whole == nil || r.whole == nil {
 		return whole, err
 	}
-	if harm := r.selection.regression(r.whole, whole); harm != "" {
+	if err := r.selection.regression(r.whole, whole); err != nil {
 		whole.close()
-		return nil, errors.New(harm)
+		return nil, err
 	}
 	return whole, nil
 }

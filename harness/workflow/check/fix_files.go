@@ -71,6 +71,9 @@ func (a fixArea) obstacle(files []string) string {
 		if !slices.ContainsFunc(a.writable, func(root string) bool { return isBelow(root, real) }) {
 			return file + " is outside the repository"
 		}
+		if slices.Contains(strings.Split(filepath.ToSlash(file), "/"), "vendor") {
+			return file + " is a copy of another project's file; patch it in an overlay"
+		}
 		text, _ := os.ReadFile(real) // Write reports a file that cannot be read
 		if header := bytes.ToLower(leadingComments.Find(text)); bytes.Contains(header, []byte("generated")) && bytes.Contains(header, []byte("do not edit")) {
 			return file + " is generated; change its source"

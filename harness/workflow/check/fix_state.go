@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -59,8 +60,14 @@ func (s *checkedState) shown() []findings.Finding {
 	return slices.Concat(s.Report.Findings, s.Report.Advisories)
 }
 
-// regression describes the harm of a change, or returns "".
-func (s FixSelection) regression(was, now *checkedState) string {
+// A workloadHarm is an error with the reasons that forbid a change, for each workload that has one.
+type workloadHarm struct {
+	error
+	reasons map[findings.WorkloadRef]string
+}
+
+// regression returns the harm of a change, or nil.
+func (s FixSelection) regression(was, now *checkedState) error {
 	before, after := was.Report, now.Report
 	// Compare would also count a source that was not rendered before, if the change edits one of its files.
 	type failure struct{ file, name, cause string }
@@ -68,7 +75,7 @@ func (s FixSelection) regression(was, now *checkedState) string {
 	known := lists.IndexBy(before.Coverage.Hiding(), failureOf)
 	for _, s := range after.Coverage.Hiding() {
 		if known[failureOf(s)] == nil {
-			return "with it, " + s.Location.File + " cannot be rendered"
+			return fmt.Errorf("with it, %s cannot be rendered", s.Location.File)
 		}
 	}
 	compared := *after
@@ -80,13 +87,17 @@ func (s FixSelection) regression(was, now *checkedState) string {
 			added = append(added, f.Finding)
 		}
 	}
-	if harm := cmp.Or(s.objection(added), s.unselectedChange(was, now)); harm != "" {
+	if reason := cmp.Or(s.objection(added), s.unselectedChange(was, now)); reason != "" {
+		harm := workloadHarm{errors.New(reason), map[findings.WorkloadRef]string{}}
+		for workload, same := range lists.IndexBy(added, func(f findings.Finding) findings.WorkloadRef { return kindOf(f).workload }) {
+			harm.reasons[workload] = s.objection(same)
+		}
 		return harm
 	}
 	if after.Coverage.Total().Checked < before.Coverage.Total().Checked {
-		return "with it, a workload can no longer be checked"
+		return errors.New("with it, a workload can no longer be checked")
 	}
-	return ""
+	return nil
 }
 
 // objection describes a new or worse finding that forbids a fix, or returns "". Naming the rules allows warnings.
