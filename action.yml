@@ -13,6 +13,9 @@ inputs:
       Fail only on findings that are new since this Git revision. "auto" is the base of a pull request, and no
       revision for other events. A commit given by its full hash is fetched if necessary. An empty value reports all findings.
     default: auto
+  fail-on:
+    description: The mildest result that fails the step. "warning" for the mode "check" and "caution" for "test" are stricter than the default.
+    default: ''
   args:
     description: Further arguments of reckon check or reckon test, one per line, such as --version=v1.9.2. They override .reckon.yaml.
     default: ''
@@ -64,6 +67,7 @@ runs:
       INPUT_MODE: ${{ inputs.mode }}
       INPUT_PATHS: ${{ inputs.paths }}
       INPUT_AGAINST: ${{ inputs.against }}
+      INPUT_FAIL_ON: ${{ inputs.fail-on }}
       INPUT_ARGS: ${{ inputs.args }}
       INPUT_SARIF_FILE: ${{ inputs.sarif-file }}
       PULL_REQUEST_BASE: ${{ github.event.pull_request.base.sha }}

@@ -150,7 +150,7 @@ func runAction(t *testing.T, temp, stub string, env ...string) actionResult {
 	cmd.Dir = filepath.Join(temp, "repo")
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + temp, "RUNNER_TEMP=" + temp, "GITHUB_STEP_SUMMARY=" + temp + "/summary",
 		"GITHUB_OUTPUT=" + temp + "/outputs", "GITHUB_SERVER_URL=https://example.com", "INPUT_MODE=check", "INPUT_PATHS=.",
-		"INPUT_AGAINST=auto", "INPUT_ARGS=", "INPUT_SARIF_FILE=", "PULL_REQUEST_BASE=", "PULL_REQUEST_HEAD=", "ACTION_REPOSITORY=",
+		"INPUT_AGAINST=auto", "INPUT_FAIL_ON=", "INPUT_ARGS=", "INPUT_SARIF_FILE=", "PULL_REQUEST_BASE=", "PULL_REQUEST_HEAD=", "ACTION_REPOSITORY=",
 		"ACTION_REF="}, env...)
 	log, _ := cmd.CombinedOutput() // the caller checks the exit code
 	summary, _ := os.ReadFile(temp + "/summary")

@@ -31,6 +31,7 @@ type testFlags struct {
 	inputFlags
 	run                           campaignFlags
 	workloads, questions, outputs []string
+	failOn                        string
 	all, printDrill               bool
 }
 
@@ -47,8 +48,9 @@ By default, Reckon tests all Rollouts, and the Deployments and StatefulSets for
 which check has a finding. It asks each the questions that apply to it:
 
 ` + questionsHelp() + `
-Harm does not fail the test if you have accepted its finding, with the annotation
-reckon.dev/accept or with --known-findings.
+Harm that rests on an assumption is a caution, which fails the test only with
+--fail-on caution. Harm does not fail it if you have accepted its finding, with
+the annotation reckon.dev/accept or with --known-findings.
 
 The latest scorecard is always saved as RESULTS/scorecard.html, .json, .md and
 .xml (JUnit). After Ctrl-C it has the answers so far, and --resume gets the rest.
@@ -57,7 +59,7 @@ To build the image for --on, run:
 
 ` + exitCodes{
 			exit.CodePass:    "nothing is unsafe, apart from accepted and known harm",
-			exit.CodeFail:    "something is unsafe, or a workload could not be read",
+			exit.CodeFail:    "an answer fails the test (see --fail-on), or a workload could not be read",
 			exit.CodeUsage:   "invalid input, a component is unavailable, or nothing could be tested",
 			exit.CodeRefused: "refused: untrusted cluster, or the test cannot resume",
 		}.help(exit.CodeInconclusive, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed),
@@ -94,6 +96,8 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	flags.BoolVar(&f.all, "all", false, "also test the Deployments and StatefulSets that have no finding")
 	flags.StringSliceVar(&f.questions, "question", nil, "ask only these questions, separated by commas (default: all but zone)")
 	complete(cmd, "question", questionIDs())
+	flags.StringVar(&f.failOn, "fail-on", string(scorecard.Unsafe), "mildest answer that fails the test: unsafe or caution")
+	restrictFlag(cmd, "fail-on", "--fail-on value", []string{string(scorecard.Unsafe), string(scorecard.Caution)})
 	f.addRenderFlags(cmd)
 	kubernetes := toolchain.ComponentByName(scenario.Kubernetes)
 	flags.StringVar(&f.run.KubernetesVersion, "kubernetes", "", "Kubernetes version (default: "+kubernetes.Default+")")
@@ -179,7 +183,8 @@ func (a *app) generateTest(cmd *cobra.Command, paths []string, f *testFlags) (*t
 		return nil, exit.UsageError(err)
 	}
 	q := testplan.Request{Request: f.Request, Workloads: f.workloads, All: f.all, Overrides: f.run.Overrides,
-		Questions: lists.Map(f.questions, func(id string) scorecard.Question { return scorecard.Question(id) })}
+		FailsOnCaution: f.failOn == string(scorecard.Caution),
+		Questions:      lists.Map(f.questions, func(id string) scorecard.Question { return scorecard.Question(id) })}
 	status := a.newStatus()
 	if !f.printDrill && f.run.pods.KubeContext == "" && a.requireLinux() == nil { // the runs are on this machine
 		q.WhyNoProxy = func() string { return a.whyNoTraefik(ctx, status) }

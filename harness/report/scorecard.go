@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -46,7 +47,7 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 	t.labeled(string(l.Tone), l.Label, l.Sentence)
 	t.writeTable()
 	for i, f := range t.view.problems()[:t.limit(len(s.Problems), t.detail.problems)] {
-		t.writeFailure(f, i < t.detail.fullProblems && (f.Answer == scorecard.Unsafe || o.Verbose))
+		t.writeFailure(f, i < t.detail.fullProblems && (f.needsFix() || o.Verbose))
 	}
 	if left := len(s.Problems) - t.detail.problems; left > 0 {
 		t.print("\nNot shown: %s.\n", count(left, "more problem"))
@@ -70,7 +71,9 @@ func (t *scorecardWriter) writeTable() {
 	if len(rows) == 0 {
 		return
 	}
-	failing := lists.Count(rows, func(r scorecard.Scores) bool { return compareAnswers(r.Worst(), scorecard.Inconclusive) <= 0 })
+	failing := lists.Count(rows, func(r scorecard.Scores) bool {
+		return compareAnswers(r.Worst(), cmp.Or(t.view.FailOn, scorecard.Inconclusive)) <= 0
+	})
 	shown := t.limit(len(rows), max(t.detail.rows, failing))
 	t.print("\n")
 	if widths := t.columnWidths(rows[:shown]); widths[0] >= minNameWidth {

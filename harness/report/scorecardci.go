@@ -93,7 +93,7 @@ func questionTitle(q scorecard.Question) string {
 func (m *markdownWriter) scorecardProblem(f problemView) {
 	// Each paragraph starts with fixed text, so that a user's text cannot start a list or a heading.
 	m.block("## %s %d: %s\n\nAt %s: %s", answerLabel(f.Answer), f.Number, md(f.Place), md(f.Source()), md(strings.Join(f.Sentences, " ")))
-	if f.Answer == scorecard.Unsafe {
+	if f.needsFix() {
 		m.fixes(f.Fixes, f.Location.File, maxDiffLines)
 		if len(f.Command) > 0 {
 			m.block("Reproduce:")
@@ -168,9 +168,10 @@ func (v scorecardView) junitCase(r scorecard.Result) junitCase {
 		lines = append(lines, "Reproduce: "+command)
 	}
 	message := &junitMessage{Message: xmlLines(r.Detail), Type: string(r.Answer), Text: xmlLines(lines...)}
-	switch r.Answer {
-	case scorecard.Unsafe:
+	if v.FailsOn(r.Answer) {
 		return junitCase{Failure: message}
+	}
+	switch r.Answer {
 	case scorecard.Invalid, scorecard.Inconclusive:
 		return junitCase{Error: message}
 	case scorecard.Safe:

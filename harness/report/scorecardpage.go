@@ -86,7 +86,7 @@ func newScoreBox(r scorecard.Result) scoreBox {
 func answerBadge(a scorecard.Answer) badge {
 	out := newBadge(answerLabel(a), answerTone(a))
 	switch a {
-	case scorecard.Known, scorecard.Accepted:
+	case scorecard.Caution, scorecard.Known, scorecard.Accepted:
 		out.Glyph = "!"
 	case scorecard.NotTested:
 		out.Class = "untested"

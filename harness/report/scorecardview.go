@@ -116,14 +116,14 @@ func (v scorecardView) workloads() int {
 	return v.workloadsWith(func(scorecard.Result) bool { return true })
 }
 
-// problemCount counts the causes of the unsafe answers.
-func (v scorecardView) problemCount() int {
-	return lists.Count(v.Problems, func(f scorecard.Problem) bool { return f.Answer == scorecard.Unsafe })
+// problemCount counts the causes of an answer.
+func (v scorecardView) problemCount(a scorecard.Answer) int {
+	return lists.Count(v.Problems, func(f scorecard.Problem) bool { return f.Answer == a })
 }
 
 // lead returns the overall result. It says SAFE only if every question that applies is safe.
 func (v scorecardView) lead() lead {
-	unsafe := v.problemCount()
+	unsafe := v.problemCount(scorecard.Unsafe)
 	problem, all := "problem", count(v.workloads(), "workload")
 	if v.baseline() != "" {
 		problem = "new problem"
@@ -135,6 +135,8 @@ func (v scorecardView) lead() lead {
 		out = lead{Label: string(WordUnsafe), Tone: WordUnsafe, Sentence: fmt.Sprintf("%s in %d of %s", count(unsafe, problem), harmed, all)}
 	case len(v.Unread) > 0:
 		out = lead{Label: "INCOMPLETE", Tone: WordUnsafe, Sentence: count(len(v.Unread), "input") + " could not be read, which fails the test"}
+	case v.Fails():
+		out = lead{Label: "CAUTION", Tone: WordUnsafe, Sentence: joinWithAnd(v.reservations()) + "; --fail-on caution fails the test"}
 	case v.exit.Interrupted:
 		out.Label, out.Sentence = string(WordStopped), "the test was interrupted; it found no "+problem+" until then"
 	case invalid > 0:
@@ -164,6 +166,9 @@ func (v scorecardView) isUnfinished() bool {
 
 // reservations counts the answers that neither fail the test nor are safe.
 func (v scorecardView) reservations() (out []string) {
+	if n := v.problemCount(scorecard.Caution); n > 0 {
+		out = append(out, count(n, "caution"))
+	}
 	for _, a := range []scorecard.Answer{scorecard.NotReproduced, scorecard.Known, scorecard.Accepted, scorecard.NotTested, scorecard.PartlyTested} {
 		if n := v.Count(a); n == 1 {
 			out = append(out, "1 result is "+answerWords(a))
@@ -202,8 +207,8 @@ func (v scorecardView) scope() string {
 	default:
 		out += fmt.Sprintf("; %d not selected (see --all)", v.NotSelected)
 	}
-	if answers := v.Count(scorecard.Unsafe); answers != v.problemCount() {
-		out += fmt.Sprintf(". Found %s, which made %s unsafe", count(v.problemCount(), "problem"), count(answers, "answer"))
+	if answers, problems := v.Count(scorecard.Unsafe), v.problemCount(scorecard.Unsafe); answers != problems {
+		out += fmt.Sprintf(". Found %s, which made %s unsafe", count(problems, "problem"), count(answers, "answer"))
 	}
 	return out + "."
 }
@@ -211,8 +216,8 @@ func (v scorecardView) scope() string {
 // totals counts the answers. It always has those that are unsafe and those that were not tested.
 func (v scorecardView) totals() string {
 	var out []string
-	for _, a := range []scorecard.Answer{scorecard.Unsafe, scorecard.Invalid, scorecard.Inconclusive, scorecard.Known, scorecard.Accepted,
-		scorecard.NotReproduced, scorecard.Safe, scorecard.PartlyTested, scorecard.NotTested} {
+	for _, a := range []scorecard.Answer{scorecard.Unsafe, scorecard.Invalid, scorecard.Inconclusive, scorecard.Caution, scorecard.Known,
+		scorecard.Accepted, scorecard.NotReproduced, scorecard.Safe, scorecard.PartlyTested, scorecard.NotTested} {
 		if n := v.Count(a); n > 0 || a == scorecard.Unsafe || a == scorecard.NotTested {
 			out = append(out, groupThousands(int64(n))+" "+answerWords(a))
 		}
@@ -355,6 +360,11 @@ func (v scorecardView) problem(f scorecard.Problem) problemView {
 		}
 	}
 	return out
+}
+
+// needsFix reports whether the problem is new and not accepted.
+func (f problemView) needsFix() bool {
+	return f.Answer == scorecard.Unsafe || f.Answer == scorecard.Caution
 }
 
 // Source returns the manifest line, and the rule of check that explains the problem.

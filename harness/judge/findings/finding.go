@@ -65,6 +65,8 @@ type Finding struct {
 	// Precondition is a manifest change that the finding depends on. If it is set, the workload is
 	// not affected yet.
 	Precondition string `json:"behind,omitempty"`
+	// IsCaution is set by "reckon test" on a warning whose harm rests on an assumption.
+	IsCaution bool `json:"caution,omitempty"`
 	// AcceptReason is the user's reason for accepting the finding.
 	AcceptReason string `json:"accepted,omitempty"`
 	// AcceptAnnotation is the value of the workload's reckon.dev/accept annotation.

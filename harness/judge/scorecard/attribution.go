@@ -47,6 +47,8 @@ func answerFor(f *findings.Finding, isKnown bool) Answer {
 		return Accepted
 	case isKnown:
 		return Known
+	case f != nil && f.IsCaution:
+		return Caution
 	}
 	return Unsafe
 }
@@ -127,11 +129,29 @@ func (t judgedRun) explain(guard string) *findings.Finding {
 			}
 		case containsGuard(named, guard):
 			return f
-		case len(named) == 0 && guard != judge.ControllerPanicGuard && !containsGuard(requestGuards, guard):
+		case len(named) > 0, f.IsCaution && guard != stuckGuard:
+		case guard != judge.ControllerPanicGuard && !containsGuard(requestGuards, guard):
 			fallback = cmp.Or(fallback, f)
 		}
 	}
 	return fallback
+}
+
+// premiseOf returns the premise on which all of a harm rests, or nil if the harm is certain.
+func (t judgedRun) premiseOf(h harm) *Premise {
+	if len(h.guards) == 0 || h.finding != nil && h.finding.Severity == findings.SeverityError {
+		return nil
+	}
+	causes := append(lists.Filter(h.guards[1:], func(g judge.GuardResult) bool { return !containsGuard(symptomGuards, g.ID) }), h.guards[0])
+	for _, p := range t.Premises {
+		isCertain := func(g judge.GuardResult) bool {
+			return g.ID == judge.ControllerPanicGuard || len(p.Guards) > 0 && !containsGuard(p.Guards, g.ID)
+		}
+		if !slices.ContainsFunc(causes, isCertain) {
+			return &p
+		}
+	}
+	return nil
 }
 
 // hasUnavoidableLoss reports whether requests fail however long deleted pods keep serving.
@@ -165,14 +185,20 @@ func (t judgedRun) complete(h harm) harm {
 		h.cause = cause{t.manifest, h.guards[0].ID}
 	}
 	h.answer = answerFor(h.finding, t.isKnown(h))
+	if p := t.premiseOf(h); p != nil {
+		h.assumption = p.Text
+		if h.answer == Unsafe {
+			h.answer = Caution
+		}
+	}
 	hasOldResult := slices.ContainsFunc(t.oldRuns, func(r Run) bool { return r.Verdict != nil && r.Verdict.Outcome != judge.Invalid })
-	if h.answer == Unsafe && t.OldCell != "" && !hasOldResult {
+	if (h.answer == Unsafe || h.answer == Caution) && t.OldCell != "" && !hasOldResult {
 		h.Sentence += " The run before the change has no result, so this may not be new."
 	}
 	return h
 }
 
-const healthyStoppedGuard = "healthy-stopped"
+const healthyStoppedGuard, stuckGuard = "healthy-stopped", "stuck"
 
 func stopsHealthyVersion(g judge.GuardResult) bool {
 	return g.ID == healthyStoppedGuard && g.Status == judge.StatusBroken

@@ -90,6 +90,7 @@ func fillOne(t PlannedRun, runs ...Run) Scorecard {
 func TestFillAnswersATrial(t *testing.T) {
 	type list = []findings.Finding
 	isAccepted, twoSided := PlannedRun{Findings: list{accepted(overloadFinding)}}, PlannedRun{OldCell: "old"}
+	assumed := PlannedRun{Premises: []Premise{{Guards: []string{"stuck"}, Text: "This assumes 3 nodes."}}}
 	for name, c := range map[string]struct {
 		trial  PlannedRun
 		runs   []Run
@@ -145,6 +146,16 @@ func TestFillAnswersATrial(t *testing.T) {
 		"a loss that is not the accepted early stop": {trial: PlannedRun{Findings: list{accepted(earlyStopFinding)}},
 			runs: []Run{runOf(broken("errors", 5)).with(losing(40, 30))}, want: Unsafe, detail: "A rollback lost 40 of 900 requests."},
 
+		"harm on a premise":      {trial: assumed, runs: []Run{runOf(broken("stuck", 1), broken("missing", 1))}, want: Caution},
+		"harm beside a premise":  {trial: assumed, runs: []Run{runOf(broken("stuck", 1), broken("to-nobody", 50))}, want: Unsafe},
+		"a gap beside a caution": {trial: assumed, runs: []Run{runOf(broken("stuck", 1), unclear("overload", false))}, want: Inconclusive},
+		"an error beside a premise": {trial: PlannedRun{Premises: assumed.Premises, Findings: list{{Severity: findings.SeverityError}}},
+			runs: []Run{runOf(broken("stuck", 1))}, want: Unsafe},
+		"harm that a caution explains": {trial: PlannedRun{Findings: list{{IsCaution: true}}}, runs: []Run{runOf(broken("stuck", 1))}, want: Caution},
+		"harm that it does not":        {trial: PlannedRun{Findings: list{{IsCaution: true}}}, runs: []Run{runOf(broken("overload", 9))}, want: Unsafe},
+		"the same caution before": {trial: PlannedRun{OldCell: "old", Premises: assumed.Premises},
+			runs: []Run{runOf(broken("stuck", 1)), runOf(broken("stuck", 1)).in("old")}, want: Known},
+
 		"the same harm before": {trial: twoSided, runs: []Run{runOf(broken("overload", 9)), runOf(broken("overload", 9)).in("old")}, want: Known},
 		"less harm before":     {trial: twoSided, runs: []Run{runOf(broken("overload", 9)), runOf(broken("overload", 2)).in("old")}, want: Unsafe},
 		"other harm before":    {trial: twoSided, runs: []Run{runOf(broken("overload", 9)), runOf(broken("stuck", 9)).in("old")}, want: Unsafe},
@@ -164,6 +175,10 @@ func TestFillAnswersATrial(t *testing.T) {
 			}
 			if card.Fails() != (c.want == Unsafe) {
 				t.Errorf("Fails() = %t for the answer %s", card.Fails(), c.want)
+			}
+			card.FailOn = Caution
+			if card.Fails() != (c.want == Unsafe || c.want == Caution) {
+				t.Errorf("Fails() = %t for the answer %s if cautions fail the test", card.Fails(), c.want)
 			}
 		})
 	}

@@ -56,6 +56,8 @@ type Scope struct {
 	Unchanged   int `json:"unchanged,omitempty"`
 	// IsSelectedByName reports that the user named the workloads to test.
 	IsSelectedByName bool `json:"selectedByName,omitempty"`
+	// FailOn is Caution if that answer fails the test too.
+	FailOn Answer `json:"failOn,omitempty"`
 	// Unread lists what check could not read. Each item fails the test, as it fails check.
 	Unread []findings.Finding `json:"unread,omitempty"`
 	// Settings is nil if no settings file was read.
@@ -63,6 +65,9 @@ type Scope struct {
 	// Notes are sentences that limit the result without failing it.
 	Notes []string `json:"notes,omitempty"`
 }
+
+// FailsOn reports whether an answer gives the test exit code 1.
+func (s Scope) FailsOn(a Answer) bool { return a == Unsafe || a == s.FailOn }
 
 // A Workload identifies a row.
 type Workload struct {
@@ -118,4 +123,15 @@ type PlannedRun struct {
 	Caveat string `json:"caveat,omitempty"`
 	// Assumption holds the sentences that follow a loss of requests: what it assumes, and the remedy.
 	Assumption string `json:"assumption,omitempty"`
+	// Premises make some harm of the run a caution, unless an error of check explains it.
+	Premises []Premise `json:"premises,omitempty"`
+}
+
+// A Premise is a reason why harm is only a caution: the run assumes something that neither the manifests nor
+// the settings state, or every workload with default settings has the harm.
+type Premise struct {
+	// Guards lists the IDs of the guards whose harm rests on the premise. Empty means all.
+	Guards []string `json:"guards,omitempty"`
+	// Text holds the sentences that follow the harm: "This assumes 3 nodes."
+	Text string `json:"text"`
 }

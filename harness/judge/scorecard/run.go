@@ -57,7 +57,7 @@ func (t judgedRun) observedOutcome() outcome {
 	}
 	switch doubt := t.doubt(); {
 	case out.Answer == Unsafe:
-	case doubt != "": // accepted or known harm must not hide it
+	case doubt != "": // a caution, or accepted or known harm, must not hide it
 		out.Answer, out.Detail = Inconclusive, doubt
 	case len(out.harms) > 0:
 	case len(t.guards(judge.StatusHeld)) == 0 && len(out.Untested) > 0:

@@ -15,6 +15,7 @@ const (
 	Unsafe        Answer = "unsafe"
 	Invalid       Answer = "invalid" // the test itself failed
 	Inconclusive  Answer = "inconclusive"
+	Caution       Answer = "caution"        // harm that rests on an assumption, or that default settings cause
 	NotReproduced Answer = "not-reproduced" // an error of check did not happen in its run
 	Known         Answer = "known"          // the old revision or version has the same harm
 	Accepted      Answer = "accepted"
@@ -25,13 +26,13 @@ const (
 )
 
 // Answers lists all answers, the worst first.
-var Answers = []Answer{Unsafe, Invalid, Inconclusive, NotReproduced, Known, Accepted, NotTested, PartlyTested, Safe, NotApplicable}
+var Answers = []Answer{Unsafe, Invalid, Inconclusive, Caution, NotReproduced, Known, Accepted, NotTested, PartlyTested, Safe, NotApplicable}
 
 func (a Answer) rank() int { return slices.Index(Answers, a) }
 
 // IsDecided reports whether the question got an answer.
 func (a Answer) IsDecided() bool {
-	return slices.Contains([]Answer{Unsafe, NotReproduced, Known, Accepted, PartlyTested, Safe}, a)
+	return slices.Contains([]Answer{Unsafe, Caution, NotReproduced, Known, Accepted, PartlyTested, Safe}, a)
 }
 
 // A Run is the outcome of one run of a cell.
@@ -106,7 +107,7 @@ type Result struct {
 type Problem struct {
 	// Number counts from 1.
 	Number int `json:"number"`
-	// Answer is Unsafe, Known or Accepted.
+	// Answer is Unsafe, Caution, Known or Accepted.
 	Answer Answer `json:"answer"`
 	// Rule is the rule of check that explains the harm, if any.
 	Rule findings.RuleID `json:"rule,omitempty"`
@@ -144,8 +145,10 @@ func (s Scorecard) Count(a Answer) (n int) {
 	return n
 }
 
-// Fails reports whether anything is unsafe, or could not be read.
-func (s Scorecard) Fails() bool { return s.Count(Unsafe) > 0 || len(s.Unread) > 0 }
+// Fails reports whether any answer fails the test, or anything could not be read.
+func (s Scorecard) Fails() bool {
+	return len(s.Unread) > 0 || slices.ContainsFunc(Answers, func(a Answer) bool { return s.FailsOn(a) && s.Count(a) > 0 })
+}
 
 // HasAnswer reports whether any question got an answer.
 func (s Scorecard) HasAnswer() bool {

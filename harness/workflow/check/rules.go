@@ -21,6 +21,9 @@ type Rule struct {
 	// BlocksDeployment is set if an error means that no version of the workload can be deployed. A run
 	// could hide that, because it generates missing objects.
 	BlocksDeployment bool
+	// WarnsOnAssumption is set if the rule's warnings rest on an assumption. Harm that one of them explains is
+	// then a caution. If it names no guard, it explains only a workload that is stuck.
+	WarnsOnAssumption bool
 
 	// A rule has at most one of these functions. checkRollout gets each Rollout that the controller
 	// reconciles, checkWorkload each workload with pods, and checkChange each one that two revisions have.

@@ -25,7 +25,9 @@ type Request struct {
 	All       bool
 	// Questions defaults to those that are not optional.
 	Questions []scorecard.Question
-	Overrides plan.Overrides
+	// FailsOnCaution makes a caution fail the test.
+	FailsOnCaution bool
+	Overrides      plan.Overrides
 	// WhyNoProxy, if set, is called if a run would send real requests. It returns why none can, or "".
 	WhyNoProxy func() string
 }
@@ -59,6 +61,9 @@ func Generate(ctx context.Context, q Request) (*Generated, error) {
 		}
 		out.Scorecard = d.scorecardPlan()
 		out.Scorecard.IsSelectedByName = len(q.Workloads) > 0
+		if q.FailsOnCaution {
+			out.Scorecard.FailOn = scorecard.Caution
+		}
 		return out, nil
 	})
 }

@@ -40,6 +40,7 @@ func workloadsOf(in *check.Inspection) []*testedWorkload {
 	all := slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories, r.SwitchedOff)
 	slices.SortStableFunc(all, func(a, b findings.Finding) int { return a.Severity.Compare(b.Severity) })
 	for _, f := range all {
+		f.IsCaution = f.Severity == findings.SeverityWarning && check.RuleOf(f).WarnsOnAssumption
 		if f.Precondition == "" {
 			found[f.Workload()] = append(found[f.Workload()], f)
 		}
