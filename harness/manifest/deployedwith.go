@@ -15,7 +15,8 @@ import (
 
 // ObjectsDeployedWith returns the objects that affect how a workload of any kind rolls out or receives
 // traffic: those that it refers to, the Services that select its pods, the routes to these Services,
-// its autoscaler and its PodDisruptionBudgets. They are copies, in the order in which to create them.
+// its autoscaler, its PodDisruptionBudgets and what its pods need. They are copies, in the order in which to
+// create them. ConfigMaps and Secrets have their values, which must not be printed or recorded.
 func (f *Set) ObjectsDeployedWith(w Object) []Object {
 	var out []Object
 	add := func(o Object) {
@@ -37,6 +38,9 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 		}
 	}
 	resolve(slices.Concat(RolloutReferences(w), AdmissionReferences(f.TemplateSource(w))))
+	for _, o := range f.neededObjects(w) {
+		add(o)
+	}
 	for _, ref := range RoutesOf(w, routelayout.KindTraefikService, routelayout.KindHTTPRoute) {
 		if o := f.Find(w, ref); o != nil {
 			add(*o)
@@ -81,6 +85,18 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 	slices.SortStableFunc(out, func(a, b Object) int {
 		return slices.Index(creationOrder, a.GetKind()) - slices.Index(creationOrder, b.GetKind())
 	})
+	return out
+}
+
+// neededObjects returns the objects of PodNeeds that the files contain and that can be parsed.
+func (f *Set) neededObjects(w Object) (out []Object) {
+	for _, need := range f.PodNeeds(w) {
+		if n, ok := f.Neighbor(w, need.Reference); ok && need.Key == "" {
+			if whole, err := n.Whole(); err == nil {
+				out = append(out, whole)
+			}
+		}
+	}
 	return out
 }
 

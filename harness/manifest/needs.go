@@ -43,7 +43,7 @@ func (f *Set) PodNeeds(w Object) (out []Need) {
 	add := func(kind, name, key string) {
 		out = append(out, Need{Reference{Kind: kind, Namespace: w.GetNamespace(), Name: name}, key})
 	}
-	if name := cmp.Or(tree.StringAt(spec, "serviceAccountName"), tree.StringAt(spec, "serviceAccount")); name != "" && name != "default" {
+	if name := ServiceAccountOf(spec); name != "" && name != "default" {
 		add("ServiceAccount", name, "")
 	}
 	pod := map[string]any{"volumes": spec["volumes"], "containers": slices.Concat(tree.ListAt(spec, "initContainers"), tree.ListAt(spec, "containers"))}
@@ -60,6 +60,11 @@ func (f *Set) PodNeeds(w Object) (out []Need) {
 		}
 	}
 	return lists.Unique(out)
+}
+
+// ServiceAccountOf returns the ServiceAccount that a pod spec names, also in the deprecated field, or "".
+func ServiceAccountOf(spec map[string]any) string {
+	return cmp.Or(tree.StringAt(spec, "serviceAccountName"), tree.StringAt(spec, "serviceAccount"))
 }
 
 // Keys returns the keys of a ConfigMap or Secret, also of an encrypted one. It returns false if the

@@ -120,7 +120,7 @@ func (r *referenceCollector) template(t map[string]any) {
 }
 
 func (r *referenceCollector) pod(spec map[string]any) {
-	if name := tree.StringAt(spec, "serviceAccountName"); name != "default" {
+	if name := ServiceAccountOf(spec); name != "default" {
 		r.put(Reference{Kind: "ServiceAccount", Namespace: r.namespace, Name: name, CanBeStubbed: true})
 	}
 	r.put(Reference{Kind: "PriorityClass", Name: tree.StringAt(spec, "priorityClassName"), CanBeStubbed: true})

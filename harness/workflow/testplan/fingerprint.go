@@ -20,8 +20,11 @@ func (w *testedWorkload) fingerprint() [sha256.Size]byte {
 	}
 	parts := []any{w.MinReplicas, w.MaxReplicas, w.PDBPods, w.PartialReason, w.Assumptions, relevantContent(w.Object)}
 	for _, o := range w.manifests.ObjectsDeployedWith(w.Object) {
-		parts = append(parts, relevantContent(o))
+		if !isMutableConfig(o) {
+			parts = append(parts, relevantContent(o))
+		}
 	}
+	parts = append(parts, w.unmetNeeds())
 	for _, f := range w.findings {
 		parts = append(parts, f.Rule, f.Severity, f.AcceptReason)
 		if isError(f) { // each line that needs a fix is reported
@@ -31,6 +34,27 @@ func (w *testedWorkload) fingerprint() [sha256.Size]byte {
 	text, _ := json.Marshal(parts) // they were decoded from JSON
 	text = replaceWord(text, w.GetName(), "\x00name")
 	return sha256.Sum256(replaceWord(text, w.GetNamespace(), "\x00namespace"))
+}
+
+// isMutableConfig reports whether o affects a run only by having the keys that the pods need.
+func isMutableConfig(o manifest.Object) bool {
+	return (o.GetKind() == "Secret" || o.GetKind() == "ConfigMap") && o.Object["immutable"] != true
+}
+
+// unmetNeeds counts, by kind, the objects and the keys that the pods need and the files do not contain.
+func (w *testedWorkload) unmetNeeds() map[string]int {
+	out := map[string]int{}
+	for _, need := range w.manifests.PodNeeds(w.Object) {
+		o, exists := w.manifests.Neighbor(w.Object, need.Reference)
+		if !exists && need.Key == "" {
+			out[need.Kind]++
+		} else if exists && need.Key != "" {
+			if keys, _ := o.Keys(); !keys.Has(need.Key) {
+				out[need.Kind+" key"]++
+			}
+		}
+	}
+	return out
 }
 
 // replaceWord replaces a name wherever it is not part of a longer word.
@@ -52,9 +76,6 @@ var (
 func relevantContent(o manifest.Object) map[string]any {
 	out := o.DeepCopy().Object
 	delete(out, "status")
-	if o.GetKind() == "Secret" || o.GetKind() == "ConfigMap" {
-		delete(out, "data")
-	}
 	pod := tree.MapAt(out, "spec", "template", "spec")
 	maps.DeleteFunc(pod, func(field string, _ any) bool { return slices.Contains(ignoredPodFields, field) })
 	for _, container := range slices.Concat(tree.MapsAt(pod, "containers"), tree.MapsAt(pod, "initContainers")) {

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
@@ -57,7 +58,11 @@ func (s *Set) Create(ctx context.Context, st *driver.Driver) error {
 // CreateAll creates objects that Resolve returned, in order.
 func CreateAll(ctx context.Context, st *driver.Driver, objects []*unstructured.Unstructured) error {
 	for _, o := range objects {
-		if err := st.Client.Create(ctx, o); err != nil {
+		err := st.Client.Create(ctx, o)
+		if o.GetKind() == "ConfigMap" { // controllers publish their root certificates in every namespace
+			err = client.IgnoreAlreadyExists(err)
+		}
+		if err != nil {
 			return fmt.Errorf("creating %s: %w", Title(o), err)
 		}
 	}

@@ -56,6 +56,7 @@ func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set
 	for _, o := range slices.Clone(s.Objects) {
 		s.adapt(o, namespaces[0], keptArgs)
 	}
+	s.generateNeeds(f.PodNeeds(workload))
 	s.adaptPods(f.AutoscalerFor(workload))
 	return s
 }
@@ -93,6 +94,8 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 		s.adaptTraefikRoute(o, namespace)
 	case "Rollout", "Deployment", "StatefulSet", "AnalysisTemplate", "ClusterAnalysisTemplate":
 		s.redactLiterals(o, keptArgs)
+	case "ConfigMap", "Secret":
+		s.redactConfig(o)
 	case "Service":
 		s.adaptService(o)
 	case "HTTPRoute", "GRPCRoute":

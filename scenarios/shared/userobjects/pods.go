@@ -46,9 +46,6 @@ func (s *Set) adaptPods(autoscaler *manifest.Autoscaler) {
 	gates, _ := Get(o, podSpec+".readinessGates").([]any)
 	s.Replace(o, podSpec+".readinessGates", append(slices.Clip(gates), fields{"conditionType": cluster.ReadinessGate}),
 		judge.ReasonReadinessGate)
-	if name, _ := Get(o, podSpec+".serviceAccountName").(string); name != "" && name != "default" {
-		s.Add(New("v1", "ServiceAccount", name, nil), ReasonMissing)
-	}
 	s.removeNodeRequirements(o)
 	s.replaceVolumeClaims(o)
 	replicas, _ := Get(s.Workload(), "spec.replicas").(int64)
@@ -193,7 +190,7 @@ func (s *Set) UseTestApp(app driver.TestAppConfig) {
 	(&driver.Driver{Capabilities: cluster.Capabilities{cluster.CapabilityKubelet}, TestAppImage: imagePlaceholder}).
 		ConfigureRealPods(&template, app)
 	spec := toUnstructured(template.Spec).(fields)
-	for _, kept := range []string{"affinity", "topologySpreadConstraints", "nodeName", "serviceAccountName"} {
+	for _, kept := range []string{"affinity", "topologySpreadConstraints", "nodeName", "serviceAccountName", "serviceAccount"} {
 		setValue(spec, []string{kept}, Get(o, podSpec+"."+kept))
 	}
 	s.Replace(o, podSpec, spec, reason)
