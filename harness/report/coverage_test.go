@@ -27,7 +27,7 @@ func TestEveryFormatStatesWhatWasNotCovered(t *testing.T) {
 		}, []string{"within 1 of 2 safety limits", "Controller panics", "no log was recorded"}},
 		{"substitution", func(v *judge.Verdict) {
 			v.Substitutions = []judge.Substitution{{Object: "Rollout web", Field: "spec.minReadySeconds", Original: "300",
-				Applied: "7", Reason: "time is shortened"}}
+				Applied: "7", Reason: judge.DecidesNothing("time is shortened")}}
 		}, []string{"Rollout web", "spec.minReadySeconds", "300", "time is shortened"}},
 	} {
 		v := safe
@@ -54,7 +54,8 @@ func TestEveryFormatStatesWhatWasNotCovered(t *testing.T) {
 
 func TestTextListsRoutineSubstitutionsOnlyIfVerbose(t *testing.T) {
 	runs := []RunData{{Verdict: judge.Verdict{Outcome: judge.Pass, Substitutions: []judge.Substitution{
-		{Object: "Namespace shop", Reason: judge.ReasonOwnNamespace, Routine: true}, {Object: "ScaledObject web", Reason: "KEDA does not run"},
+		{Object: "Namespace shop", Reason: judge.ReasonOwnNamespace, Routine: true},
+		{Object: "ScaledObject web", Reason: judge.DecidesNothing("KEDA does not run")},
 	}}}}
 	for _, verbose := range []bool{false, true} {
 		var b strings.Builder

@@ -32,7 +32,7 @@ func substitutionTable(title string, all []judge.Substitution) *judge.Table {
 	return &judge.Table{
 		Title: title, Head: []string{"Object", "Field", "Original", "In this run", "Reason"},
 		Rows: lists.Map(all, func(s judge.Substitution) []string {
-			return []string{s.Object, cmp.Or(s.Field, "whole object"), cmp.Or(s.Original, "-"), cmp.Or(s.Applied, "-"), s.Reason}
+			return []string{s.Object, cmp.Or(s.Field, "whole object"), cmp.Or(s.Original, "-"), cmp.Or(s.Applied, "-"), s.Reason.String()}
 		}),
 	}
 }
@@ -43,7 +43,7 @@ const maxChangesPerLine = 4
 // substitutionLines returns one line for each reason, with the changes that it caused. Unless all is
 // set, it abbreviates long lists.
 func substitutionLines(substitutions []judge.Substitution, all bool) []string {
-	groups := lists.GroupBy(substitutions, func(s judge.Substitution) string { return s.Reason })
+	groups := lists.GroupBy(substitutions, func(s judge.Substitution) judge.Reason { return s.Reason })
 	return lists.Map(groups, func(same []judge.Substitution) string {
 		var changes []string
 		object := ""
@@ -53,7 +53,7 @@ func substitutionLines(substitutions []judge.Substitution, all bool) []string {
 		if n := len(changes) - maxChangesPerLine; n > 1 && !all {
 			changes = append(changes[:maxChangesPerLine], fmt.Sprintf("and %d more", n))
 		}
-		return same[0].Reason + ": " + strings.Join(changes, ", ")
+		return same[0].Reason.String() + ": " + strings.Join(changes, ", ")
 	})
 }
 

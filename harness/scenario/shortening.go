@@ -40,10 +40,11 @@ type ShorteningInput struct {
 	GivenParams []string
 }
 
-const (
-	// ShortenedReason is the reason of each substitution that shortens a duration.
-	ShortenedReason = "time is shortened, so the durations in this result are not those of production; --real-time keeps them"
-)
+const ()
+
+// ShortenedReason is the reason of each substitution that shortens a duration.
+var ShortenedReason = judge.DecidesNothing(
+	"time is shortened, so the durations in this result are not those of production; --real-time keeps them")
 
 // RampParam names the interval at which simulated pods become ready.
 const RampParam = "ramp"

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
 // A StoredText is a note, or the reason of a substitution, that plans and recordings hold as a sentence.
@@ -20,6 +21,9 @@ type StoredText struct {
 	Shown string
 	// Routine marks a reason whose substitutions cannot change the result of a run.
 	Routine bool
+	// decides and caveat are the arguments of Deciding.
+	decides judge.Aspect
+	caveat  string
 
 	pattern *regexp.Regexp
 }
@@ -36,14 +40,21 @@ func RegisterText(t StoredText) *StoredText {
 
 // RoutineReason registers the reason of substitutions that cannot change the result of a run, and
 // returns it. Call it only to initialize a package-level variable.
-func RoutineReason(reason string) string {
-	return RegisterText(StoredText{Stored: reason, Routine: true}).Stored
+func RoutineReason(reason string) judge.Reason {
+	return RegisterText(StoredText{Stored: reason, Routine: true}).reason()
+}
+
+// Deciding registers the reason of substitutions that can decide an aspect of a release. An answer
+// that depends on the aspect gets the caveat, in which {object} stands for the substitution's object
+// and {field} for the last key of its field. Call it only to initialize a package-level variable.
+func Deciding(aspect judge.Aspect, stored, caveat string) func(args ...any) judge.Reason {
+	return RegisterText(StoredText{Stored: stored, decides: aspect, caveat: caveat}).reason
 }
 
 func init() {
-	for _, reason := range []string{judge.ReasonOwnNamespace, judge.ReasonNamespaceReference, judge.ReasonServedVersion,
+	for _, reason := range []judge.Reason{judge.ReasonOwnNamespace, judge.ReasonNamespaceReference, judge.ReasonServedVersion,
 		judge.ReasonAllocatedAddress, judge.ReasonVersionLabel, judge.ReasonReadinessGate, judge.ReasonRedacted, judge.ReasonPreStop} {
-		RoutineReason(reason)
+		RoutineReason(reason.String())
 	}
 }
 
@@ -54,6 +65,8 @@ func StoredTexts() []*StoredText { return slices.Clone(storedTexts) }
 func (t *StoredText) With(args ...any) string {
 	return fmt.Sprintf(t.Stored, lists.Map(args, func(arg any) any { return fmt.Sprint(arg) })...)
 }
+
+func (t *StoredText) reason(args ...any) judge.Reason { return judge.RegisteredReason(t.With(args...)) }
 
 // Matches reports whether With can return sentence.
 func (t *StoredText) Matches(sentence string) bool { return t.pattern.MatchString(sentence) }
@@ -80,7 +93,7 @@ func shownText(sentence string) string {
 	return sentence
 }
 
-// showStoredTexts replaces the stored sentences in p, and marks the routine substitutions. It copies
+// showStoredTexts replaces the stored sentences in p, and adds what each reason declares. It copies
 // the lists, which the parameters may share.
 func showStoredTexts(p *judge.Prediction) {
 	p.Notes, p.Substitutions = slices.Clone(p.Notes), slices.Clone(p.Substitutions)
@@ -88,7 +101,12 @@ func showStoredTexts(p *judge.Prediction) {
 		p.Notes[i] = shownText(note)
 	}
 	for i, s := range p.Substitutions {
-		p.Substitutions[i].Routine = slices.ContainsFunc(storedTexts, func(t *StoredText) bool { return t.Routine && t.Matches(s.Reason) })
-		p.Substitutions[i].Reason = shownText(s.Reason)
+		if t, ok := lists.Find(storedTexts, func(t *StoredText) bool { return t.Matches(s.Reason.String()) }); ok {
+			keys := append([]string{""}, yamlpos.SplitPath(s.Field)...)
+			s.Caveat = strings.NewReplacer("{object}", s.Object, "{field}", keys[len(keys)-1]).Replace(t.caveat)
+			s.Routine, s.Decides = t.Routine, t.decides
+		}
+		s.Reason = judge.RegisteredReason(shownText(s.Reason.String()))
+		p.Substitutions[i] = s
 	}
 }

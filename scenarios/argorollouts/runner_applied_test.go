@@ -135,7 +135,7 @@ func TestCompareFindsUnlistedAndUnrealSubstitutions(t *testing.T) {
 	service := func(port int) map[string]*unstructured.Unstructured {
 		return map[string]*unstructured.Unstructured{"Service a": userobjects.New("v1", "Service", "a", map[string]any{"port": port})}
 	}
-	listed := []judge.Substitution{{Object: "Service a", Field: "spec.port", Reason: "test"}}
+	listed := []judge.Substitution{{Object: "Service a", Field: "spec.port", Reason: judge.DecidesNothing("test")}}
 	for name, problems := range map[string][]string{
 		"unlisted": compare(service(1), service(2), nil), "not real": compare(service(1), service(1), listed),
 		"left out": compare(service(1), nil, nil), "added": compare(nil, service(1), nil),
@@ -196,7 +196,7 @@ func compare(written, applied map[string]*unstructured.Unstructured, listed []ju
 	expect := func(object, field string) {
 		found := false
 		for i, sub := range listed {
-			if sub.Object == object && sub.Reason != "" &&
+			if sub.Object == object && sub.Reason.String() != "" &&
 				(field == sub.Field || sub.Field != "" && (strings.HasPrefix(field, sub.Field+".") || strings.HasPrefix(field, sub.Field+"["))) {
 				isReal[i], found = true, true
 			}

@@ -22,7 +22,7 @@ func rewordStoredTexts(t *testing.T, prefix string) {
 }
 
 func sentencesOf(p judge.Prediction) []string {
-	return slices.Concat(p.Notes, lists.Map(p.Substitutions, func(s judge.Substitution) string { return s.Reason }))
+	return slices.Concat(p.Notes, lists.Map(p.Substitutions, func(s judge.Substitution) string { return s.Reason.String() }))
 }
 
 // Pipelines pin plan hashes. If a hash differs after you reworded a scenario.StoredText, restore its

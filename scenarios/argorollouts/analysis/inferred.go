@@ -254,7 +254,7 @@ func (p *Params) needsNoSeries(c Case) bool {
 func (p *Params) applyStandIns(s *userobjects.Set) {
 	for _, m := range metricsOf(s.OfKind(kindTemplate)...) {
 		if u, ok := p.standIn(m); ok {
-			s.Replace(m.template, m.path+".provider.prometheus.query", u.StandIn, "the test does not have its series, so it always passes")
+			s.Replace(m.template, m.path+".provider.prometheus.query", u.StandIn, reasonNoSeries)
 		}
 	}
 }

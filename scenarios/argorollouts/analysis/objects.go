@@ -183,10 +183,10 @@ func (p *Params) limitReplicas() {
 func (p *Params) objectsToApply() *userobjects.Set {
 	s := p.UserObjects().Clone()
 	ro := s.Workload()
-	s.Replace(ro, "spec.replicas", p.Replicas, "the parameter replicas sets the size of the test")
-	s.Replace(ro, "spec.paused", nil, "the script makes updates")
+	s.Replace(ro, "spec.replicas", p.Replicas, judge.DecidesNothing("the parameter replicas sets the size of the test"))
+	s.Replace(ro, "spec.paused", nil, judge.DecidesNothing("the script makes updates"))
 	for _, o := range s.OfKind("HorizontalPodAutoscaler", "ScaledObject") {
-		s.Remove(o, "the number of replicas is fixed")
+		s.Remove(o, reasonFixedReplicas)
 	}
 	p.applyStandIns(s)
 	forEachArg(s, func(o *unstructured.Unstructured, arg string) {
@@ -196,7 +196,8 @@ func (p *Params) objectsToApply() *userobjects.Set {
 		}
 	})
 	if k := p.SimulatedSecondsPerSecond(); k > 1 {
-		reason := fmt.Sprintf("time runs %d times faster, for the controller's timers and for Prometheus alike; --real-time keeps it", k)
+		reason := judge.DecidesNothing(
+			fmt.Sprintf("time runs %d times faster, for the controller's timers and for Prometheus alike; --real-time keeps it", k))
 		shorten(s, k, reason)
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: "AnalysisRun", Field: "status.metricResults.measurements.finishedAt",
 			Reason: reasonBackdated})
@@ -209,4 +210,13 @@ var (
 	reasonMetricsNamespace = scenario.RoutineReason("the metrics have the Rollout's namespace, not the run's")
 	reasonBackdated        = scenario.RoutineReason(
 		"a measurement that ends in an error is backdated, so that the controller retries it after 10 simulated seconds")
+)
+
+var (
+	reasonFixedReplicas = scenario.Deciding(judge.AspectScaling, "the number of replicas is fixed", "{object} was left out")()
+	reasonNoSeries      = scenario.Deciding(judge.AspectAnalysis, "the test does not have its series, so it always passes",
+		"a query of {object} always passed, because the test does not have its series")()
+	reasonNoExamples = scenario.Deciding(judge.AspectAnalysis,
+		"Reckon found no results that pass and fail the conditions; the metric always passes",
+		"a metric of {object} always passed, because Reckon found no results for its conditions")()
 )

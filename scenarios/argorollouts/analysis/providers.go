@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest/metriceval"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
@@ -98,14 +99,14 @@ func (p *Params) prepareScriptedMetrics() {
 		provider, spec := m.scriptedProvider(), m.conditions()
 		text := spec.SuccessCondition + spec.FailureCondition
 		if provider == "kayenta" || provider == "plugin" && text == "" {
-			const reason = "the provider decides the outcome, so the script does"
+			reason := judge.DecidesNothing("the provider decides the outcome, so the script does")
 			t.Replace(m.template, m.path+".successCondition", "result == true", reason)
 			t.Replace(m.template, m.path+".failureCondition", nil, reason)
 			continue
 		}
 		spec.SuccessCondition, spec.FailureCondition = t.withArgs(spec.SuccessCondition), t.withArgs(spec.FailureCondition)
 		if provider != providerJob && !isScriptable(spec, resultShapes[provider]) {
-			rolloutspec.PassAlways(t.Set, m.template, m.path, "Reckon found no results that pass and fail the conditions; the metric always passes")
+			rolloutspec.PassAlways(t.Set, m.template, m.path, reasonNoExamples)
 		}
 	}
 }
@@ -193,7 +194,7 @@ func (s *providerServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // connectProviders sets the address of each metric's provider.
 func (s *script) connectProviders(scriptedURL string) {
-	const reason = "" // the prediction has listed these substitutions
+	reason := judge.DecidesNothing("") // the prediction has listed these substitutions
 	for _, m := range metricsOf(s.objects.OfKind(kindTemplate)...) {
 		at, provider, spec := m.path+".provider.", m.scriptedProvider(), m.conditions()
 		switch {

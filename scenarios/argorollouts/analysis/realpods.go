@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/requestmetrics"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -109,7 +110,7 @@ func (p *Params) objectsFor(on cluster.Capabilities) *userobjects.Set {
 	healthy := annotations(requestmetrics.Behavior{Latency: p.Latency.AsTimeDuration()})
 	for _, key := range slices.Sorted(maps.Keys(healthy)) {
 		s.Replace(s.TemplateSource(), yamlpos.JoinPath([]string{"spec", "template", "metadata", "annotations", key}), healthy[key],
-			"it configures Reckon's test application")
+			judge.DecidesNothing("it configures Reckon's test application"))
 	}
 	simplifyRoutes(s)
 	return s
@@ -122,7 +123,7 @@ func simplifyRoutes(s *userobjects.Set) {
 	if main == nil {
 		return
 	}
-	const reason = "Reckon's test client sends plain gRPC from inside the mesh"
+	reason := judge.DecidesNothing("Reckon's test client sends plain gRPC from inside the mesh")
 	serviceOf := func(o *unstructured.Unstructured, field string) string {
 		return manifest.ServiceNameOfHost(fmt.Sprint(userobjects.Get(o, field)))
 	}

@@ -9,6 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -39,7 +40,7 @@ func (p *Params) findInvalidAnalyses(in planInput) {
 		}
 		name, _ := userobjects.Get(s.Workload(), problem.Field).(string)
 		if strings.HasSuffix(problem.Field, ".templateName") && slices.Contains(p.missingTemplates(), name) {
-			s.Remove(s.Find(kindTemplate, name), "")
+			s.Remove(s.Find(kindTemplate, name), judge.DecidesNothing(""))
 			p.HasInvalidAnalysis = true
 		}
 	}

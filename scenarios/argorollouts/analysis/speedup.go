@@ -9,6 +9,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -174,7 +175,7 @@ func (p *Params) ShorteningNote() string {
 }
 
 // shorten divides the durations in s by k, which checkSpeedup has accepted.
-func shorten(s *userobjects.Set, k int, reason string) {
+func shorten(s *userobjects.Set, k int, reason judge.Reason) {
 	t, ro := timeline{Set: s}, s.Workload()
 	seconds := func(d time.Duration) int { return (int(d/time.Second) + k - 1) / k }
 	for _, timer := range t.timers() {

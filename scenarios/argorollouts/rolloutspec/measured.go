@@ -8,7 +8,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -52,6 +54,15 @@ func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object, plugins ...Plug
 	return adaptObjects(userobjects.Collect(f, ro, used...), plugins, redirectProviders)
 }
 
+var (
+	reasonNoProvider = scenario.Deciding(judge.AspectAnalysis, "the metric does not have exactly one provider; it always passes",
+		"a metric of {object} always passed, because it does not have exactly one provider")()
+	reasonScriptedJob = scenario.Deciding(judge.AspectAnalysis, "the Job's pod is simulated, and ends at once without a retry",
+		"the Job of {object} did not run: its result was scripted")()
+	reasonScriptedProvider = scenario.Deciding(judge.AspectAnalysis, "the script answers each measurement in place of the provider",
+		"a provider of {object} was not called: its measurements were scripted")()
+)
+
 // redirectProviders removes every address and credential from the metrics of an AnalysisTemplate.
 func redirectProviders(s *userobjects.Set, template *unstructured.Unstructured) {
 	for _, metric := range userobjects.Items(template, "spec.metrics") {
@@ -60,27 +71,27 @@ func redirectProviders(s *userobjects.Set, template *unstructured.Unstructured) 
 		headers := undeclaredArgs(s, written)
 		switch {
 		case len(written) != 1:
-			PassAlways(s, template, metric, "the metric does not have exactly one provider; it always passes")
+			PassAlways(s, template, metric, reasonNoProvider)
 		case written["prometheus"] != nil:
 			s.Redact(template, at+".prometheus.address", "RUN-PROMETHEUS", reasonOwnPrometheus)
-			const reason = "the run's Prometheus needs no credentials"
+			reason := judge.DecidesNothing("the run's Prometheus needs no credentials")
 			s.Redact(template, at+".prometheus.authentication", nil, reason)
 			s.Redact(template, at+".prometheus.headers", headers, reason)
 		case written["job"] != nil:
-			s.Redact(template, at, scriptedJob(written, headers), "the Job's pod is simulated, and ends at once without a retry")
+			s.Redact(template, at, scriptedJob(written, headers), reasonScriptedJob)
 		default:
 			web := fields{"url": ScriptedAddress + slices.Collect(maps.Keys(written))[0]}
 			if headers != nil {
 				web["headers"] = headers
 			}
-			s.Redact(template, at, fields{"web": web}, "the script answers each measurement in place of the provider")
+			s.Redact(template, at, fields{"web": web}, reasonScriptedProvider)
 		}
 	}
 }
 
 // PassAlways replaces the provider and the conditions of a metric. The caller must set the web
 // provider's address.
-func PassAlways(s *userobjects.Set, template *unstructured.Unstructured, metric, reason string) {
+func PassAlways(s *userobjects.Set, template *unstructured.Unstructured, metric string, reason judge.Reason) {
 	s.Redact(template, metric+".provider", scriptedProvider, reason)
 	s.Replace(template, metric+".successCondition", "true", reason)
 	s.Replace(template, metric+".failureCondition", nil, reason)

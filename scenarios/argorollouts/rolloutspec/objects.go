@@ -6,8 +6,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -27,16 +29,18 @@ func CollectObjects(f *manifest.Set, ro manifest.Object, plugins ...Plugin) *use
 	return adaptObjects(userobjects.Collect(f, ro), plugins, replaceProviders)
 }
 
+var reasonNoPlugins = scenario.Deciding(judge.AspectAnalysis, "the controller loads no plugins",
+	"the step plugins of {object} did not run")()
+
 // adaptObjects adapts what is specific to a Rollout. adaptMetrics is called for each AnalysisTemplate.
 func adaptObjects(s *userobjects.Set, plugins []Plugin, adaptMetrics func(*userobjects.Set, *unstructured.Unstructured)) *userobjects.Set {
 	s.Replace(s.Workload(), yamlpos.JoinPath([]string{"metadata", "labels", "argo-rollouts.argoproj.io/controller-instance-id"}), nil,
 		reasonNoInstanceID)
 	replaceRouters(s, plugins)
-	const noPlugins = "the controller loads no plugins"
 	for _, step := range userobjects.Items(s.Workload(), canaryPath+".steps") {
-		s.Redact(s.Workload(), step+".plugin.config", nil, noPlugins)
+		s.Redact(s.Workload(), step+".plugin.config", nil, reasonNoPlugins)
 	}
-	skipSteps(s, noPlugins, "plugin")
+	skipSteps(s, reasonNoPlugins, "plugin")
 	replaceClusterTemplates(s)
 	for _, template := range s.OfKind("AnalysisTemplate") {
 		adaptMetrics(s, template)
@@ -60,7 +64,7 @@ func withoutCredentials(ro manifest.Object) manifest.Object {
 
 // skipSteps removes the given kinds of step. A step that becomes empty repeats the current weight, so
 // that the step indexes stay the same.
-func skipSteps(s *userobjects.Set, reason string, kinds ...string) {
+func skipSteps(s *userobjects.Set, reason judge.Reason, kinds ...string) {
 	ro, weight := s.Workload(), any(0)
 	for _, path := range userobjects.Items(ro, canaryPath+".steps") {
 		written, _ := userobjects.Get(ro, path).(fields)
@@ -112,12 +116,14 @@ const scriptedMetricDelay = "24h"
 
 var scriptedProvider = fields{"web": fields{"url": "http://127.0.0.1:1/", "jsonPath": "{$.never}"}}
 
+var reasonNoMeasurements = scenario.Deciding(judge.AspectAnalysis, "analyses take no measurements; the script decides their outcome",
+	"{object} took no measurements: its result was scripted")()
+
 // replaceProviders makes an AnalysisTemplate run until the script ends it.
 func replaceProviders(s *userobjects.Set, template *unstructured.Unstructured) {
-	const reason = "analyses take no measurements; the script decides their outcome"
 	for _, metric := range userobjects.Items(template, "spec.metrics") {
-		s.Redact(template, metric+".provider", scriptedProvider, reason)
-		s.Replace(template, metric+".initialDelay", scriptedMetricDelay, reason)
+		s.Redact(template, metric+".provider", scriptedProvider, reasonNoMeasurements)
+		s.Replace(template, metric+".initialDelay", scriptedMetricDelay, reasonNoMeasurements)
 	}
 }
 
@@ -125,7 +131,7 @@ func replaceSecretArgs(s *userobjects.Set, template *unstructured.Unstructured) 
 	for _, arg := range userobjects.Items(template, "spec.args") {
 		if userobjects.Get(template, arg+".valueFrom.secretKeyRef") != nil {
 			s.Replace(template, arg, fields{"name": userobjects.Get(template, arg+".name"), "value": "redacted"},
-				"Secrets are not created, because they would be recorded")
+				judge.DecidesNothing("Secrets are not created, because they would be recorded"))
 		}
 	}
 }

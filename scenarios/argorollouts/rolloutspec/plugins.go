@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -57,6 +58,9 @@ func routerPlugins(s *userobjects.Set) []string {
 	return slices.Sorted(maps.Keys(configs))
 }
 
+var reasonPluginNotSupplied = scenario.Deciding(judge.AspectTraffic, "this traffic router runs only if you supply it with --plugin %v=PATH",
+	"the traffic router plugin {field} of {object} did not run; supply it with --plugin")
+
 // adaptPlugins removes the traffic router plugins that the user has not supplied.
 func adaptPlugins(s *userobjects.Set, supplied []Plugin) {
 	ro := s.Workload()
@@ -64,13 +68,13 @@ func adaptPlugins(s *userobjects.Set, supplied []Plugin) {
 		path := yamlpos.JoinPath(append(yamlpos.SplitPath(pluginsPath), name))
 		i := slices.IndexFunc(supplied, func(p Plugin) bool { return p.Name == name })
 		if i < 0 {
-			s.Replace(ro, path, nil, "this traffic router runs only if you supply it with --plugin "+name+"=PATH")
+			s.Replace(ro, path, nil, reasonPluginNotSupplied(name))
 			continue
 		}
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: controllerObject, Field: "plugin " + name,
-			Applied: "supplied", Reason: "Reckon gave the controller the program with SHA-256 " + supplied[i].SHA256})
+			Applied: "supplied", Reason: judge.DecidesNothing("Reckon gave the controller the program with SHA-256 " + supplied[i].SHA256)})
 		if stringAt(ro, path+".namespace") != "" { // where the Gateway API plugin and others look for routes
-			s.UseRunNamespace(ro, path+".namespace", "the routes are created in the run's namespace")
+			s.UseRunNamespace(ro, path+".namespace", judge.DecidesNothing("the routes are created in the run's namespace"))
 		}
 	}
 	if len(routerPlugins(s)) == 0 {

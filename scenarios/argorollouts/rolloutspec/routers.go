@@ -4,12 +4,17 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // runnableRouters need nothing but the API server.
 var runnableRouters = []string{"istio", "nginx", "alb", "smi", "traefik"}
+
+var reasonRouterCannotRun = scenario.Deciding(judge.AspectTraffic, "this traffic router cannot run on the test cluster",
+	"the traffic router {field} of {object} did not run")()
 
 // replaceRouters replaces the traffic routers that cannot run on a test cluster, which include all plugins
 // but the supplied ones. If no router is left, it adds NGINX, which gets the same weights.
@@ -26,13 +31,13 @@ func replaceRouters(s *userobjects.Set, supplied []Plugin) {
 		if router == "plugins" {
 			adaptPlugins(s, supplied)
 		} else if !slices.Contains(runnableRouters, router) {
-			s.Replace(ro, routingPath+"."+router, nil, "this traffic router cannot run on the test cluster")
+			s.Replace(ro, routingPath+"."+router, nil, reasonRouterCannotRun)
 		}
 	}
 	if len(written) > 0 && len(routers()) == 0 {
 		s.Replace(ro, routingPath+".nginx", fields{"stableIngress": ro.GetName() + "-stand-in"},
-			"it receives the weights in place of "+strings.Join(written, " and "))
-		const reason = "NGINX has no managed routes"
+			judge.DecidesNothing("it receives the weights in place of "+strings.Join(written, " and ")))
+		reason := judge.DecidesNothing("NGINX has no managed routes")
 		s.Replace(ro, routingPath+".managedRoutes", nil, reason)
 		skipSteps(s, reason, "setHeaderRoute", "setMirrorRoute")
 	}

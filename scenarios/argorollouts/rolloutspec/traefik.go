@@ -21,7 +21,7 @@ func TraefikFlags(s *userobjects.Set) []string {
 func listTraefikFlags(s *userobjects.Set) {
 	for _, flag := range TraefikFlags(s) {
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: controllerObject, Field: flag, Applied: "passed",
-			Reason: "Reckon passed flags that match the TraefikService; your controller must use the same API group"})
+			Reason: judge.DecidesNothing("Reckon passed flags that match the TraefikService; your controller must use the same API group")})
 	}
 }
 

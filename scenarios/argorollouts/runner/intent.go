@@ -27,7 +27,7 @@ func (p *RolloutPlan) intent() outcome.Intent {
 		initial = p.UserRollout.Objects
 	}
 	out := script.Intent(steps, initial, p.Manifests)
-	if len(out.Services) > 0 && p.whyBuiltInRouting() != "" { // the run replaces the user's Services
+	if len(out.Services) > 0 && !p.keepsUserRouting() { // the run replaces the user's Services
 		out.Services = nil
 	}
 	out.OutlastsDeadline = p.hasUserScript() && script.WaitsLongerThan(p.progressDeadline(), p.QuietPeriod)

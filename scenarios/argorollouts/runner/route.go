@@ -33,7 +33,7 @@ func (p *RolloutPlan) names() objectNames {
 
 func (p *RolloutPlan) resolveNames() objectNames {
 	out, strategy := objectNames{rollout: RolloutName, route: RouteName}, p.builtInStrategy()
-	ownRoutes := p.UserRollout != nil && p.whyBuiltInRouting() == ""
+	ownRoutes := p.UserRollout != nil && p.keepsUserRouting()
 	if p.UserRollout != nil {
 		out.rollout = p.UserRollout.RolloutObject().Name
 	}

@@ -59,7 +59,7 @@ func shortenTimes[P DrillParams](params P, defaults func() P, in scenario.Shorte
 	changes := slices.Concat(scenario.ShortenedTimes(out), ramp)
 	if len(changes) > 0 && slices.ContainsFunc(real, (*RolloutPlan).hasFailingReconciles) {
 		changes = append(changes, judge.Substitution{Object: "Rollout " + path.Base(user.Name),
-			Field: wakeField, Reason: wakeReason.With()})
+			Field: wakeField, Reason: judge.DecidesNothing(wakeReason.With())})
 	}
 	out.Shortening().ShortenedTimes = changes
 	return out

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
@@ -38,7 +39,7 @@ func (p *RolloutPlan) ObjectsToApply() *userobjects.Set {
 		return nil
 	}
 	s := p.UserRollout.Objects.Clone()
-	if reason := p.whyBuiltInRouting(); reason != "" {
+	if reason, ok := p.whyBuiltInRouting(); ok {
 		p.useBuiltInRouting(s, reason)
 	}
 	for _, f := range rolloutspec.FieldValues(&p.Spec) {
@@ -76,14 +77,14 @@ func (p *RolloutPlan) notesForRun(params DrillParams, notes []string) []string {
 }
 
 // reasonFor explains why a parameter's value differs from the manifest's.
-func (p *RolloutPlan) reasonFor(param string) string {
+func (p *RolloutPlan) reasonFor(param string) judge.Reason {
 	switch path := p.UserRollout.FieldPathByParam[param]; {
 	case slices.Contains(p.UserRollout.OverriddenParams, param):
-		return "the parameter " + param + " is set"
+		return judge.DecidesNothing("the parameter " + param + " is set")
 	case param == "replicas" && path != "spec.replicas":
-		return "the test runs at " + path
+		return judge.DecidesNothing("the test runs at " + path)
 	}
-	return "the scenario needs this value"
+	return judge.DecidesNothing("the scenario needs this value")
 }
 
 // overrides reports whether the scenario's value replaces the manifest's. An unset value does so only
@@ -131,7 +132,7 @@ func (p *RolloutPlan) overrideSteps(s *userobjects.Set) {
 func (p *RolloutPlan) adaptAutoscaler(s *userobjects.Set) {
 	if p.CreatesAutoscaler {
 		for _, o := range s.OfKind("HorizontalPodAutoscaler") {
-			s.Remove(o, "the scenario creates an autoscaler that reads simulated metrics")
+			s.Remove(o, judge.DecidesNothing("the scenario creates an autoscaler that reads simulated metrics"))
 		}
 	}
 	low, high := p.Spec.Replicas, p.Spec.Replicas
@@ -141,22 +142,29 @@ func (p *RolloutPlan) adaptAutoscaler(s *userobjects.Set) {
 	s.AllowReplicas(low, high)
 }
 
-// whyBuiltInRouting returns why the built-in Services and routes replace those of the user, or "".
-func (p *RolloutPlan) whyBuiltInRouting() string {
+// whyBuiltInRouting returns why the built-in Services and routes replace those of the user, if they do.
+func (p *RolloutPlan) whyBuiltInRouting() (judge.Reason, bool) {
 	switch {
 	case !p.hasUserObjects() || p.isBlueGreen():
-		return ""
 	case p.Spec.Routing != p.UserRollout.Routing():
-		return p.reasonFor("routing")
+		return p.reasonFor("routing"), true
 	case p.capabilities.Has(cluster.CapabilityTraffic):
-		return "Reckon's test client needs routes of its own"
+		return reasonClientRoutes, true
 	case p.NeedsBuiltInRoutes:
-		return "the scenario tests a particular layout of routes"
+		return judge.DecidesNothing("the scenario tests a particular layout of routes"), true
 	}
-	return ""
+	return judge.Reason{}, false
 }
 
-func (p *RolloutPlan) useBuiltInRouting(s *userobjects.Set, reason string) {
+var reasonClientRoutes = scenario.Deciding(judge.AspectTraffic, "Reckon's test client needs routes of its own",
+	"Reckon's own Services and routes stood in for yours")()
+
+func (p *RolloutPlan) keepsUserRouting() bool {
+	_, isReplaced := p.whyBuiltInRouting()
+	return !isReplaced
+}
+
+func (p *RolloutPlan) useBuiltInRouting(s *userobjects.Set, reason judge.Reason) {
 	ro, c := s.Workload(), p.builtInStrategy().Canary
 	s.Replace(ro, canaryPath+"trafficRouting", c.TrafficRouting, reason)
 	s.Replace(ro, canaryPath+"stableService", nonZero(c.StableService), reason)
@@ -231,7 +239,7 @@ func (p *RolloutPlan) UncoveredFields() []string {
 		addIf(true, "steps", step+".setHeaderRoute")
 		addIf(true, "steps", step+".setMirrorRoute")
 	}
-	if !spec.RoutesOmitted && p.whyBuiltInRouting() == "" && p.UserRollout.OmitsNamedRoute() {
+	if !spec.RoutesOmitted && p.keepsUserRouting() && p.UserRollout.OmitsNamedRoute() {
 		out = append(out, canaryPath+"trafficRouting.istio without a list of routes")
 	}
 	for _, budget := range s.OfKind("PodDisruptionBudget") {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
@@ -81,13 +82,14 @@ func (p *ApplyParams) deployment() workload.DeploymentParams {
 
 // AdaptObjects implements workload.ObjectAdapter.
 func (p *ApplyParams) AdaptObjects(set *userobjects.Set) {
-	set.Replace(set.Workload(), "spec.replicas", p.MaxReplicas, "the run starts where the HPA has scaled the Deployment to maxReplicas")
+	set.Replace(set.Workload(), "spec.replicas", p.MaxReplicas,
+		judge.DecidesNothing("the run starts where the HPA has scaled the Deployment to maxReplicas"))
 	removeHPAs(set)
 }
 
 func removeHPAs(set *userobjects.Set) {
 	for _, o := range set.OfKind("HorizontalPodAutoscaler") {
-		set.Remove(o, "an HPA with the parameters minReplicas and maxReplicas and with simulated metrics takes its place")
+		set.Remove(o, judge.DecidesNothing("an HPA with the parameters minReplicas and maxReplicas and with simulated metrics takes its place"))
 	}
 }
 

@@ -39,8 +39,8 @@ func (p *UpdateParams) predict(in scenario.PredictionInput) (judge.Prediction, e
 	out := k.deployment.BasePrediction()
 	out.Event = "a rolling update"
 	for _, s := range out.Substitutions {
-		if strings.HasPrefix(s.Reason, reasonMetricsNotRun) {
-			out.Event, out.Notes = "a rolling update with a sample memory HPA instead of your HPA", append(out.Notes, s.Reason)
+		if strings.HasPrefix(s.Reason.String(), reasonMetricsNotRun) {
+			out.Event, out.Notes = "a rolling update with a sample memory HPA instead of your HPA", append(out.Notes, s.Reason.String())
 		}
 	}
 	out.Model += ", autoscaler " + rules.ReleaseTag()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
@@ -50,9 +51,10 @@ const reasonMetricsNotRun = "not run: "
 func (p *UpdateParams) AdaptObjects(set *userobjects.Set) {
 	own := autoscaling.FindHPA(set, recording.Workload{Kind: recording.KindDeployment, Name: set.Workload().GetName()})
 	if !own.IsSample {
-		set.Remove(set.Find(autoscaling.KindHPA, own.Name), fmt.Sprintf("%sthe metrics and behavior of HPA %s (%s), because this scenario "+
-			"tests a sample HPA on memory; to run yours, use the scenario deployment with a move such as \"load 150\"",
-			reasonMetricsNotRun, own.Name, strings.Join(own.MetricNames(), ", ")))
+		set.Remove(set.Find(autoscaling.KindHPA, own.Name),
+			judge.DecidesNothing(fmt.Sprintf("%sthe metrics and behavior of HPA %s (%s), because this scenario "+
+				"tests a sample HPA on memory; to run yours, use the scenario deployment with a move such as \"load 150\"",
+				reasonMetricsNotRun, own.Name, strings.Join(own.MetricNames(), ", "))))
 	}
 	removeHPAs(set)
 }

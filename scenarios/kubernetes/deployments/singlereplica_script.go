@@ -6,6 +6,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -47,7 +48,7 @@ func (p *SingleReplicaRestartParams) AdaptObjects(set *userobjects.Set) {
 	if p.WithPDB {
 		pdbs = append(pdbs, workload.NewPDB("", intstr.FromInt32(1)))
 	}
-	workload.RequirePDBs(set, pdbs, "the parameter budget selects a PDB with minAvailable 1, or none")
+	workload.RequirePDBs(set, pdbs, judge.DecidesNothing("the parameter budget selects a PDB with minAvailable 1, or none"))
 }
 
 // createPDB creates a PodDisruptionBudget, unless it is among the user's objects, and waits until its

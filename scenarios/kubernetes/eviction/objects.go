@@ -8,6 +8,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/manifests/kwok"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -76,11 +77,12 @@ func (p *Params) AdaptObjects(set *userobjects.Set) {
 	for i := 0; p.PDBLimitField != NoPDB && i < min(p.PDBCount, maxPDBs); i++ {
 		pdbs = append(pdbs, p.buildPDB("", i))
 	}
-	workload.RequirePDBs(set, pdbs, "the parameters budget, budgets, limit and unhealthyPodEvictionPolicy define the PDBs")
+	workload.RequirePDBs(set, pdbs,
+		judge.DecidesNothing("the parameters budget, budgets, limit and unhealthyPodEvictionPolicy define the PDBs"))
 	if !p.drains() {
 		return
 	}
-	const reason = "all pods must start on the node that is drained, which is reserved for the run"
+	reason := judge.DecidesNothing("all pods must start on the node that is drained, which is reserved for the run")
 	var pinned corev1.PodSpec
 	pin(&pinned, "RUN-ID")
 	for _, f := range []struct {

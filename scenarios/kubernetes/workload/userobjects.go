@@ -88,7 +88,7 @@ func (o *Origin) objectsOn(on cluster.Capabilities, app driver.TestAppConfig) *u
 	}
 	set := o.Objects.Clone()
 	set.Add(userobjects.New("v1", "Service", ObjectName, map[string]any{"selector": set.PodLabels()}),
-		"Reckon sends its requests through this Service")
+		judge.DecidesNothing("Reckon sends its requests through this Service"))
 	set.UseTestApp(app)
 	return set
 }
@@ -99,8 +99,8 @@ func collectObjects(manifests *manifest.Set, w manifest.Object, params any) *use
 	set := userobjects.Collect(manifests, w)
 	o, names := set.Workload(), scenario.ParamNames(params)
 	if _, runsAny := params.(AnySpecRunner); !runsAny {
-		set.Replace(o, "spec.paused", nil, "the scenario tests the Deployment after it is resumed")
-		set.Replace(o, "spec.ordinals", nil, "the scenario counts ordinals from 0")
+		set.Replace(o, "spec.paused", nil, judge.DecidesNothing("the scenario tests the Deployment after it is resumed"))
+		set.Replace(o, "spec.ordinals", nil, judge.DecidesNothing("the scenario counts ordinals from 0"))
 	}
 	for _, f := range paramFields[o.GetKind()] {
 		if slices.Contains(names, f.param) {
@@ -108,7 +108,7 @@ func collectObjects(manifests *manifest.Set, w manifest.Object, params any) *use
 		}
 	}
 	if userobjects.Get(o, "spec.strategy.type") == Recreate {
-		set.Replace(o, "spec.strategy.rollingUpdate", nil, reasonParam.With("strategy"))
+		set.Replace(o, "spec.strategy.rollingUpdate", nil, judge.DecidesNothing(reasonParam.With("strategy")))
 	}
 	if slices.Contains(names, "linger") {
 		setTerminationDelay(set, scenario.ParamValue(params, "linger").(scenario.Duration).AsTimeDuration())
@@ -135,14 +135,14 @@ var (
 		Stored: byParam + "linger sets how long pods take to terminate"})
 )
 
-func isCausedByParam(s judge.Substitution) bool { return strings.HasPrefix(s.Reason, byParam) }
+func isCausedByParam(s judge.Substitution) bool { return strings.HasPrefix(s.Reason.String(), byParam) }
 
 // KeepRevisions raises the workload's revisionHistoryLimit to n if it is lower.
 func KeepRevisions(set *userobjects.Set, n int) {
 	const field = "spec.revisionHistoryLimit"
 	limit, isSet := userobjects.Get(set.Workload(), field).(int64)
 	if isSet && int(limit) < n || !isSet && revisionHistoryLimit < n {
-		set.Replace(set.Workload(), field, n, reasonKeepRevisions.With())
+		set.Replace(set.Workload(), field, n, judge.DecidesNothing(reasonKeepRevisions.With()))
 	}
 }
 
@@ -179,7 +179,7 @@ func (f paramField) apply(set *userobjects.Set, value any) {
 			value = nil
 		}
 	}
-	set.Replace(set.Workload(), f.field, value, reasonParam.With(f.param))
+	set.Replace(set.Workload(), f.field, value, judge.DecidesNothing(reasonParam.With(f.param)))
 }
 
 func setTerminationDelay(set *userobjects.Set, delay time.Duration) {
@@ -187,7 +187,7 @@ func setTerminationDelay(set *userobjects.Set, delay time.Duration) {
 		return
 	}
 	const graceField = "spec.template.spec.terminationGracePeriodSeconds"
-	o, reason := set.Workload(), reasonLinger.With()
+	o, reason := set.Workload(), judge.DecidesNothing(reasonLinger.With())
 	set.Replace(o, yamlpos.JoinPath([]string{"spec", "template", "metadata", "annotations", cluster.TerminationDelayAnnotation}),
 		delay.String(), reason)
 	grace, isSet := userobjects.Get(o, graceField).(int64)
@@ -201,7 +201,7 @@ func setTerminationDelay(set *userobjects.Set, delay time.Duration) {
 
 // RequirePDBs changes the user's objects so that exactly the PodDisruptionBudgets in want select the
 // pods. It reuses the user's PDBs with their names and selectors.
-func RequirePDBs(set *userobjects.Set, want []*policyv1.PodDisruptionBudget, reason string) {
+func RequirePDBs(set *userobjects.Set, want []*policyv1.PodDisruptionBudget, reason judge.Reason) {
 	const kind = "PodDisruptionBudget"
 	for _, b := range want {
 		if len(set.OfKind(kind)) < len(want) {

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
@@ -18,9 +19,10 @@ type AbsentParams struct {
 	Absent []string `json:"absent,omitempty" asked:"yes" doc:"missing objects that the workload refers to and that must not be generated, such as [ServiceAccount/web]"`
 }
 
-const (
-	reasonAbsentByParam = "not generated, because the parameter absent lists it"
-	reasonAbsentByFix   = "not generated, because a later manifest repairs the reference (if it exists on your cluster, add it to the manifests)"
+var (
+	reasonAbsentByParam = judge.DecidesNothing("not generated, because the parameter absent lists it")
+	reasonAbsentByFix   = judge.DecidesNothing(
+		"not generated, because a later manifest repairs the reference (if it exists on your cluster, add it to the manifests)")
 )
 
 func kindAndName(o *unstructured.Unstructured) string { return o.GetKind() + "/" + o.GetName() }
@@ -34,7 +36,7 @@ func (s Script) LeaveAbsent(p AbsentParams, initial *userobjects.Set, applied Ma
 		missing = append(missing, lists.Map(set.Missing(), kindAndName)...)
 	}
 	slices.Sort(missing)
-	reasons := map[string]string{}
+	reasons := map[string]judge.Reason{}
 	for _, o := range initial.Missing() {
 		if s.repairsServiceAccount(o, applied) {
 			reasons[kindAndName(o)] = reasonAbsentByFix
@@ -48,7 +50,7 @@ func (s Script) LeaveAbsent(p AbsentParams, initial *userobjects.Set, applied Ma
 	}
 	for _, set := range sets {
 		for _, o := range set.Missing() {
-			if reason := reasons[kindAndName(o)]; reason != "" {
+			if reason, ok := reasons[kindAndName(o)]; ok {
 				set.LeaveAbsent(o, reason)
 			}
 		}

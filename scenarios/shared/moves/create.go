@@ -122,7 +122,7 @@ func isPaused(w *object) bool { return tree.MapAt(w.Object, "spec")["paused"] ==
 // DeferredPause returns the substitution that describes PauseIfDeclared.
 func DeferredPause(w *unstructured.Unstructured) judge.Substitution {
 	return judge.Substitution{Object: userobjects.Title(w), Field: "spec.paused", Original: "true", Applied: "true after the set-up",
-		Reason: "a workload that is paused from the start never gets pods"}
+		Reason: judge.DecidesNothing("a workload that is paused from the start never gets pods")}
 }
 
 // PauseIfDeclared sets spec.paused if the manifest does. Install leaves the field out.

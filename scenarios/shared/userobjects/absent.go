@@ -23,7 +23,7 @@ func (s *Set) Missing() []*unstructured.Unstructured {
 }
 
 // LeaveAbsent removes an object that Missing returned, and keeps it from being generated again.
-func (s *Set) LeaveAbsent(o *unstructured.Unstructured, reason string) {
+func (s *Set) LeaveAbsent(o *unstructured.Unstructured, reason judge.Reason) {
 	s.Remove(o, reason)
 	s.Substitutions = append(s.Substitutions, judge.Substitution{Object: Title(o), Applied: absent, Reason: reason})
 }

@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
@@ -67,16 +68,17 @@ var servedVersions = map[string]string{
 	"autoscaling/v2beta1": "", "extensions/v1beta1": "", "networking.k8s.io/v1beta1": "",
 }
 
-const reasonUnknownRoute = "the test cluster does not have this kind of route"
+var reasonUnknownRoute = scenario.Deciding(judge.AspectTraffic, "the test cluster does not have this kind of route",
+	"{object} was left out, so its routing was not tested")()
 
 // UseRunNamespace sets a field of o to the name of the run's namespace.
-func (s *Set) UseRunNamespace(o *unstructured.Unstructured, field, reason string) {
+func (s *Set) UseRunNamespace(o *unstructured.Unstructured, field string, reason judge.Reason) {
 	s.Replace(o, field, namespacePlaceholder, reason)
 }
 
 func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []string) {
 	if served, isRemoved := servedVersions[o.GetAPIVersion()]; isRemoved {
-		reason := "Kubernetes no longer serves " + o.GetAPIVersion()
+		reason := judge.DecidesNothing("Kubernetes no longer serves " + o.GetAPIVersion())
 		if served == "" {
 			s.Remove(o, reason)
 			return
@@ -128,7 +130,8 @@ func (s *Set) replaceUnrenderedLabels(o *unstructured.Unstructured) {
 		labels := tree.MapAt(o.Object, at...)
 		for _, key := range slices.Sorted(maps.Keys(labels)) {
 			if value, _ := labels[key].(string); manifest.HasPlaceholder(value) && len(validation.IsValidLabelValue(value)) > 0 {
-				s.Replace(o, yamlpos.JoinPath(append(at, key)), Placeholder(value), "the value is a placeholder, and not a valid label value")
+				s.Replace(o, yamlpos.JoinPath(append(at, key)), Placeholder(value),
+					judge.DecidesNothing("the value is a placeholder, and not a valid label value"))
 			}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
@@ -53,14 +54,26 @@ func (s *Set) adaptPods(autoscaler *manifest.Autoscaler) {
 		replicas = int64(autoscaler.MaxReplicas)
 	}
 	if why := s.whyUnschedulable(o, max(replicas, 1)); why != "" {
-		s.Replace(o, podSpec+".nodeName", nodePlaceholder, "the pods bypass the scheduler, because the test cluster cannot satisfy "+why)
+		s.Replace(o, podSpec+".nodeName", nodePlaceholder, reasonUnscheduled(why))
 	}
 }
 
 // ReasonMissing is the reason for generating an object.
-const ReasonMissing = "the workload refers to it, but the manifests do not contain it"
+var ReasonMissing = judge.DecidesNothing("the workload refers to it, but the manifests do not contain it")
 
-const reasonOtherNodes = "the test cluster has other nodes"
+var (
+	reasonOtherNodes  = judge.DecidesNothing("the test cluster has other nodes")
+	reasonUnscheduled = scenario.Deciding(judge.AspectPlacement, "the pods bypass the scheduler, because the test cluster cannot satisfy %v",
+		"the pods of {object} bypassed the scheduler, so they may not fit on your nodes")
+	reasonScheduler = scenario.Deciding(judge.AspectPlacement, "the test cluster has only the default scheduler",
+		"the default scheduler placed the pods of {object}, not the one that it names")()
+	reasonDevices = scenario.Deciding(judge.AspectPlacement, "the test cluster has no devices",
+		"the pods of {object} did not wait for the devices that they claim")()
+	reasonPorts = scenario.Deciding(judge.AspectPlacement, "the test cluster has too few nodes for ports of the host",
+		"the pods of {object} did not need a node with free host ports")()
+	reasonVolumes = scenario.Deciding(judge.AspectStartup, "the test cluster has no persistent volumes",
+		"the pods of {object} did not wait for their persistent volumes")()
+)
 
 // removeNodeRequirements removes the fields that ask for nodes, classes or devices of the user's cluster.
 func (s *Set) removeNodeRequirements(o *unstructured.Unstructured) {
@@ -68,12 +81,11 @@ func (s *Set) removeNodeRequirements(o *unstructured.Unstructured) {
 		s.Replace(o, podSpec+"."+field, nil, reasonOtherNodes)
 	}
 	for _, field := range []string{"priorityClassName", "priority", "preemptionPolicy", "runtimeClassName", "overhead", "schedulingGates"} {
-		s.Replace(o, podSpec+"."+field, nil, "it depends on a class or a controller that the test cluster does not have")
+		s.Replace(o, podSpec+"."+field, nil, judge.DecidesNothing("it depends on a class or a controller that the test cluster does not have"))
 	}
 	if Get(o, podSpec+".schedulerName") != corev1.DefaultSchedulerName {
-		s.Replace(o, podSpec+".schedulerName", nil, "the test cluster has only the default scheduler")
+		s.Replace(o, podSpec+".schedulerName", nil, reasonScheduler)
 	}
-	const reasonDevices, reasonPorts = "the test cluster has no devices", "the test cluster has too few nodes for ports of the host"
 	s.Replace(o, podSpec+".resourceClaims", nil, reasonDevices)
 	if Get(o, podSpec+".hostNetwork") == true {
 		s.Replace(o, podSpec+".hostNetwork", nil, reasonPorts)
@@ -88,7 +100,6 @@ func (s *Set) removeNodeRequirements(o *unstructured.Unstructured) {
 
 // replaceVolumeClaims replaces persistent volumes by empty directories.
 func (s *Set) replaceVolumeClaims(o *unstructured.Unstructured) {
-	const reason = "the test cluster has no persistent volumes"
 	volumes, _ := toUnstructured(Get(o, podSpec+".volumes")).([]any)
 	for i, item := range volumes {
 		if volume, _ := item.(fields); volume["persistentVolumeClaim"] != nil || volume["ephemeral"] != nil {
@@ -98,8 +109,8 @@ func (s *Set) replaceVolumeClaims(o *unstructured.Unstructured) {
 	for _, claim := range Items(o, "spec.volumeClaimTemplates") {
 		volumes = append(volumes, fields{"name": Get(o, claim+".metadata.name"), "emptyDir": fields{}})
 	}
-	s.Replace(o, podSpec+".volumes", volumes, reason)
-	s.Replace(o, "spec.volumeClaimTemplates", nil, reason)
+	s.Replace(o, podSpec+".volumes", volumes, reasonVolumes)
+	s.Replace(o, "spec.volumeClaimTemplates", nil, reasonVolumes)
 }
 
 // nodeCapacity is the capacity of one simulated node (manifests/kwok/node.yaml). A cluster has at least
@@ -151,7 +162,7 @@ func exceededCapacity(o *unstructured.Unstructured, replicas int64) string {
 	return ""
 }
 
-const reasonBounds = "the autoscaler would undo the replica count that the test sets"
+var reasonBounds = judge.DecidesNothing("the autoscaler would undo the replica count that the test sets")
 
 // AllowReplicas widens the bounds of the autoscaler to include the given replica counts. Without
 // metrics, an autoscaler does nothing but enforce its bounds.
@@ -184,7 +195,7 @@ func (s *Set) WithDeclaredBounds(autoscaler *unstructured.Unstructured) *unstruc
 // UseTestApp replaces the pod spec and the ports of the Services with those of the test application, for
 // a cluster with kubelets. The user's containers never run.
 func (s *Set) UseTestApp(app driver.TestAppConfig) {
-	const reason = "real pods run Reckon's test application"
+	reason := judge.DecidesNothing("real pods run Reckon's test application")
 	o := s.TemplateSource()
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app"}}}}
 	(&driver.Driver{Capabilities: cluster.Capabilities{cluster.CapabilityKubelet}, TestAppImage: imagePlaceholder}).

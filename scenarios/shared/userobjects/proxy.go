@@ -27,7 +27,7 @@ func (s *Set) PrepareForProxy() error {
 	}
 	if route.Service == traefik.GeneratedName {
 		s.Add(New("v1", "Service", route.Service, fields{"selector": s.PodLabels(), "ports": []fields{{"port": 80}}}),
-			"real requests need a Service, and the workload has none")
+			judge.DecidesNothing("real requests need a Service, and the workload has none"))
 	}
 	if kind := route.GeneratedKind(); kind != "" {
 		target := "Service " + route.Service
@@ -35,13 +35,13 @@ func (s *Set) PrepareForProxy() error {
 			target = route.ObjectKind() + " " + route.Object
 		}
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: kind + " " + traefik.GeneratedName, Applied: generated,
-			Reason: "Traefik needs a route to " + target + "; this one is not created in the cluster"})
+			Reason: judge.DecidesNothing("Traefik needs a route to " + target + "; this one is not created in the cluster")})
 	}
 	for _, o := range s.Objects {
 		if hidden := route.HiddenSettings(o, s.Objects); len(hidden) > 0 {
 			s.Substitutions = append(s.Substitutions, judge.Substitution{Object: Title(o), Applied: "partly hidden from Traefik",
-				Reason: "Traefik gets only weights and endpoints, so that it cannot connect to other hosts; " +
-					"it does not see " + strings.Join(hidden, ", ")})
+				Reason: judge.DecidesNothing("Traefik gets only weights and endpoints, so that it cannot connect to other hosts; " +
+					"it does not see " + strings.Join(hidden, ", "))})
 		}
 	}
 	return nil

@@ -8,6 +8,9 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario"
 )
 
 // KindScaledObject is the kind of KEDA's autoscaler.
@@ -19,9 +22,19 @@ const TriggerMetric = "reckon_trigger_value"
 
 const prometheusPlaceholder = "RUN-PROMETHEUS"
 
+var (
+	reasonNoKEDA = scenario.Deciding(judge.AspectScaling, "KEDA runs only for a script that has a load move", "{object} was left out")()
+	reasonCron   = scenario.Deciding(judge.AspectScaling,
+		"a cron trigger depends on the time of day, so the run tests the time outside its schedule",
+		"the schedule of {object} was not tested")()
+	reasonTrigger = scenario.Deciding(judge.AspectScaling,
+		"KEDA must not contact your systems, so this %v trigger reads the simulated load from the run's Prometheus; it has %v",
+		"{object} read a simulated load, not the source of its trigger")
+)
+
 // leaveOutScaledObject removes a ScaledObject, and keeps it for UseScaledObject.
 func (s *Set) leaveOutScaledObject(o *unstructured.Unstructured) {
-	s.Remove(o, "KEDA runs only for a script that has a load move")
+	s.Remove(o, reasonNoKEDA)
 	s.scaledObject = o
 }
 
@@ -52,7 +65,7 @@ func (s *Set) ScaledObject() *unstructured.Unstructured {
 }
 
 // replaceTrigger returns what replaces the trigger at path, and why. It copies only known fields.
-func replaceTrigger(o *unstructured.Unstructured, path string, index int) (trigger fields, reason string) {
+func replaceTrigger(o *unstructured.Unstructured, path string, index int) (trigger fields, reason judge.Reason) {
 	keep := func(path string, names ...string) fields {
 		out := fields{}
 		for _, name := range names {
@@ -66,13 +79,13 @@ func replaceTrigger(o *unstructured.Unstructured, path string, index int) (trigg
 	kind, _ := trigger["type"].(string)
 	if kind == "cpu" || kind == "memory" {
 		trigger["metadata"] = keep(path+".metadata", "type", "value", "containerName")
-		return trigger, "a " + kind + " trigger needs no other fields"
+		return trigger, judge.DecidesNothing("a " + kind + " trigger needs no other fields")
 	}
 	metadata := keep(path+".metadata", "ignoreNullValues")
 	trigger["type"], trigger["metadata"], metadata["serverAddress"] = "prometheus", metadata, prometheusPlaceholder
 	if kind == "cron" {
 		metadata["query"], metadata["threshold"] = "vector(0)", "1"
-		return trigger, "a cron trigger depends on the time of day, so the run tests the time outside its schedule"
+		return trigger, reasonCron
 	}
 	written, _ := Get(o, path+".metadata").(fields)
 	threshold, activation := thresholdsOf(kind, written)
@@ -86,8 +99,7 @@ func replaceTrigger(o *unstructured.Unstructured, path string, index int) (trigg
 		metadata["activationThreshold"] = activation
 		described += ", and is active above " + activation
 	}
-	return trigger, fmt.Sprintf("KEDA must not contact your systems, so this %s trigger reads the simulated load from "+
-		"the run's Prometheus; it has %s", kind, described)
+	return trigger, reasonTrigger(kind, described)
 }
 
 // thresholdFields lists the names that KEDA's scalers have for their target value, the specific ones
@@ -143,7 +155,7 @@ func (s *Set) generateEnvConfigMaps() {
 	for _, container := range Items(o, podSpec+".containers") {
 		for _, source := range slices.Concat(Items(o, container+".envFrom"), Items(o, container+".env")) {
 			if name, ok := cmp.Or(Get(o, source+".configMapRef.name"), Get(o, source+".valueFrom.configMapKeyRef.name")).(string); ok {
-				s.Add(New("v1", "ConfigMap", name, nil), "KEDA reads the environment of the pods, so an empty ConfigMap stands in")
+				s.Add(New("v1", "ConfigMap", name, nil), judge.DecidesNothing("KEDA reads the environment of the pods, so an empty ConfigMap stands in"))
 			}
 		}
 	}

@@ -7,6 +7,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario"
 )
 
 const required = ".requiredDuringSchedulingIgnoredDuringExecution"
@@ -31,7 +34,7 @@ func (s *Set) UseScheduler() error {
 		return fmt.Errorf("moves on nodes need the scheduler, but the test cluster cannot satisfy %s of %s; "+
 			"remove that from a copy of the manifest, or use the move evict", why, Title(o))
 	}
-	s.Replace(o, podSpec+".affinity.podAffinity"+required, nil, "the pods that it refers to may not run on the test cluster")
+	s.Replace(o, podSpec+".affinity.podAffinity"+required, nil, reasonPodAffinity)
 	s.Replace(o, field, nil, reasonOtherNodes)
 	if i := s.indexOf(o, field); i >= 0 && s.Substitutions[i].Original == "" {
 		s.Substitutions = slices.Delete(s.Substitutions, i, i+1)
@@ -50,3 +53,6 @@ func unknownTopology(o *unstructured.Unstructured) string {
 	}
 	return ""
 }
+
+var reasonPodAffinity = scenario.Deciding(judge.AspectPlacement, "the pods that it refers to may not run on the test cluster",
+	"the required podAffinity of {object} was left out")()

@@ -91,7 +91,7 @@ func (s *Set) OfKind(kinds ...string) []*unstructured.Unstructured {
 
 // Add adds an object that the manifests do not have. It does nothing if one with that kind and name
 // exists, or is left absent.
-func (s *Set) Add(o *unstructured.Unstructured, reason string) {
+func (s *Set) Add(o *unstructured.Unstructured, reason judge.Reason) {
 	if s.Find(o.GetKind(), o.GetName()) == nil && !s.isAbsent(o) {
 		s.Objects = slices.Insert(s.Objects, len(s.Objects)-1, o)
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: Title(o), Applied: generated, Reason: reason})
@@ -102,7 +102,7 @@ func (s *Set) Add(o *unstructured.Unstructured, reason string) {
 const generated = "generated"
 
 // Remove leaves an object out.
-func (s *Set) Remove(o *unstructured.Unstructured, reason string) {
+func (s *Set) Remove(o *unstructured.Unstructured, reason judge.Reason) {
 	wasGenerated := s.isGenerated(o)
 	s.Objects = slices.DeleteFunc(s.Objects, func(other *unstructured.Unstructured) bool { return other == o })
 	s.forgetSubstitutions(o)
@@ -123,7 +123,7 @@ func (s *Set) isGenerated(o *unstructured.Unstructured) bool {
 
 // Replace sets a field of o, such as "spec.steps[1].pause", to value, which must be encodable as
 // JSON. A nil value removes the field. Replace lists the change, unless the field already has that value.
-func (s *Set) Replace(o *unstructured.Unstructured, field string, value any, reason string) {
+func (s *Set) Replace(o *unstructured.Unstructured, field string, value any, reason judge.Reason) {
 	path := yamlpos.SplitPath(field)
 	original, value := tree.Get(o.Object, path...), toUnstructured(value)
 	if encode(original) == encode(value) {
@@ -145,7 +145,7 @@ func (s *Set) Replace(o *unstructured.Unstructured, field string, value any, rea
 }
 
 // Redact is like Replace for a field that may hold credentials. The substitution shows neither value.
-func (s *Set) Redact(o *unstructured.Unstructured, field string, value any, reason string) {
+func (s *Set) Redact(o *unstructured.Unstructured, field string, value any, reason judge.Reason) {
 	s.Replace(o, field, value, reason)
 	if i := s.indexOf(o, field); i >= 0 {
 		s.Substitutions[i].Original, s.Substitutions[i].Applied = "", "placeholder"
