@@ -45,7 +45,8 @@ and drains on the real controllers, in temporary local clusters with simulated
 pods. The result is a scorecard. PATH defaults to the current directory.
 
 By default, Reckon tests all Rollouts, and the Deployments and StatefulSets for
-which check has a finding. It asks each the questions that apply to it:
+which check has a finding. If there are none, it tests all workloads. It asks
+each the questions that apply to it:
 
 ` + questionsHelp() + `
 Harm that rests on an assumption is a caution, which fails the test only with

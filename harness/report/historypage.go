@@ -245,7 +245,7 @@ func markOf(c *history.CellRecord) resultMark {
 		mark = markBad
 	case c.Mispredicted:
 		mark = markMispredicted
-	case !c.Result.IsConclusive(), c.Gate == history.Undecided:
+	case !c.Result.IsConclusive(), c.Gate == history.Undecided, c.Result == history.Caution:
 		mark = markUnclear
 	}
 	label := c.Label()

@@ -108,6 +108,37 @@ func TestScorecardFormatsMatchTheirGoldenFiles(t *testing.T) {
 	}
 }
 
+func TestEveryFormatShowsACautionAndItsDuration(t *testing.T) {
+	row := sheetRow("shop/cart", "cart.yaml", asking(scorecard.QuestionUpdate,
+		scorecard.PlannedRun{Cell: "small", Premises: []scorecard.Premise{{Text: "This assumes 3 nodes."}}}))
+	row.RouterDelay = 1
+	runs := scorecardRuns()
+	runs[2].Verdict.Guards[0].SecondsAboveLimit = 0.02
+	card := scorecard.Fill(scorecard.Plan{Rows: []scorecard.Row{row}}, scorecardColumns, runs)
+	const duration = "exceeded for 20 ms, which is less than the 1 s that the router"
+	for _, c := range []struct {
+		format string
+		failOn scorecard.Answer
+		want   []string
+	}{
+		{"txt", "", []string{"PASSED no problem in 1 workload, but 1 caution", "caution 1", duration}},
+		{"txt", scorecard.Caution, []string{"CAUTION 1 caution; --fail-on caution fails the test"}},
+		{"md", "", []string{"**caution 1**", duration}},
+		{"html", "", []string{"caution", duration}},
+		{"json", "", []string{`"caution": 1`, `"seconds": 0.02`}},
+		{"xml", "", []string{`<skipped message="caution: `, duration}},
+		{"xml", scorecard.Caution, []string{`<failure `, `type="caution"`}},
+	} {
+		card.FailOn = c.failOn
+		got := strings.Join(strings.Fields(renderScorecard(t, c.format, card, 0)), " ")
+		for _, want := range append(c.want, "This assumes 3 nodes.") {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s: want %q in\n%s", c.format, want, got)
+			}
+		}
+	}
+}
+
 func TestScorecardExplainsItsCounts(t *testing.T) {
 	for want, change := range map[string]func(*scorecard.Scorecard){
 		"; 3 not selected (see --all).":                func(*scorecard.Scorecard) {},

@@ -159,7 +159,7 @@ func (v scorecardView) junitCase(r scorecard.Result) junitCase {
 	lines := append([]string{r.Detail}, r.Caveats...)
 	for _, number := range r.Problems {
 		f := v.problem(v.Problems[number-1])
-		lines = append(lines, f.Source(), f.Assumption, f.AcceptReason)
+		lines = append(lines, f.Source(), v.duration(f.Affected[0]), f.Assumption, f.AcceptReason)
 		for i, fix := range f.Fixes {
 			lines = append(append(lines, fixText(f.Fixes, i)), changedLines(fix.Diff, f.Location.File, maxDiffLines)...)
 		}

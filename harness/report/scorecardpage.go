@@ -100,7 +100,8 @@ func (v scorecardView) problemCard(f problemView) problemCard {
 		out.Advice = append(out.Advice, fixView{fixText(f.Fixes, i), lists.Map(changedLines(fix.Diff, f.Location.File, math.MaxInt), newDiffLine)})
 	}
 	for _, o := range f.Affected[1:] {
-		out.Further = append(out.Further, occurrenceView{v.place(o.Workload, []scorecard.Question{o.Question}), o.Sentence, o.Report})
+		place := v.place(o.Workload, []scorecard.Question{o.Question}) + atOwnLocation(o)
+		out.Further = append(out.Further, occurrenceView{place, strings.TrimSpace(o.Sentence + " " + v.duration(o)), o.Report})
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/util/lists"
@@ -19,17 +20,19 @@ type scorecardView struct {
 	exit CommandExit
 	// names holds the shortest label that tells each row from the others.
 	names map[findings.WorkloadRef]string
+	// routerDelays holds the RouterDelay of each row.
+	routerDelays map[findings.WorkloadRef]float64
 }
 
 // newScorecardView sorts the rows that need attention to the top.
 func newScorecardView(s scorecard.Scorecard, exitCode int) scorecardView {
 	s.Rows = slices.Clone(s.Rows)
 	slices.SortStableFunc(s.Rows, func(a, b scorecard.Scores) int { return compareAnswers(a.Worst(), b.Worst()) })
-	v := scorecardView{Scorecard: s, names: map[findings.WorkloadRef]string{},
+	v := scorecardView{Scorecard: s, names: map[findings.WorkloadRef]string{}, routerDelays: map[findings.WorkloadRef]float64{},
 		exit: CommandExit{Code: exitCode, Interrupted: exitCode == ExitAborted, CleanupFailed: exitCode == ExitCleanupFailed}}
 	for _, same := range lists.GroupBy(s.Rows, func(r scorecard.Scores) string { return r.Name }) {
 		for _, r := range same {
-			v.names[r.WorkloadRef] = r.Name
+			v.names[r.WorkloadRef], v.routerDelays[r.WorkloadRef] = r.Name, r.RouterDelay
 			if len(same) > 1 {
 				v.names[r.WorkloadRef] = fmt.Sprintf("%s (%s)", r.Name, cmp.Or(r.DeployedAs, r.Manifest.String()))
 			}
@@ -71,18 +74,18 @@ func answerTone(a scorecard.Answer) Word {
 	return WordInconclusive
 }
 
-// resultLabel returns the answer with the numbers of its problems, or with a star if it is safe with a caveat.
+// resultLabel returns the answer, a star if it passes with a caveat, and the numbers of its problems.
 func resultLabel(r scorecard.Result) string {
-	if len(r.Problems) > 0 {
-		return answerLabel(r.Answer) + " " + strings.Join(lists.Map(r.Problems, strconv.Itoa), ",")
-	}
+	label := answerLabel(r.Answer)
 	if hasStar(r) {
-		return answerLabel(r.Answer) + "*"
+		label += labelStar
 	}
-	return answerLabel(r.Answer)
+	return strings.TrimSpace(label + " " + strings.Join(lists.Map(r.Problems, strconv.Itoa), ","))
 }
 
-func hasStar(r scorecard.Result) bool { return r.Answer == scorecard.Safe && len(r.Caveats) > 0 }
+func hasStar(r scorecard.Result) bool {
+	return (r.Answer == scorecard.Safe || r.Answer == scorecard.Caution) && len(r.Caveats) > 0
+}
 
 // columnsOf returns a row's result for each column.
 func (v scorecardView) columnsOf(row scorecard.Scores) []scorecard.Result {
@@ -276,7 +279,7 @@ func (v scorecardView) notes() []scoreNote {
 // notesOn returns the label and text of each note that one result needs.
 func (v scorecardView) notesOn(r scorecard.Result) (out []scoreNote) {
 	costHeading := v.ColumnOf(r.Question).CostHeading
-	headings := map[string]string{labelStar: "* What a safe answer does not cover", string(r.Question): costHeading}
+	headings := map[string]string{labelStar: "* What an answer does not cover", string(r.Question): costHeading}
 	add := func(label string, texts ...string) {
 		for _, t := range texts {
 			out = append(out, scoreNote{Label: label, Text: strings.TrimSuffix(t, ".") + ".", heading: headings[label]})
@@ -341,7 +344,11 @@ func (v scorecardView) problems() []problemView { return lists.Map(v.Problems, v
 func (v scorecardView) problem(f scorecard.Problem) problemView {
 	first := f.Affected[0]
 	out := problemView{Problem: f, Report: first.Report, Command: findings.Finding{ReproduceArgs: first.Args}.CommandWords()}
-	out.Sentences = []string{strings.TrimSpace(statementOf(findings.Finding{Summary: first.Sentence, FixedInVersion: f.FixedInVersion}) + " " + f.Assumption)}
+	statement := statementOf(findings.Finding{Summary: first.Sentence, FixedInVersion: f.FixedInVersion})
+	out.Sentences = []string{strings.Join(judge.NonEmpty(statement, v.duration(first), f.Assumption), " ")}
+	if rule, ok := findings.RuleByID(f.Rule); ok && out.needsFix() && len(f.Fixes) == 0 && f.FixedInVersion == "" {
+		out.Sentences = append(out.Sentences, "Remedy: "+rule.Remedy)
+	}
 	switch f.Answer {
 	case scorecard.Accepted:
 		out.Sentences = append(out.Sentences, "Accepted: "+strings.TrimSuffix(f.AcceptReason, ".")+".")
@@ -354,12 +361,32 @@ func (v scorecardView) problem(f scorecard.Problem) problemView {
 		case i == 0:
 			out.Place = place
 		case same[0].Sentence == first.Sentence:
-			out.Others = append(out.Others, place)
+			out.Others = append(out.Others, place+atOwnLocation(same[0]))
 		default:
-			out.Others = append(out.Others, place+": "+same[0].Sentence)
+			out.Others = append(out.Others, place+atOwnLocation(same[0])+": "+same[0].Sentence)
 		}
 	}
 	return out
+}
+
+// atOwnLocation returns " at FILE:LINE" if a workload has a problem's cause in a line of its own.
+func atOwnLocation(a scorecard.AffectedAnswer) string {
+	if a.Location.File == "" {
+		return ""
+	}
+	return " at " + a.Location.String()
+}
+
+// duration returns a sentence about how long a run exceeded the limit, or "".
+func (v scorecardView) duration(a scorecard.AffectedAnswer) string {
+	if a.Seconds == 0 {
+		return ""
+	}
+	out := "The limit was exceeded for " + FormatDuration(a.Seconds)
+	if delay := v.routerDelays[a.Workload]; a.Seconds < delay {
+		out += ", which is less than the " + FormatDuration(delay) + " that the router can take to apply a weight"
+	}
+	return out + "; pods that start more slowly can prolong that."
 }
 
 // needsFix reports whether the problem is new and not accepted.

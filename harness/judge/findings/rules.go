@@ -39,6 +39,8 @@ const (
 	RuleIDUpgrade RuleID = "upgrade"
 	// RuleIDEarlyStop is the rule of a finding about pods that stop before the proxy has caught up.
 	RuleIDEarlyStop RuleID = "early-stop"
+	// RuleIDShutdownDelay is the same for pods that any update deletes.
+	RuleIDShutdownDelay RuleID = "shutdown-delay"
 	// RuleIDInvalidSpec is the rule for specs that the controller or the API server rejects.
 	RuleIDInvalidSpec RuleID = "invalid-spec"
 )

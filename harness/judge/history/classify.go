@@ -25,7 +25,9 @@ const (
 type problems uint8
 
 const (
-	isUnsafe problems = 1 << iota
+	// isHarmful is set for a caution and for an unsafe result, so that the latter is only worse.
+	isHarmful problems = 1 << iota
+	isUnsafe
 	isMispredicted
 	failsJob
 )
@@ -35,6 +37,9 @@ func (c *CellRecord) problems() (present, known problems) {
 	if c.Result == Unsafe {
 		present |= isUnsafe
 	}
+	if c.Result == Unsafe || c.Result == Caution {
+		present |= isHarmful
+	}
 	if c.Mispredicted {
 		present |= isMispredicted
 	}
@@ -42,7 +47,7 @@ func (c *CellRecord) problems() (present, known problems) {
 		present |= failsJob
 	}
 	if c.Result.IsConclusive() {
-		known = isUnsafe | isMispredicted | failsJob
+		known = isUnsafe | isHarmful | isMispredicted | failsJob
 	}
 	if c.Gate == Undecided {
 		known &^= failsJob

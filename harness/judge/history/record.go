@@ -70,6 +70,7 @@ type Result string
 // The results. Passed, Failed and Incomplete are those of a gate's decision and of a chaos sweep.
 const (
 	Unsafe       Result = "unsafe"
+	Caution      Result = "caution" // an answer of a test
 	Failed       Result = "failed"
 	Invalid      Result = "invalid"
 	NotRun       Result = "not run"
@@ -82,7 +83,7 @@ const (
 
 // IsConclusive reports whether the result says something about the controller.
 func (r Result) IsConclusive() bool {
-	return r == Safe || r == Unsafe || r == Completed || r == Passed || r == Failed
+	return r == Safe || r == Unsafe || r == Caution || r == Completed || r == Passed || r == Failed
 }
 
 // Undecided is the CellRecord.Gate of a cell on which its gate made no decision.

@@ -26,6 +26,7 @@ type harm struct {
 }
 
 // A cause is the same for harm that one edit removes, in any question and in any overlay of a manifest.
+// That of a common rule has no location.
 type cause struct {
 	at findings.Location
 	// what is a finding's cause or rule, or the ID of a guard.
@@ -33,6 +34,9 @@ type cause struct {
 }
 
 func causeOf(f findings.Finding) cause {
+	if slices.Contains(commonRules, f.Rule) {
+		return cause{what: string(f.Rule)}
+	}
 	if f.CauseKey == "" && f.SuggestedEdit != nil {
 		return cause{locationOf(f), f.SuggestedEdit.Field}
 	}
@@ -71,8 +75,12 @@ func (t judgedRun) harms() []harm {
 		}
 	}
 	var symptoms []judge.GuardResult
-	for _, g := range slices.Concat(t.guards(judge.StatusBroken), t.lostRace()) {
-		if f := t.explain(g.ID); f != nil || !containsGuard(symptomGuards, g.ID) {
+	consequences := symptomGuards
+	if slices.ContainsFunc(t.guards(judge.StatusBroken), func(g judge.GuardResult) bool { return g.ID == outageGuard }) {
+		consequences = slices.Concat(symptomGuards, []string{"to-nobody", "no-endpoints", "overload"})
+	}
+	for _, g := range slices.Concat(t.guards(judge.StatusBroken), t.lostRace(), t.unmeasuredLoss()) {
+		if f := t.explain(g.ID); f != nil || !containsGuard(consequences, g.ID) {
 			add(f, g)
 		} else {
 			symptoms = append(symptoms, g)
@@ -99,6 +107,17 @@ func (t judgedRun) lostRace() []judge.GuardResult {
 		Impact: "can lose requests: it stopped pods that the proxy may still use, although this run measured no such loss"}}
 }
 
+// unmeasuredLoss is like lostRace for a run without requests, if a finding reports the loss that its routes and pods allow.
+func (t judgedRun) unmeasuredLoss() []judge.GuardResult {
+	if r := t.Verdict.Routing; t.Verdict.Requests != nil || r == nil || r.Warning == "" || !t.counts(judge.ErrorsGuard) {
+		return nil
+	}
+	if f := t.explain(judge.ErrorsGuard); f == nil || f.Severity == findings.SeverityInfo {
+		return nil
+	}
+	return []judge.GuardResult{{ID: judge.ErrorsGuard, Status: judge.StatusBroken, Impact: "stopped pods that the proxy may still use"}}
+}
+
 func allowsNoFailure(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Limit == 0 }
 
 func canLoseRace(v *judge.Verdict) bool {
@@ -123,7 +142,7 @@ func (t judgedRun) explain(guard string) *findings.Finding {
 	for _, f := range candidates {
 		named := judge.NonEmpty(lists.Map(f.Violations, func(v findings.Violation) string { return v.Guard })...)
 		switch {
-		case f.Rule == findings.RuleIDEarlyStop:
+		case slices.Contains(shutdownRules, f.Rule):
 			if guard == judge.ErrorsGuard && !hasUnavoidableLoss(t.Verdict) {
 				return f
 			}
@@ -142,6 +161,9 @@ func (t judgedRun) premiseOf(h harm) *Premise {
 	if len(h.guards) == 0 || h.finding != nil && h.finding.Severity == findings.SeverityError {
 		return nil
 	}
+	if t.isAssumedLoss(h) {
+		return &Premise{Text: t.Assumption}
+	}
 	causes := append(lists.Filter(h.guards[1:], func(g judge.GuardResult) bool { return !containsGuard(symptomGuards, g.ID) }), h.guards[0])
 	for _, p := range t.Premises {
 		isCertain := func(g judge.GuardResult) bool {
@@ -159,31 +181,60 @@ func hasUnavoidableLoss(v *judge.Verdict) bool {
 	return v.Routing != nil && v.Routing.PredictedLoss != nil && v.Routing.PredictedLoss.Unavoidable >= 0.5
 }
 
+// isShutdownLoss reports whether the only harm is failed requests that a later stop of the pods would prevent.
+func (t judgedRun) isShutdownLoss(h harm) bool {
+	return h.isOnlyRequests() && h.guards[0].ID == judge.ErrorsGuard && !hasUnavoidableLoss(t.Verdict)
+}
+
+// isAssumedLoss reports whether such a loss has no finding, and rests on the run's Assumption.
+func (t judgedRun) isAssumedLoss(h harm) bool {
+	return h.finding == nil && t.Assumption != "" && t.isShutdownLoss(h)
+}
+
+// lossAssumption returns what a loss of requests depends on, or "". A finding knows the workload's own proxy.
+func (t judgedRun) lossAssumption(h harm) string {
+	switch r := t.Verdict.Routing; {
+	case !t.isShutdownLoss(h):
+		return ""
+	case h.finding != nil && h.finding.Summary != "":
+		return h.finding.Summary
+	case t.Assumption == "" && r != nil && r.Warning != "":
+		return capitalize(r.Warning)
+	}
+	return t.Assumption
+}
+
+func (t judgedRun) causeOf(h harm) cause {
+	switch {
+	case h.finding != nil:
+		return causeOf(*h.finding)
+	case t.isAssumedLoss(h):
+		return cause{what: judge.ErrorsGuard}
+	case slices.ContainsFunc(t.Verdict.Guards, stopsHealthyVersion): // so it cannot tell a bad version either
+		return cause{t.manifest, healthyStoppedGuard}
+	}
+	return cause{t.manifest, h.guards[0].ID}
+}
+
+// hasDuration reports whether the time above a limit is that of the harm. A total or a final state lasts until
+// the recording ends.
+func hasDuration(g judge.GuardResult) bool {
+	return !g.ImpactIsCumulative && containsGuard(slices.Concat(harmKinds[noService].guards, harmKinds[overload].guards), g.ID)
+}
+
 // complete describes a harm that has only its finding and its guards.
 func (t judgedRun) complete(h harm) harm {
 	h.AffectedAnswer = AffectedAnswer{Sentence: t.describe(h), Report: t.Report, Args: t.Args}
 	if len(h.guards) > 0 && h.guards[0].Worst != nil {
 		h.magnitude = *h.guards[0].Worst / max(h.guards[0].Limit, 1)
 	}
+	if len(h.guards) > 0 && hasDuration(h.guards[0]) {
+		h.Seconds = h.guards[0].SecondsAboveLimit
+	}
 	if slices.ContainsFunc(h.guards, stopsHealthyVersion) { // it explains any other harm of the analysis
 		h.magnitude = math.Inf(1)
 	}
-	switch {
-	case h.isOnlyRequests():
-		h.cause = cause{t.manifest, h.guards[0].ID}
-		if h.guards[0].ID == judge.ErrorsGuard && !hasUnavoidableLoss(t.Verdict) {
-			h.assumption = t.Assumption
-			if r := t.Verdict.Routing; h.assumption == "" && r != nil && r.Warning != "" {
-				h.assumption = capitalize(r.Warning)
-			}
-		}
-	case h.finding != nil:
-		h.cause = causeOf(*h.finding)
-	case slices.ContainsFunc(t.Verdict.Guards, stopsHealthyVersion): // so it cannot tell a bad version either
-		h.cause = cause{t.manifest, healthyStoppedGuard}
-	default:
-		h.cause = cause{t.manifest, h.guards[0].ID}
-	}
+	h.cause, h.assumption = t.causeOf(h), t.lossAssumption(h)
 	h.answer = answerFor(h.finding, t.isKnown(h))
 	if p := t.premiseOf(h); p != nil {
 		h.assumption = p.Text

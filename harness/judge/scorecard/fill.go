@@ -2,6 +2,7 @@ package scorecard
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -34,14 +35,10 @@ func applicable(columns []Column, plan Plan) []Question {
 	applies := map[Question]bool{}
 	for _, row := range plan.Rows {
 		for _, e := range row.Questions {
-			applies[e.Question] = applies[e.Question] || !e.isNotApplicable()
+			applies[e.Question] = applies[e.Question] || e.Applies()
 		}
 	}
 	return slices.DeleteFunc(lists.Map(columns, func(c Column) Question { return c.Question }), func(q Question) bool { return !applies[q] })
-}
-
-func (e PlannedQuestion) isNotApplicable() bool {
-	return e.NotApplicable != "" && e.NotTested == "" && len(e.Runs)+len(e.CertainProblems) == 0
 }
 
 type filler struct{ runsByCell map[string][]Run }
@@ -54,7 +51,7 @@ type outcome struct {
 
 // answer fills in the result of a question from the worst of its outcomes, and returns the harm in all of them.
 func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQuestion, event string) (harms []harm) {
-	if e.isNotApplicable() {
+	if !e.Applies() {
 		*result = Result{Question: e.Question, Answer: NotApplicable, Detail: e.NotApplicable}
 		return nil
 	}
@@ -63,10 +60,15 @@ func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQ
 	var caveats, untested []string
 	for _, o := range outcomes {
 		caveats, untested = append(caveats, o.Caveats...), append(untested, o.Untested...)
+		result.Report = cmp.Or(result.Report, o.Report)
 		for _, h := range o.harms {
 			h.result, h.Workload, h.Question = result, workload, e.Question
 			harms = append(harms, h)
 		}
+	}
+	harms, lesser := splitLesserCautions(harms)
+	for _, h := range lesser {
+		caveats = append(caveats, fmt.Sprintf("the rule %s also warns: %s", h.finding.Rule, h.finding.Sentence()))
 	}
 	result.Question, result.Caveats, result.Untested = e.Question, lists.Unique(caveats), lists.Unique(untested)
 	if result.Answer == NotTested && slices.ContainsFunc(outcomes, func(o outcome) bool { return o.Answer.IsDecided() }) {
@@ -80,11 +82,6 @@ func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQ
 
 // outcomesOf returns at least one outcome.
 func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, event string) (out []outcome) {
-	for _, d := range e.CertainProblems {
-		h := harm{finding: &d, cause: causeOf(d), magnitude: d.Magnitude(), AffectedAnswer: AffectedAnswer{Sentence: d.Sentence(), Args: d.ReproduceArgs}}
-		h.answer = answerFor(&d, e.HasKnownProblems)
-		out = append(out, outcome{Result{Answer: h.answer, Detail: h.Sentence, Args: h.Args}, []harm{h}})
-	}
 	for _, t := range e.Runs {
 		runs := f.runsByCell[t.Cell]
 		if len(runs) == 0 {
@@ -93,6 +90,11 @@ func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, eve
 		for _, r := range runs {
 			out = append(out, judgedRun{PlannedRun: t, Run: r, event: event, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
 		}
+	}
+	for _, d := range e.CertainProblems {
+		h := harm{finding: &d, cause: causeOf(d), magnitude: d.Magnitude(), AffectedAnswer: AffectedAnswer{Sentence: d.Sentence(), Args: d.ReproduceArgs}}
+		h.answer = answerFor(&d, e.HasKnownProblems)
+		out = append(out, outcome{Result{Answer: h.answer, Detail: h.Sentence, Args: h.Args}, []harm{h}})
 	}
 	if e.NotTested != "" || len(out) == 0 {
 		out = append(out, outcome{Result: notTested(cmp.Or(e.NotTested, "no run was planned"))})
@@ -108,14 +110,22 @@ func mergeByCause(harms []harm) []Problem {
 		cause  cause
 		answer Answer
 	}
-	slices.SortStableFunc(harms, func(a, b harm) int { return cmp.Compare(a.answer.rank(), b.answer.rank()) })
+	slices.SortStableFunc(harms, func(a, b harm) int {
+		return cmp.Or(cmp.Compare(a.answer.rank(), b.answer.rank()), cmp.Compare(a.kind(), b.kind()))
+	})
 	out := []Problem{}
 	for _, same := range lists.GroupBy(harms, func(h harm) key { return key{h.cause, h.answer} }) {
 		slices.SortStableFunc(same, func(a, b harm) int { return cmp.Compare(b.magnitude, a.magnitude) })
+		if i := slices.IndexFunc(same, harm.hasDiff); i > 0 && same[i].isCommon() { // check verifies only some of these fixes
+			same[0], same[i] = same[i], same[0]
+		}
 		problem := newProblem(len(out)+1, same)
 		for _, h := range same {
 			if !slices.Contains(h.result.Problems, problem.Number) { // a result may have several runs
 				h.result.Problems = append(h.result.Problems, problem.Number)
+				if h.finding != nil && locationOf(*h.finding) != problem.Location {
+					h.Location = locationOf(*h.finding)
+				}
 				problem.Affected = append(problem.Affected, h.AffectedAnswer)
 			}
 		}
@@ -126,9 +136,9 @@ func mergeByCause(harms []harm) []Problem {
 
 // newProblem describes the cause of the harms, of which the worst comes first.
 func newProblem(number int, same []harm) Problem {
-	out := Problem{Number: number, Answer: same[0].answer, Location: same[0].cause.at}
+	out := Problem{Number: number, Answer: same[0].answer, Location: cmp.Or(same[0].cause.at, same[0].Workload.Manifest),
+		Assumption: same[0].assumption}
 	for _, h := range same {
-		out.Assumption = cmp.Or(out.Assumption, h.assumption)
 		if f := h.finding; f != nil && out.Rule == "" {
 			out.Rule, out.Location, out.Fixes = f.Rule, locationOf(*f), f.Fixes
 			out.AcceptReason, out.FixedInVersion = f.AcceptReason, f.FixedInVersion

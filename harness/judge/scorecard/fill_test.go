@@ -26,6 +26,8 @@ var (
 		Violations: []findings.Violation{{BadOutcome: "pods stop early"}}}
 )
 
+var noHook = findings.Finding{Rule: findings.RuleIDShutdownDelay, Severity: findings.SeverityWarning, IsCaution: true, Summary: "It stops early."}
+
 func accepted(f findings.Finding) findings.Finding {
 	f.AcceptReason = "we roll forward"
 	return f
@@ -153,6 +155,16 @@ func TestFillAnswersATrial(t *testing.T) {
 			runs: []Run{runOf(broken("stuck", 1))}, want: Unsafe},
 		"harm that a caution explains": {trial: PlannedRun{Findings: list{{IsCaution: true}}}, runs: []Run{runOf(broken("stuck", 1))}, want: Caution},
 		"harm that it does not":        {trial: PlannedRun{Findings: list{{IsCaution: true}}}, runs: []Run{runOf(broken("overload", 9))}, want: Unsafe},
+		"a loss on an assumption": {trial: PlannedRun{Assumption: "It stops at SIGTERM."}, want: Caution,
+			runs: []Run{runOf(broken("errors", 5)).with(losing(4, 0))}},
+		"a loss whatever is assumed": {trial: PlannedRun{Assumption: "It stops at SIGTERM.", Findings: list{noHook}}, want: Unsafe,
+			runs: []Run{runOf(broken("errors", 5)).with(losing(40, 30))}},
+		"a loss that the settings make certain": {want: Unsafe, runs: []Run{runOf(broken("errors", 5)).with(losing(4, 0))},
+			trial: PlannedRun{Assumption: "It stops.", Findings: list{{Rule: findings.RuleIDShutdownDelay, Severity: findings.SeverityError}}}},
+		"an accepted loss": {trial: PlannedRun{Findings: list{accepted(noHook)}}, want: Accepted,
+			runs: []Run{runOf(broken("errors", 5)).with(losing(4, 0))}},
+		"a loss in a run without requests": {trial: PlannedRun{Findings: list{noHook}}, want: Caution, detail: "the proxy may still use",
+			runs: []Run{runOf(held("stuck")).with(losing(0, 0)).with(func(v *judge.Verdict) { v.Requests = nil })}},
 		"the same caution before": {trial: PlannedRun{OldCell: "old", Premises: assumed.Premises},
 			runs: []Run{runOf(broken("stuck", 1)), runOf(broken("stuck", 1)).in("old")}, want: Known},
 
@@ -214,7 +226,7 @@ func TestFillReportsOneCauseOnce(t *testing.T) {
 	}
 	plan := Plan{Rows: []Row{
 		rowOf("dev/cart", ask(QuestionRollback, "small", accepted(overloadFinding))),
-		rowOf("staging/cart", ask(QuestionUpdate, "loss"), ask(QuestionRollback, "small", overloadFinding)),
+		rowOf("staging/cart", ask(QuestionUpdate, "loss", earlyStopFinding), ask(QuestionRollback, "small", overloadFinding)),
 		rowOf("prod/cart", ask(QuestionUpdate, "loss", earlyStopFinding), ask(QuestionRollback, "large", overloadFinding, earlyStopFinding),
 			analysis(QuestionBadRelease, "errors-missed"), analysis(QuestionGoodRelease, "healthy-stopped"),
 			PlannedQuestion{Question: QuestionFindings, Runs: []PlannedRun{{Cell: "small", Predicted: &overloadFinding}}}),
@@ -231,16 +243,16 @@ func TestFillReportsOneCauseOnce(t *testing.T) {
 			lists.Map(f.Affected, func(o AffectedAnswer) string { return o.Workload.Name + ":" + string(o.Question) }), f.Assumption)
 	})
 	want := []string{
-		"1 unsafe early-stop base/rollout.yaml:34 [staging/cart:update prod/cart:update prod/cart:rollback] Requests can fail; a preStop sleep prevents it.",
+		"1 unsafe  base/rollout.yaml:1 [prod/cart:good-release prod/cart:bad-release] ",
 		"2 unsafe rollback base/rollout.yaml:55 [prod/cart:rollback staging/cart:rollback prod/cart:findings] ",
-		"3 unsafe  base/rollout.yaml:1 [prod/cart:good-release prod/cart:bad-release] ",
+		"3 unsafe early-stop base/rollout.yaml:34 [staging/cart:update prod/cart:update prod/cart:rollback] Requests can fail; a preStop sleep prevents it.",
 		"4 accepted rollback base/rollout.yaml:55 [dev/cart:rollback] ",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("problems (-want +got):\n%s", diff)
 	}
-	if got := card.Rows[2].Results[1].Problems; !slices.Equal(got, []int{1, 2}) {
-		t.Errorf("the rollback of prod/cart refers to the problems %v, want 1 and 2", got)
+	if got := card.Rows[2].Results[1].Problems; !slices.Equal(got, []int{2, 3}) {
+		t.Errorf("the rollback of prod/cart refers to the problems %v, want 2 and 3", got)
 	}
 
 	var stored Plan

@@ -77,6 +77,8 @@ type Workload struct {
 	Kind string `json:"kind"`
 	// Equivalent lists the other workloads that the row's runs stand for.
 	Equivalent []findings.WorkloadRef `json:"equivalent,omitempty"`
+	// RouterDelay is how many seconds its traffic router can take to apply a weight, or 0 if it has none.
+	RouterDelay float64 `json:"routerDelaySeconds,omitempty"`
 }
 
 // A Row holds the questions about one workload. Those that it does not list were not asked.
@@ -93,11 +95,16 @@ type PlannedQuestion struct {
 	// NotApplicable and NotTested are reasons, as phrases: "the Rollout has no analysis".
 	NotApplicable string `json:"notApplicable,omitempty"`
 	NotTested     string `json:"notTested,omitempty"`
-	// CertainProblems are findings that make the answer unsafe without a run, such as a Rollout that the
-	// controller rejects.
+	// CertainProblems are findings that count without a run, such as a Rollout that the controller rejects.
+	// They make the answer unsafe, or a caution if they are marked as one.
 	CertainProblems []findings.Finding `json:"defects,omitempty"`
 	// HasKnownProblems reports that Scope.Against or Scope.From has the same CertainProblems.
 	HasKnownProblems bool `json:"knownDefects,omitempty"`
+}
+
+// Applies reports whether the question is one for the workload.
+func (e PlannedQuestion) Applies() bool {
+	return e.NotApplicable == "" || e.NotTested != "" || len(e.Runs)+len(e.CertainProblems) > 0
 }
 
 // A PlannedRun is one cell whose runs answer a question. Several questions may have the same cell.
@@ -117,11 +124,12 @@ type PlannedRun struct {
 	Predicted *findings.Finding `json:"predicted,omitempty"`
 	// Findings may explain a problem, the most likely first. One does if it names an exceeded guard.
 	// One that names no guard explains what no other does, apart from failed requests, which only
-	// early-stop explains. An accepted finding makes the harm that it explains accepted.
+	// early-stop and shutdown-delay explain. An accepted finding makes the harm that it explains accepted.
 	Findings []findings.Finding `json:"findings,omitempty"`
 	// Caveat is a phrase that limits any answer: "no real requests, because Istio routes the traffic".
 	Caveat string `json:"caveat,omitempty"`
 	// Assumption holds the sentences that follow a loss of requests: what it assumes, and the remedy.
+	// With them, a loss that no finding explains is a caution.
 	Assumption string `json:"assumption,omitempty"`
 	// Premises make some harm of the run a caution, unless an error of check explains it.
 	Premises []Premise `json:"premises,omitempty"`

@@ -53,7 +53,7 @@ type Scorecard struct {
 	// Questions lists the columns.
 	Questions []Question `json:"questions"`
 	Rows      []Scores   `json:"workloads"`
-	// Problems lists each cause of harm once, those that fail the test first.
+	// Problems lists each cause of harm once, those that fail the test first, and among them outages.
 	Problems []Problem `json:"failures"`
 	// Columns describes all questions, in order.
 	Columns []Column `json:"-"`
@@ -128,9 +128,13 @@ type AffectedAnswer struct {
 	Workload findings.WorkloadRef `json:"workload"`
 	Question Question             `json:"question"`
 	// Sentence says what happened, with units.
-	Sentence string   `json:"sentence"`
-	Report   string   `json:"report,omitempty"`
-	Args     []string `json:"args,omitempty"`
+	Sentence string `json:"sentence"`
+	// Seconds is how long the run exceeded the limit, or 0 if the harm has no duration.
+	Seconds float64 `json:"seconds,omitempty"`
+	// Location is the line to edit for this workload, if it is not that of the problem.
+	Location findings.Location `json:"location,omitzero"`
+	Report   string            `json:"report,omitempty"`
+	Args     []string          `json:"args,omitempty"`
 }
 
 // Count returns how many questions have the answer.

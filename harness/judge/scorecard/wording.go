@@ -19,7 +19,11 @@ func (t judgedRun) describe(h harm) string {
 		return h.finding.Sentence()
 	}
 	var impacts []string
-	for _, g := range h.guards {
+	guards := h.guards
+	if i := slices.IndexFunc(guards, stopsHealthyVersion); i >= 0 { // a bad version is stopped for the same reason
+		guards = guards[i : i+1]
+	}
+	for _, g := range guards {
 		if len(impacts) == 0 || !containsGuard(symptomGuards, g.ID) {
 			impacts = append(impacts, t.describeImpact(g))
 		}

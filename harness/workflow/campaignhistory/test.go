@@ -14,7 +14,7 @@ import (
 )
 
 var resultOfAnswer = map[scorecard.Answer]history.Result{
-	scorecard.Unsafe: history.Unsafe, scorecard.Known: history.Unsafe, scorecard.Accepted: history.Unsafe, scorecard.Caution: history.Unsafe,
+	scorecard.Unsafe: history.Unsafe, scorecard.Known: history.Unsafe, scorecard.Accepted: history.Unsafe, scorecard.Caution: history.Caution,
 	scorecard.Invalid: history.Invalid, scorecard.Inconclusive: history.Inconclusive, scorecard.NotTested: history.NotRun,
 	scorecard.NotReproduced: history.Safe, scorecard.Safe: history.Safe, scorecard.PartlyTested: history.Incomplete,
 }
@@ -90,7 +90,7 @@ func (b *recordBuilder) addAnswer(name string, e scorecard.PlannedQuestion, r sc
 	out.Name, out.Result = name+" "+string(e.Question), cmp.Or(resultOfAnswer[r.Answer], history.Inconclusive)
 	out.Variant, out.RepeatReason = variantOf(scope), shortReason(r.RepeatReason)
 	out.FailsJob, out.Mispredicted = scope.FailsOn(r.Answer), r.Answer == scorecard.NotReproduced
-	if r.Answer == scorecard.Accepted || r.Answer == scorecard.Known || r.Answer == scorecard.Caution {
+	if r.Answer == scorecard.Accepted || r.Answer == scorecard.Known {
 		out.Tolerated = string(r.Answer)
 	}
 	if r.Answer != scorecard.Safe {

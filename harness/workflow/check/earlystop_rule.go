@@ -14,7 +14,8 @@ import (
 )
 
 func init() {
-	register(Rule{ID: findings.RuleIDEarlyStop, Kinds: onlyRollouts, checkWorkload: (*reportBuilder).checkEarlyStop})
+	register(Rule{ID: findings.RuleIDEarlyStop, Kinds: onlyRollouts, Decides: onlyUpdate, WarnsOnAssumption: true,
+		checkWorkload: (*reportBuilder).checkEarlyStop})
 }
 
 // scaleDown is a setting of a Rollout's strategy that decides how soon pods go after they lose traffic.

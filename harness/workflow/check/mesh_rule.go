@@ -19,7 +19,7 @@ import (
 const meshBypassRuleID findings.RuleID = "mesh-bypass"
 
 func init() {
-	register(Rule{ID: meshBypassRuleID, Kinds: onlyRollouts, checkRollout: (*reportBuilder).checkMeshBypass})
+	register(Rule{ID: meshBypassRuleID, Kinds: onlyRollouts, Decides: onlyUpdate, checkRollout: (*reportBuilder).checkMeshBypass})
 }
 
 // checkMeshBypass warns if another workload calls a subset canary's Service, and no VirtualService applies to

@@ -24,7 +24,8 @@ const noCanaryRuleID findings.RuleID = "analysis-no-canary"
 
 // analysisFindings evaluates this rule, because it has the resolved metrics.
 func init() {
-	register(Rule{ID: noCanaryRuleID, Kinds: onlyRollouts, Explains: []scorecard.Question{scorecard.QuestionBadRelease}})
+	bad := []scorecard.Question{scorecard.QuestionBadRelease}
+	register(Rule{ID: noCanaryRuleID, Kinds: onlyRollouts, Explains: bad, Decides: bad})
 }
 
 // checkCanaryPods reports an analysis that measures the canary before it has a ready pod. The canary Service

@@ -25,7 +25,7 @@ const (
 
 func init() {
 	register(Rule{ID: portNameRuleID, checkWorkload: (*reportBuilder).checkPortNames},
-		Rule{ID: readinessRuleID, checkWorkload: (*reportBuilder).checkReadinessProbe})
+		Rule{ID: readinessRuleID, Decides: onlyUpdate, checkWorkload: (*reportBuilder).checkReadinessProbe})
 }
 
 // servicePort is an item of a Service's spec.ports.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/tree"
@@ -14,7 +15,8 @@ import (
 const prunedConfigRuleID findings.RuleID = "pruned-config"
 
 func init() {
-	register(Rule{ID: prunedConfigRuleID, Kinds: onlyRollouts, checkWorkload: (*reportBuilder).checkPrunedConfig})
+	register(Rule{ID: prunedConfigRuleID, Kinds: onlyRollouts, Decides: []scorecard.Question{scorecard.QuestionAbort},
+		checkWorkload: (*reportBuilder).checkPrunedConfig})
 }
 
 // checkPrunedConfig reports each generated ConfigMap or Secret that is pruned at the start of an update,

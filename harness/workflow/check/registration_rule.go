@@ -17,7 +17,7 @@ import (
 const registrationRuleID findings.RuleID = "target-registration"
 
 func init() {
-	register(Rule{ID: registrationRuleID, Kinds: onlyRollouts, checkRollout: (*reportBuilder).checkRegistration})
+	register(Rule{ID: registrationRuleID, Kinds: onlyRollouts, Decides: onlyUpdate, checkRollout: (*reportBuilder).checkRegistration})
 }
 
 // checkRegistration warns if a promotion switches the selector of a Service whose pods a load balancer

@@ -18,6 +18,9 @@ type Rule struct {
 	ConfirmedBy scorecard.Question
 	// Explains lists the further questions whose harm the rule's findings can explain.
 	Explains []scorecard.Question
+	// Decides lists the questions whose runs cannot show the harm of the rule's findings. An error makes their
+	// answer unsafe all the same, and a warning makes it a caution.
+	Decides []scorecard.Question
 	// BlocksDeployment is set if an error means that no version of the workload can be deployed. A run
 	// could hide that, because it generates missing objects.
 	BlocksDeployment bool
@@ -40,6 +43,9 @@ var (
 	onlyRollouts    = []string{"Rollout"}
 	onlyDeployments = []string{"Deployment"}
 )
+
+// onlyUpdate is a value of Rule.Decides.
+var onlyUpdate = []scorecard.Question{scorecard.QuestionUpdate}
 
 // rules holds all rules in the order of their documentation, which is the order in which their functions run.
 var rules []Rule

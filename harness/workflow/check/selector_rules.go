@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
@@ -21,8 +22,8 @@ const (
 )
 
 func init() {
-	register(Rule{ID: serviceSelectorRuleID, checkWorkload: (*reportBuilder).checkServiceSelectors},
-		Rule{ID: pdbSelectorRuleID, checkWorkload: (*reportBuilder).checkPDBSelectors})
+	register(Rule{ID: serviceSelectorRuleID, Decides: onlyUpdate, checkWorkload: (*reportBuilder).checkServiceSelectors},
+		Rule{ID: pdbSelectorRuleID, Decides: []scorecard.Question{scorecard.QuestionDrain}, checkWorkload: (*reportBuilder).checkPDBSelectors})
 }
 
 // missedSelector is a Service or PodDisruptionBudget that is meant for a workload, and that selects no pod.

@@ -19,9 +19,9 @@ import (
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
-const shutdownRuleID findings.RuleID = "shutdown-delay"
-
-func init() { register(Rule{ID: shutdownRuleID, checkWorkload: (*reportBuilder).checkShutdownDelay}) }
+func init() {
+	register(Rule{ID: findings.RuleIDShutdownDelay, Decides: onlyUpdate, WarnsOnAssumption: true, checkWorkload: (*reportBuilder).checkShutdownDelay})
+}
 
 // podShutdown holds for how long a deleted pod serves, and for how long its proxy still uses it.
 type podShutdown struct {
@@ -100,7 +100,7 @@ func (w *reportBuilder) checkShutdownDelay(f *manifest.Set, o podOwner) []ruleFi
 		basis = "The settings state when the application stops."
 	}
 	out := ruleFinding{workload: o.Object, related: slices.Concat(o.services, routes), isRoutine: true, Finding: findings.Finding{
-		Rule: shutdownRuleID, TriggerEvent: stopEvent, Severity: s.severity(), Variant: findings.Variant(fmt.Sprint(s.hook.Then, s.SafeDelay())),
+		Rule: findings.RuleIDShutdownDelay, TriggerEvent: stopEvent, Severity: s.severity(), Variant: findings.Variant(fmt.Sprint(s.hook.Then, s.SafeDelay())),
 		Summary: fmt.Sprintf("Requests can fail, because a pod stops serving %s and %s needs up to %g s to notice.%s %s",
 			stops, s.Router.Title, s.Router.Delay.Seconds(), s.hookFault(), basis),
 		Violations: []findings.Violation{{BadOutcome: "a pod stops before the proxy has stopped sending it requests"}},

@@ -12,7 +12,7 @@ import (
 const traefikGroupRuleID findings.RuleID = "traefik-api-group"
 
 func init() {
-	register(Rule{ID: traefikGroupRuleID, Kinds: onlyRollouts, checkRollout: (*reportBuilder).traefikGroupFindings})
+	register(Rule{ID: traefikGroupRuleID, Kinds: onlyRollouts, Decides: onlyUpdate, checkRollout: (*reportBuilder).traefikGroupFindings})
 }
 
 // newTraefikGroupSince is the first release of Argo Rollouts whose --traefik-api-group defaults to traefik.io

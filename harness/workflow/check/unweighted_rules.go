@@ -27,8 +27,8 @@ const (
 )
 
 func init() {
-	register(Rule{ID: unweightedRouteRuleID, Kinds: onlyRollouts, checkRollout: (*reportBuilder).checkUnweightedRoutes},
-		Rule{ID: zeroWeightRuleID, Kinds: onlyRollouts, checkRollout: (*reportBuilder).checkZeroWeight})
+	register(Rule{ID: unweightedRouteRuleID, Kinds: onlyRollouts, Decides: onlyUpdate, checkRollout: (*reportBuilder).checkUnweightedRoutes},
+		Rule{ID: zeroWeightRuleID, Kinds: onlyRollouts, Decides: onlyUpdate, checkRollout: (*reportBuilder).checkZeroWeight})
 }
 
 // backendLists returns the lists of backends in a route object, one for each of its rules.

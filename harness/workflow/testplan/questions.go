@@ -88,19 +88,26 @@ func (w *testedWorkload) ask(id scorecard.Question) (e draftQuestion) {
 	case q.plan != nil:
 		e = q.plan(w)
 	case len(w.rejections) > 0:
-		e.CertainProblems = w.rejections
+		e.NotTested = rejectedReason
 	case w.Problem != "":
 		e.NotTested = w.Problem
 	case w.MaxReplicas == 0:
-		e.NotApplicable = "it has 0 replicas"
+		e.NotTested = w.noReplicasReason()
 	default:
 		t := q.planRun(w)
 		w.applyLimits(t.run)
 		t.run = w.add(t.run)
-		e.runs = []draftRun{t}
+		e.runs, e.CertainProblems = []draftRun{t}, w.unobservable(id)
 	}
 	e.Question = id
 	return e
+}
+
+func (w *testedWorkload) noReplicasReason() string {
+	if w.spec("workloadRef") != nil {
+		return "it has 0 replicas, and the workload in its workloadRef is not tested on its own"
+	}
+	return "it has 0 replicas"
 }
 
 func (w *testedWorkload) whyNoUpdate() string {

@@ -28,7 +28,7 @@ func TestRulesNameQuestionsWithOneRun(t *testing.T) {
 	t.Parallel()
 	for _, id := range findings.RuleIDs() {
 		rule := check.RuleOf(findings.Finding{Rule: id})
-		for _, named := range slices.Concat(rule.Explains, []scorecard.Question{rule.ConfirmedBy}) {
+		for _, named := range slices.Concat(rule.Explains, rule.Decides, []scorecard.Question{rule.ConfirmedBy}) {
 			if named != "" && !slices.ContainsFunc(questions, func(q question) bool { return q.Question == named && q.planRun != nil }) {
 				t.Errorf("the rule %s names the question %q, which has no row with planRun", id, named)
 			}

@@ -12,8 +12,35 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/workflow/check"
 )
+
+// rejectedReason says why a question about a rejected workload has no run.
+const rejectedReason = "the workload is rejected, so nothing can run"
+
+// reportRejections makes the rejections the answer to the first question that they prevent.
+func (w *testedWorkload) reportRejections(asked []draftQuestion) {
+	if i := slices.IndexFunc(asked, func(e draftQuestion) bool { return e.NotTested == rejectedReason }); i >= 0 {
+		asked[i].NotTested, asked[i].CertainProblems = "", w.rejections
+	}
+}
+
+// nameIgnoredFields adds the workload's unknown fields to an invalid spec, which a misplaced field often causes.
+func (w *testedWorkload) nameIgnoredFields() {
+	for i, f := range w.findings {
+		if f.Rule != findings.RuleIDInvalidSpec || !isError(f) {
+			continue
+		}
+		var ignored []string
+		for _, field := range w.FieldWarnings() {
+			ignored = append(ignored, field.Text)
+		}
+		if len(ignored) > 0 {
+			w.findings[i].Summary += " A possible cause: " + text.JoinFirst(ignored, 4, "; ") + "."
+		}
+	}
+}
 
 // findRejections sets w.rejections, or w.Problem if a run would be rejected although the workload may not be.
 func (w *testedWorkload) findRejections() {

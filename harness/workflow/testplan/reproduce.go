@@ -27,7 +27,7 @@ func (w *testedWorkload) askFindings() (e draftQuestion) {
 		case isReused:
 			t.Predicted = &f
 			e.runs = append(e.runs, t)
-		case f.Reproduction == nil:
+		case f.Reproduction == nil, w.isShownBy(e.runs, f):
 			e.CertainProblems = append(e.CertainProblems, f)
 		default:
 			e.runs = append(e.runs, draftRun{run: w.add(w.reproduction(f)), PlannedRun: scorecard.PlannedRun{Predicted: &f}})
@@ -37,6 +37,13 @@ func (w *testedWorkload) askFindings() (e draftQuestion) {
 		e.NotApplicable = "check predicts no error"
 	}
 	return e
+}
+
+// isShownBy reports whether one of the runs already stands for a finding of the same rule, from which no guard
+// tells f apart. Of two broken metrics, for example, a run shows only the one that aborts the update first.
+func (w *testedWorkload) isShownBy(runs []draftRun, f findings.Finding) bool {
+	return !slices.ContainsFunc(f.Violations, func(v findings.Violation) bool { return v.Guard != "" || v.OutcomeClaim != "" }) &&
+		slices.ContainsFunc(runs, func(t draftRun) bool { return t.Predicted.Rule == f.Rule && t.run.isSameAs(w.reproduction(f)) })
 }
 
 // runThatShows returns the run of another question in which a finding must show, if there is one.

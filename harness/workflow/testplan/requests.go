@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
 const preStopParam, rateParam, shutdownParam, proxyDelayParam = "preStop", "rate", "shutdown", "proxyDelay"
@@ -51,15 +52,28 @@ func (w *testedWorkload) addRequests(r *run) {
 	_ = manifest.ConvertUnstructured(tree.MapAt(w.manifests.PodTemplate(w.Object), "spec"), &pod) // planning reports an invalid one
 	switch delay, isKnown := prestop.Delay(&pod); {
 	case w.Assumptions.ShutdownDelay != nil && (isKnown || delay+*w.Assumptions.ShutdownDelay >= safePreStop):
-		r.params[preStopParam] = servingTime(&pod, delay+*w.Assumptions.ShutdownDelay).String()
+		serving := servingTime(&pod, delay+*w.Assumptions.ShutdownDelay)
+		r.params[preStopParam] = serving.String()
+		if serving > 0 && serving < safePreStop && w.Assumptions.ProxyDelay == nil {
+			r.assumption = lossAssumption(fmt.Sprintf("after %g s, as the settings state", serving.Seconds()))
+		}
 	case !isKnown && delay < safePreStop:
 		r.params[preStopParam] = safePreStop.String()
 		r.caveat = fmt.Sprintf("assumes that the preStop hook takes at least %g s", safePreStop.Seconds())
+	case delay == 0 && w.Assumptions.DescribesShutdown(): // a loss is certain
 	case delay == 0:
 		r.assumption = lossAssumption("at SIGTERM, because the pod has no preStop hook")
 	case delay < safePreStop:
 		r.assumption = lossAssumption(fmt.Sprintf("when its preStop hook ends, after %g s", delay.Seconds()))
 	}
+}
+
+// routerDelay returns how long the workload's traffic router can take to apply a weight, or 0 if it has none.
+func (w *testedWorkload) routerDelay() time.Duration {
+	if len(manifest.TrafficRouters(w.Object)) == 0 {
+		return 0
+	}
+	return ptr.Deref(w.Assumptions.ProxyDelay, rolloutspec.RouterOf(w.manifests, w.Object).Delay)
 }
 
 // servingTime limits the time for which a deleted pod would accept requests to its grace period. Scenarios

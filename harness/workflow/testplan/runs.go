@@ -68,7 +68,7 @@ func (w *testedWorkload) release(topic string, script rolloutscript.Script, pred
 		replicas = predicted[0].Replicas
 	}
 	t := draftRun{run: w.scripted(topic, script, replicas)}
-	t.Findings, t.IgnoredGuards = slices.Concat(predicted, w.findingsOf(findings.RuleIDEarlyStop)), unrelatedGuards
+	t.Findings, t.IgnoredGuards = slices.Concat(predicted, w.findingsOf(findings.RuleIDEarlyStop, findings.RuleIDShutdownDelay)), unrelatedGuards
 	w.addRequests(t.run)
 	if !slices.ContainsFunc(predicted, isError) {
 		w.allowUnavailable(t.run, replicas)

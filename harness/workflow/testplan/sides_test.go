@@ -17,7 +17,7 @@ func describeSides(g *Generated) string {
 		for _, e := range row.Questions {
 			out += fmt.Sprintf("; %s %s", row.Name, e.Question)
 			switch {
-			case len(e.CertainProblems) > 0:
+			case len(e.CertainProblems) > 0 && len(e.Runs) == 0:
 				out += fmt.Sprint(" known=", e.HasKnownProblems)
 			case len(e.Runs) == 0:
 				out += " " + e.NotTested

@@ -5,12 +5,14 @@ package testplan
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -20,7 +22,7 @@ import (
 type Request struct {
 	check.Request
 	// Workloads holds patterns for NAME or NAMESPACE/NAME. Without any, and unless All is set, a test covers
-	// Rollouts, and the other workloads that have an error or a warning.
+	// Rollouts, and the other workloads that have an error or a warning. If there are none, it covers all.
 	Workloads []string
 	All       bool
 	// Questions defaults to those that are not optional.
@@ -114,6 +116,7 @@ func build(q Request, in *check.Inspection) (*draft, error) {
 // addRow adds the row and the runs of equivalent workloads. The result is valid until the next call.
 func (d *draft) addRow(q Request, checked *findings.Report, same []*testedWorkload) *draftRow {
 	w := same[0]
+	w.nameIgnoredFields()
 	w.findRejections()
 	row := draftRow{Workload: scorecard.Workload{WorkloadRef: w.Ref, Kind: w.GetKind()}}
 	for _, other := range same[1:] {
@@ -122,6 +125,8 @@ func (d *draft) addRow(q Request, checked *findings.Report, same []*testedWorklo
 	for _, question := range lists.Filter(questions, q.asks) {
 		row.questions = append(row.questions, w.ask(question.Question))
 	}
+	w.reportRejections(row.questions)
+	row.RouterDelay = w.routerDelay().Seconds()
 	for _, r := range w.runs {
 		r.label = w.label(r.topic)
 	}
@@ -142,13 +147,21 @@ func scopeOf(r *findings.Report, selected []*testedWorkload) scorecard.Scope {
 		out.Settings, out.Notes = r.Settings, []string{"settings from " + r.Settings.String()}
 	}
 	out.Notes = append(out.Notes, r.SettingsNotes...)
-	for _, c := range r.Caveats {
-		out.Notes = append(out.Notes, c.Text)
+	isRelevant := map[findings.Location]bool{} // by the manifest of each workload
+	for _, ref := range slices.Concat(r.Rollouts, r.Workloads) {
+		isRelevant[ref.Manifest] = false
 	}
-	for _, w := range r.Coverage.Hiding() {
-		if w.Risk == findings.RiskExternal {
-			out.Notes = append(out.Notes, "not tested, because it was not rendered: "+w.Finding().Summary)
+	for _, w := range selected {
+		isRelevant[w.Ref.Manifest] = true
+	}
+	for _, c := range r.Caveats {
+		if relevant, isAboutWorkload := isRelevant[c.Location]; relevant || !isAboutWorkload {
+			out.Notes = append(out.Notes, c.Text)
 		}
+	}
+	if external := lists.Filter(r.Coverage.Unrendered, func(s findings.UnrenderedSource) bool { return s.Risk == findings.RiskExternal }); len(external) > 0 {
+		out.Notes = append(out.Notes, fmt.Sprintf("not tested: %s that cannot be rendered from this repository; reckon check -v has the list",
+			plural.Count(len(external), "source")))
 	}
 	return out
 }
@@ -160,7 +173,11 @@ func isAboutInput(f findings.Finding) bool { return f.Source != nil || f.Workloa
 func (d *draft) scorecardPlan() scorecard.Plan {
 	out := scorecard.Plan{Scope: d.scope}
 	for _, row := range d.rows {
-		out.Rows = append(out.Rows, scorecard.Row{Workload: row.Workload, Questions: lists.Map(row.questions, draftQuestion.planned)})
+		planned := lists.Map(row.questions, draftQuestion.planned)
+		if len(planned) > 0 && !slices.ContainsFunc(planned, scorecard.PlannedQuestion.Applies) {
+			planned[0].NotTested = "no selected question applies, because " + planned[0].NotApplicable
+		}
+		out.Rows = append(out.Rows, scorecard.Row{Workload: row.Workload, Questions: planned})
 	}
 	return out
 }

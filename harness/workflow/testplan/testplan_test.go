@@ -85,7 +85,7 @@ func mustGenerate(t testing.TB, q Request) *Generated {
 func describeEntry(t *testing.T, g *Generated, e scorecard.PlannedQuestion) string {
 	out := []string{e.NotApplicable, e.NotTested}
 	for _, d := range e.CertainProblems {
-		out = append(out, "defect "+string(d.Rule))
+		out = append(out, map[bool]string{false: "defect ", true: "caution "}[d.IsCaution]+string(d.Rule), d.Summary)
 	}
 	for _, plannedRun := range e.Runs {
 		cell := g.Plan.CellsNamed([]string{plannedRun.Cell})[0]
@@ -134,14 +134,21 @@ func TestQuestions(t *testing.T) {
 			"good-release": {"tested with steady traffic"},
 		}},
 		"a rejected Rollout needs no run": {routedYAML("") + ingressYAML("other"), wants{
-			"update": {"defect broken-reference"}, "drain": {"defect broken-reference"}, "findings": {"defect broken-reference"},
+			"update": {"defect broken-reference"}, "drain": {rejectedReason}, "findings": {"defect broken-reference"},
 		}},
 		"Recreate is an outage by design": {workloadYAML("Deployment", "web", 2, "strategy: {type: Recreate}") + serviceYAML("web", "web"), wants{
 			"update": {"gap=1", "to-nobody=100", "no real requests, because its strategy stops all pods"},
 			"abort":  {"it is not a Rollout"},
 		}},
 		"a Service that misses its pods is named": {workloadYAML("Deployment", "web", 2, "paused: false") + serviceYAML("web", "typo"), wants{
-			"update": {"the Service at app.yaml:4 selects none of its pods: they do not match app"},
+			"update": {"the Service at app.yaml:4 selects none of its pods: they do not match app", "defect service-selector"},
+		}},
+		"a misplaced field is named": {workloadYAML("Rollout", "web", 2, "strategy: {canary: {trafficRouting: {nginx: {stableService: web}}}}"), wants{
+			"update": {"defect invalid-spec", "unknown field spec.strategy.canary.trafficRouting.nginx.stableService"},
+		}},
+		"findings that no run shows decide their question": {workloadYAML("Deployment", "web", 2, "paused: false") + serviceYAML("web", "web") +
+			pdbYAML("minAvailable: 1, selector: {matchLabels: {app: wbe}}"), wants{
+			"update": {"caution shutdown-delay", "caution readiness-probe"}, "drain": {"caution pdb-selector"},
 		}},
 		"OnDelete has no update": {workloadYAML("StatefulSet", "db", 3, "serviceName: db, updateStrategy: {type: OnDelete}"), wants{
 			"update": {"OnDelete"}, "drain": {"script=[drain node]"},
@@ -201,6 +208,15 @@ func TestSelection(t *testing.T) {
 	q.Workloads = []string{"carts"}
 	if _, err := Generate(t.Context(), q); err == nil || !strings.Contains(err.Error(), `did you mean "cart"`) {
 		t.Errorf("a pattern without a match: got %v", err)
+	}
+}
+
+func TestNoWorkloadGoesUnmentioned(t *testing.T) {
+	q := inRepository(t, map[string]string{"app.yaml": workloadYAML("Deployment", "fine", 3, "paused: false")})
+	q.Questions = []scorecard.Question{scorecard.QuestionAbort}
+	rows := mustGenerate(t, q).Scorecard.Rows
+	if len(rows) != 1 || !strings.Contains(rows[0].Questions[0].NotTested, "it is not a Rollout") {
+		t.Errorf("got %+v, want the only workload, as not tested", rows)
 	}
 }
 

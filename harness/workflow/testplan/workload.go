@@ -58,9 +58,10 @@ func workloadsOf(in *check.Inspection) []*testedWorkload {
 // selectFrom returns the workloads that the request selects. Each pattern must match one.
 func (q Request) selectFrom(all []*testedWorkload, checked *findings.Report) ([]*testedWorkload, error) {
 	if len(q.Workloads) == 0 {
-		return lists.Filter(all, func(w *testedWorkload) bool {
-			return q.All || w.isRollout() || slices.ContainsFunc(w.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
-		}), nil
+		if selected := lists.Filter(all, (*testedWorkload).isSelectedByDefault); !q.All && len(selected) > 0 {
+			return selected, nil
+		}
+		return all, nil
 	}
 	isSelected := map[*testedWorkload]bool{}
 	for _, pattern := range q.Workloads {
@@ -77,6 +78,10 @@ func (q Request) selectFrom(all []*testedWorkload, checked *findings.Report) ([]
 		}
 	}
 	return lists.Filter(all, func(w *testedWorkload) bool { return isSelected[w] }), nil
+}
+
+func (w *testedWorkload) isSelectedByDefault() bool {
+	return w.isRollout() || slices.ContainsFunc(w.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
 }
 
 // noMatchError names an unreadable input if there is one, because the workload may be in it.
@@ -110,6 +115,17 @@ func (w *testedWorkload) explanations(q scorecard.Question, unrelated ...finding
 	return lists.Filter(w.findings, func(f findings.Finding) bool {
 		return check.RuleOf(f).CanExplain(q) && !slices.Contains(unrelated, f.Rule)
 	})
+}
+
+// unobservable returns the errors and warnings that decide a question although its run cannot show their harm.
+func (w *testedWorkload) unobservable(q scorecard.Question) (out []findings.Finding) {
+	for _, f := range w.findings {
+		f.IsCaution = f.Severity == findings.SeverityWarning
+		if (f.IsCaution || isError(f)) && slices.Contains(check.RuleOf(f).Decides, q) {
+			out = append(out, f)
+		}
+	}
+	return out
 }
 
 func isError(f findings.Finding) bool { return f.Severity == findings.SeverityError }
