@@ -66,3 +66,14 @@ func (w Workload) Resource() string {
 
 // VersionLabel holds the workload version, such as "v2", in every pod template that a run applies.
 const VersionLabel = "reckon.dev/version"
+
+// ResourceEvents is the resource of Events.
+const ResourceEvents = "events"
+
+// AdmittedCondition is the condition of a simulated pod that holds a kubelet's decision. If it is false, its
+// reason and message explain why the pod does not start. If it is true, a message explains why the pod
+// never becomes ready.
+const AdmittedCondition = "reckon.dev/admitted"
+
+// NeverReady marks the recorded error of a set-up whose pods are blocked. It must not change.
+const NeverReady = "the first version never becomes ready"

@@ -131,7 +131,7 @@ type ObjectView struct {
 	Message        string `json:"message"`
 	Count          int    `json:"count"`
 	InvolvedObject struct {
-		Kind, Name string
+		Kind, Name, UID string
 	} `json:"involvedObject"`
 }
 

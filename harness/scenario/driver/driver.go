@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -78,6 +79,10 @@ type Driver struct {
 // ErrNotReached is recorded when a step times out waiting for a state. It is an observation about
 // the components, not a failure of the script.
 var ErrNotReached = component.ErrStateNotReached
+
+// ErrNeverReady ends a script whose first version cannot become ready. The run stays valid, because the
+// guard stuck reports the cause.
+var ErrNeverReady = errors.New(recording.NeverReady)
 
 // RunStep runs a named step and records its start and end. It first waits for the recorder to catch
 // up, because watches of different kinds race and a step must not begin with stale state. If do

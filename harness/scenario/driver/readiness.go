@@ -41,7 +41,7 @@ type policy struct {
 
 // ReadinessController sets the readiness gate of simulated pods. For each version it can keep
 // exactly k pods ready, add one ready pod per interval, or mark each pod ready after a startup
-// delay. It never marks a terminating pod ready.
+// delay. It never marks a terminating pod ready, or one whose probe cannot succeed.
 type ReadinessController struct {
 	client client.Client
 	clock  clock.Clock
@@ -160,8 +160,15 @@ func (r *ReadinessController) wake() {
 }
 
 // Run enforces the policies until ctx ends. It retries while the API server is unavailable, and
-// returns an error if the server rejects a write.
+// returns an error if the server rejects a write. It also acts as the kubelet of pods that have claims or
+// the AdmissionAnnotation.
 func (r *ReadinessController) Run(ctx context.Context, pods PodWatcher) error {
+	k := newKubelet(r.client)
+	err := r.run(ctx, pods, k)
+	return errors.Join(err, k.removeVolumes(ctx))
+}
+
+func (r *ReadinessController) run(ctx context.Context, pods PodWatcher, k *kubelet) error {
 	list, changed, err := pods.Pods(ctx)
 	if ctx.Err() != nil {
 		return nil // the scenario ended first and reports its own error
@@ -170,7 +177,14 @@ func (r *ReadinessController) Run(ctx context.Context, pods PodWatcher) error {
 		return fmt.Errorf("watching pods for their readiness: %w", err)
 	}
 	for {
-		wake, err := r.apply(ctx, list())
+		var recheck <-chan time.Time
+		current := list()
+		isWaiting, syncErr := k.sync(ctx, current)
+		if isWaiting {
+			recheck = r.clock.After(recheckInterval)
+		}
+		wake, err := r.apply(ctx, slices.DeleteFunc(slices.Clone(current), neverBecomesReady))
+		err = cmp.Or(syncErr, err)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -186,6 +200,7 @@ func (r *ReadinessController) Run(ctx context.Context, pods PodWatcher) error {
 		case <-changed:
 		case <-r.poke:
 		case <-wake:
+		case <-recheck:
 		}
 	}
 }

@@ -2,7 +2,6 @@ package check
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/util/tree"
@@ -17,9 +17,12 @@ import (
 
 const surgeNodesRuleID, surgeVolumeRuleID findings.RuleID = "surge-nodes", "surge-volume"
 
+// releaseQuestions are the questions whose runs start new pods beside old ones.
+var releaseQuestions = []scorecard.Question{scorecard.QuestionUpdate, scorecard.QuestionRollback, scorecard.QuestionAbort}
+
 func init() {
-	register(Rule{ID: surgeNodesRuleID, Kinds: surgingKinds, checkWorkload: (*reportBuilder).checkSurgeNodes},
-		Rule{ID: surgeVolumeRuleID, Kinds: surgingKinds, checkWorkload: (*reportBuilder).checkSurgeVolume})
+	register(Rule{ID: surgeNodesRuleID, Kinds: surgingKinds, Explains: releaseQuestions, checkWorkload: (*reportBuilder).checkSurgeNodes},
+		Rule{ID: surgeVolumeRuleID, Kinds: surgingKinds, Explains: releaseQuestions, checkWorkload: (*reportBuilder).checkSurgeVolume})
 }
 
 // exclusion is a part of a pod spec that allows only one pod on each node, or in each domain of a topology.
@@ -124,7 +127,7 @@ func (w *reportBuilder) checkSurgeVolume(f *manifest.Set, o podOwner) []ruleFind
 			if claim.IsCertain {
 				severity = findings.SeverityError
 			}
-		case slices.Equal(modes, []string{string(corev1.ReadWriteOnce)}) && w.nodesFor(o) != 1 && !o.choosesItsNode() && isAttachedDisk(f, claim.Object):
+		case w.nodesFor(o) != 1 && slices.Contains(f.ContestedDisks(o.Object), volume.PersistentVolumeClaim.ClaimName):
 			outcome = "If the volume is a disk and a new pod lands on another node, an update never finishes: that node cannot attach the ReadWriteOnce claim"
 		default:
 			continue
@@ -163,30 +166,4 @@ func (o podOwner) mayHaveExclusiveClaim(f *manifest.Set) bool {
 		_, modes := o.claimOf(f, volume)
 		return !slices.Contains(modes, string(corev1.ReadWriteMany)) && !slices.Contains(modes, string(corev1.ReadOnlyMany))
 	})
-}
-
-// choosesItsNode reports whether a required affinity names nodes, or puts the pod on the node of another.
-func (o podOwner) choosesItsNode() bool {
-	const required = ".requiredDuringSchedulingIgnoredDuringExecution"
-	keys := tree.SelectInLists(tree.MapAt(o.templateSource.Object, "spec", "template", "spec", "affinity"),
-		"podAffinity"+required+".*.topologyKey", "nodeAffinity"+required+".nodeSelectorTerms.*.matchExpressions.*.key")
-	return slices.ContainsFunc(keys, func(key tree.Node) bool { return key.Value == corev1.LabelHostname })
-}
-
-// unattachedClass matches the usual names of storage classes whose volumes keep all pods on one node, or are
-// network file systems, which ignore the access mode.
-var unattachedClass = regexp.MustCompile(`local|host-?path|^manual$|lvm|zfs|nfs|efs|cephfs|smb|cifs|file`)
-
-// isAttachedDisk reports whether a claim's volume may be one that is attached to one node at a time.
-func isAttachedDisk(f *manifest.Set, claim manifest.Object) bool {
-	for _, namespace := range []string{"", claim.GetNamespace()} { // rendering may give a cluster's object a namespace
-		ref := manifest.Reference{Kind: "PersistentVolume", Namespace: namespace, Name: tree.StringAt(claim.Object, "spec", "volumeName")}
-		for _, volume := range f.Definitions(ref) {
-			whole, _ := volume.Whole() // an unreadable volume may be a disk
-			if len(tree.Select(whole.Object, "spec.hostPath", "spec.local", "spec.nfs")) > 0 {
-				return false
-			}
-		}
-	}
-	return !unattachedClass.MatchString(tree.StringAt(claim.Object, "spec", "storageClassName"))
 }

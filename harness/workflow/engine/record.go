@@ -319,8 +319,12 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 	if st.Kubernetes, err = r.newKubernetes(); err != nil {
 		return err
 	}
-	if err = r.scenario.Script(r.params, ctx, st); err != nil {
+	err = r.scenario.Script(r.params, ctx, st)
+	if err != nil {
 		cancel()
+	}
+	if errors.Is(err, driver.ErrNeverReady) {
+		err = nil
 	}
 	return disturber.wait(err)
 }

@@ -237,11 +237,12 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 
 // canShareCluster reports whether a run may share a cluster with other runs. Its controllers then watch
 // only its namespace. A run needs its own cluster if it is heavy, or changes what all namespaces have in
-// common: nodes, CRDs, APIs, istiod or kube-controller-manager.
+// common: nodes, their ports, CRDs, APIs, istiod or kube-controller-manager.
 func canShareCluster(cell *Cell, s scenario.Scenario, params any, on cluster.Capabilities) bool {
 	needs := s.RequiredCapabilities(params)
 	_, hasKEDA := cell.Versions[scenario.KEDA]
 	restartsManager := needs.HasAPIProxy() && !slices.Contains(s.Components(on), scenario.ArgoRollouts)
-	return !s.NeedsDedicatedCluster(params) && !s.IsHeavy(params) && !s.Clusterwide && len(cell.UpgradeVersions) == 0 &&
+	usesHostPorts := cell.Nodes > 0 && !on.Has(cluster.CapabilityKubelet) && slices.ContainsFunc(userobjects.SetsOf(params), (*userobjects.Set).HasHostPorts)
+	return !usesHostPorts && !s.NeedsDedicatedCluster(params) && !s.IsHeavy(params) && !s.Clusterwide && len(cell.UpgradeVersions) == 0 &&
 		!hasKEDA && !restartsManager && !needs.DisruptsNodes() && !needs.Has(cluster.CapabilityScriptedMesh)
 }

@@ -17,6 +17,38 @@ const (
 	defaultContainerNodes = 3
 )
 
+// scriptedParams is implemented by the parameters of the scenarios that run a user's script. Only these can
+// go on without a prediction when a pod is refused.
+type scriptedParams interface{ NodeCount() int }
+
+// preparePods makes the simulated pods of a script wait where a kubelet would refuse them. If the number of
+// nodes is set, it lets the scheduler place those that have placement constraints.
+func preparePods(cell *Cell, params any) error {
+	scripted, ok := params.(scriptedParams)
+	if !ok {
+		return nil
+	}
+	if cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet) {
+		if scripted.NodeCount() > 0 {
+			return scenario.NewFieldError("nodes", "provider %s has no simulated nodes; set cluster.workers in the drill instead", cell.Provider)
+		}
+		return nil
+	}
+	cell.Nodes = cmp.Or(scripted.NodeCount(), cell.Nodes)
+	for _, set := range userobjects.SetsOf(params) {
+		set.CheckPodStarts()
+		p, isPlaced := set.Placement(scenario.ParamValue(params, "replicas").(int))
+		if !isPlaced || cell.Nodes == 0 {
+			continue
+		}
+		set.MayBlockPods = set.MayBlockPods || p.NeedsFreeNodes
+		if err := set.UseScheduler(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // prepareNodeFaults gives a cell whose script disrupts nodes enough of them, and lets the scheduler
 // place its pods. A number of nodes that the drill sets stays.
 func prepareNodeFaults(cell *Cell, s scenario.Scenario, params any, realTime bool) error {
@@ -29,7 +61,7 @@ func prepareNodeFaults(cell *Cell, s scenario.Scenario, params any, realTime boo
 		if err := holder.UserObjects().UseScheduler(); err != nil {
 			return scenario.NewFieldError("script", "%v", err)
 		}
-		if holder.UserObjects().HasRequiredAntiAffinity() { // two versions must fit into two zones
+		if holder.UserObjects().HasRequiredAntiAffinity() || holder.UserObjects().HasHostPorts() { // two versions must fit into two zones
 			nodes = max(nodes, cluster.Zones*scenario.ParamValue(params, "replicas").(int))
 		}
 	}

@@ -63,6 +63,9 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 	if !realTime {
 		params = s.ShortenTimes(params, scenario.ShorteningInput{Capabilities: on, GivenParams: slices.Collect(maps.Keys(from))})
 	}
+	if err := preparePods(cell, params); err != nil {
+		return locateError(err, s, node, from)
+	}
 	if err := prepareNodeFaults(cell, s, params, realTime); err != nil {
 		return locateError(err, s, node, from)
 	}

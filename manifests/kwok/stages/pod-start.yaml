@@ -1,4 +1,5 @@
-# A scheduled pod runs at once. kwok watches pods with a node name only.
+# A scheduled pod runs at once. kwok watches pods with a node name only. A pod with the annotation
+# reckon.dev/check-start first waits until the run has admitted it (harness/scenario/driver/kubelet.go).
 #
 # After kustomize/stage/pod/fast/pod-ready.yaml of kwok v0.8.0, which makes every
 # pod Ready and sets every readiness gate True. Here the gate reckon.dev/ready
@@ -24,6 +25,10 @@ spec:
       operator: 'In'
       values:
       - 'Pending'
+    - key: '.metadata.annotations["reckon.dev/check-start"] == null or any(.status.conditions[]?; .type == "reckon.dev/admitted" and .status == "True")'
+      operator: 'In'
+      values:
+      - 'true'
   next:
     patches:
     - subresource: status

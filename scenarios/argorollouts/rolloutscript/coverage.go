@@ -47,6 +47,9 @@ func (p *Params) setUpGap(plan *runner.RolloutPlan, on runner.Environment) *runn
 	if p.UserObjects().HasAbsent() || slices.ContainsFunc(slices.Collect(maps.Values(p.Manifests)), (*userobjects.Set).HasAbsent) {
 		return &runner.Gap{Param: "script", Reason: "the model does not cover a reference to an absent object"}
 	}
+	if slices.ContainsFunc(userobjects.SetsOf(p), (*userobjects.Set).HasBlockablePods) {
+		return &runner.Gap{Param: "script", Reason: userobjects.BlockedPodsReason}
+	}
 	if p.Fast {
 		return &runner.Gap{Param: scenario.FastParam, Reason: scenario.FastReason}
 	}

@@ -61,6 +61,7 @@ type Params struct {
 	scenario.OptionalRequestParams
 	scenario.ShutdownParams
 	moves.AbsentParams
+	moves.NodeParams
 }
 
 // RequestSettings implements scenario.RequestSender.

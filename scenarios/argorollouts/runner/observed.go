@@ -127,6 +127,9 @@ func (s *Executor) setUpUnpredicted(ctx context.Context) error {
 	if err := s.waiter().Perform(ctx, steady.Step{Do: deploy, PodsTogether: true}); err != nil {
 		return err
 	}
+	if err := s.waiter().CheckDeployed(); err != nil {
+		return err
+	}
 	if status := s.waiter().Status(); status.State == outcome.Stuck || s.observe().rollout.Status.CurrentPodHash == "" {
 		return fmt.Errorf("the Rollout cannot be deployed: %s", status.Detail)
 	}

@@ -28,7 +28,11 @@ type ScriptParams struct {
 	Manifests      moves.Manifests   `json:"manifests,omitempty" derived:"yes"`
 	scenario.FastMode
 	moves.AbsentParams
+	moves.NodeParams
 }
+
+// AppliedObjects implements userobjects.Applier.
+func (p *ScriptParams) AppliedObjects() map[string]*userobjects.Set { return p.Manifests }
 
 // CheckNodes implements scenario.NodeChecker.
 func (p *ScriptParams) CheckNodes(nodes, zones []string) error {
@@ -86,6 +90,9 @@ func unmodelledSpec(s scenarioParams) error {
 func ignoredField(s scenarioParams) error {
 	if s.origin().UserObjects().ScaledObject() != nil {
 		return uncovered(autoscaling.UnpredictedReason)
+	}
+	if s.origin().UserObjects().HasBlockablePods() {
+		return uncovered(userobjects.BlockedPodsReason)
 	}
 	if s.scriptParams().Fast {
 		return uncovered(scenario.FastReason)

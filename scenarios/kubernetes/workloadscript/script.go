@@ -127,6 +127,9 @@ func (r scriptRun) observeSetUp(ctx context.Context, paused bool) error {
 	if err := waiter.Perform(ctx, step); err != nil {
 		return err
 	}
+	if err := waiter.CheckDeployed(); err != nil {
+		return err
+	}
 	if status := waiter.Status(); status.State != outcome.Converged {
 		return fmt.Errorf("the workload is %s: %s", status.State, status.Detail)
 	}

@@ -66,6 +66,11 @@ func (s Script) repairsServiceAccount(o *unstructured.Unstructured, applied Mani
 	})
 }
 
+// isConfig reports whether a name is that of a ConfigMap or Secret. Without one, pods exist and are stuck.
+func isConfig(name string) bool {
+	return strings.HasPrefix(name, "ConfigMap/") || strings.HasPrefix(name, "Secret/")
+}
+
 func (s Script) checkAbsent(name string, missing []string, initial *userobjects.Set) error {
 	const param = "absent"
 	switch {
@@ -75,7 +80,7 @@ func (s Script) checkAbsent(name string, missing []string, initial *userobjects.
 	case !slices.Contains(missing, name):
 		return scenario.NewFieldError(param, "%q is not an object that the run generates%s; expected one of %s", name,
 			suggest.DidYouMean(name, missing), strings.Join(missing, ", "))
-	case !s.CreatesWorkload() && slices.Contains(lists.Map(initial.Missing(), kindAndName), name):
+	case !s.CreatesWorkload() && !isConfig(name) && slices.Contains(lists.Map(initial.Missing(), kindAndName), name):
 		return scenario.NewFieldError(param, "the set-up cannot deploy v1 without %s; start the script with %q", name, Create)
 	}
 	return nil

@@ -211,3 +211,11 @@ func (t *Target) mergeInto(ctx context.Context, o client.Object, format string, 
 	}
 	return nil
 }
+
+// NodeParams holds the parameter that sizes the cluster of one run.
+type NodeParams struct {
+	Nodes int `json:"nodes,omitempty" min:"0" max:"10000" asked:"yes" doc:"number of simulated nodes, on which the scheduler then places pods with placement constraints; 0 for that of the drill"`
+}
+
+// NodeCount returns the number of nodes, or 0 if it is not set.
+func (p NodeParams) NodeCount() int { return p.Nodes }

@@ -49,6 +49,8 @@ type Status struct {
 	Detail string
 	// HasTimer reports that a timed pause or a scale-down delay is running, whatever the State.
 	HasTimer bool
+	// HasBlockedPod reports that the workload is Stuck because the scheduler or a kubelet refuses a pod.
+	HasBlockedPod bool
 	// scaleDownDeadline is set if the workload waits only for that scale-down, in RFC 3339 format.
 	scaleDownDeadline string
 }
@@ -82,6 +84,8 @@ type snapshot struct {
 	// workload is nil if the workload does not exist.
 	workload                        *series.ObjectView
 	replicaSets, pods, analysisRuns []*series.ObjectView
+	// allPods includes those of other workloads. events holds those that can explain a blocked pod.
+	allPods, events []*series.ObjectView
 }
 
 func observe(w recording.Workload, list Lister) *snapshot {
@@ -97,6 +101,8 @@ func observe(w recording.Workload, list Lister) *snapshot {
 			}
 		})
 	}
+	list(recording.ResourcePods, func(v *series.ObjectView) { s.allPods = append(s.allPods, v) })
+	list(recording.ResourceEvents, func(v *series.ObjectView) { s.events = append(s.events, v) })
 	return s
 }
 
@@ -110,6 +116,14 @@ func belongsTo(w recording.Workload, v *series.ObjectView) bool {
 }
 
 func (s *snapshot) classify() Status {
+	out := s.classifyWorkload()
+	if out.State == WaitingForPods {
+		return s.explainWait(out)
+	}
+	return out
+}
+
+func (s *snapshot) classifyWorkload() Status {
 	switch {
 	case s.workload == nil:
 		return status(Progressing, "the %s does not exist", s.kind)

@@ -211,8 +211,13 @@ func Add(p *judge.Prediction, o Options) {
 
 // defineObjects adds the replay of a workload and its dependents to p, and returns it.
 func defineObjects(p *judge.Prediction, w recording.Workload) *series.Replay {
-	objects := &series.Replay{Resources: Resources(w),
-		Decode: func(_ *recording.Object, v *series.ObjectView) (any, error) { return new(*v), nil }}
+	objects := &series.Replay{Resources: append(Resources(w), explainingResources(w)...),
+		Decode: func(o *recording.Object, v *series.ObjectView) (any, error) {
+			if o.Resource == recording.ResourceEvents && !isObstacleEvent(v) {
+				return nil, nil
+			}
+			return new(*v), nil
+		}}
 	p.SeriesDefinitions = append(p.SeriesDefinitions,
 		series.Definition{Name: "outcome.objects", Description: "the workload and its dependents", Replay: objects})
 	return objects

@@ -14,7 +14,7 @@ import (
 const WebhookName = "sidecar-injector.reckon.dev"
 
 const (
-	resourceEvents       = "events"
+	resourceEvents       = recording.ResourceEvents
 	resourceStatefulSets = "statefulsets.apps"
 )
 

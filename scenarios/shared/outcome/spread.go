@@ -114,7 +114,7 @@ func (p placement) worstSpread() (worst finding) {
 			key := [2]string{pod.owner, fmt.Sprint(i, selector)}
 			switch {
 			case spec.NodeName != "":
-				return finding{skipReason: `the pods bypass the scheduler; a move on nodes, such as "drain node", makes the run use it`}
+				return finding{skipReason: `the pods bypass the scheduler; the parameter nodes makes the run use it`}
 			case len(p.nodes) == 0:
 				return finding{skipReason: "the nodes were not recorded"}
 			case seen[key] || selector.Empty() || !selector.Matches(pod.labels): // these pods cannot even it out

@@ -36,7 +36,7 @@ func TestSpread(t *testing.T) {
 		"only the total is even":  {byHash, "", "a1 a1 b1 b1 c2", empty},
 		"versions count together": {zones, "", "a1 b1 a2 b2", empty},
 		"no scheduler": {zones, "nodeName: a,", "a1 a1 a1",
-			`the pods bypass the scheduler; a move on nodes, such as "drain node", makes the run use it`},
+			`the pods bypass the scheduler; the parameter nodes makes the run use it`},
 	} {
 		var spec corev1.PodSpec
 		if err := yaml.UnmarshalStrict([]byte("{"+tc.spec+" topologySpreadConstraints: [{"+tc.constraint+"}]}"), &spec); err != nil {

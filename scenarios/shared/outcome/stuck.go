@@ -64,7 +64,7 @@ func (t *timeline) findStuck() finding {
 		return f
 	}
 	for _, step := range t.set.Steps { // any object, at any move
-		for _, obstacle := range []string{RefusedChange, BlockedDrain} {
+		for _, obstacle := range []string{RefusedChange, BlockedDrain, recording.NeverReady} {
 			if _, why, found := strings.Cut(step.Error, obstacle); found {
 				f := stuckFinding(obstacle + why)
 				f.since = step.End

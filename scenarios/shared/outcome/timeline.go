@@ -72,7 +72,11 @@ func replay(set *series.Set, objects, templates *series.Replay, o Options) *time
 			all = slices.Insert(all, i, v.Decoded.(*series.ObjectView))
 		}
 		current[v.Resource] = all
-		if s := observe(o.Workload, list); s.workload != nil || len(t.moments) > 0 {
+		s, n := observe(o.Workload, list), len(t.moments)
+		if n > 0 && slices.Contains(explainingResources(o.Workload), v.Resource) && s.classify() == t.moments[n-1].Status {
+			continue
+		}
+		if s.workload != nil || n > 0 {
 			t.moments = append(t.moments, s.moment(v.Time))
 		}
 	}

@@ -251,7 +251,11 @@ func (c clusterSource) snapshot() *snapshot {
 	for _, resource := range c.resources {
 		objects[resource] = c.driver.Recorder.Objects(resource, c.driver.Namespace)
 	}
-	return newSnapshot(c.workload, objects)
+	out := newSnapshot(c.workload, objects)
+	if c.driver.Readiness == nil { // real kubelets repeat their Events, so these are not part of the revision
+		objects[recording.ResourceEvents] = c.driver.Recorder.Objects(recording.ResourceEvents, c.driver.Namespace)
+	}
+	return out
 }
 
 // probe retries until the controller answers. A controller that stays silent fails the run, because

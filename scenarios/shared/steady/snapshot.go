@@ -95,7 +95,7 @@ func (s *snapshot) countPods(kind, name string) (all, ready int) {
 // left that needs neither the workload's controller nor the script.
 func (s *snapshot) podsInTransition() bool {
 	for _, pod := range s.pods {
-		if outcome.IsStranded(pod) {
+		if outcome.IsStranded(pod) || outcome.PodObstacle(pod) != "" && !pod.IsTerminating() {
 			continue
 		}
 		starting := pod.Status.Phase == "Pending" && !pod.HasCondition("PodScheduled", "False")

@@ -155,6 +155,14 @@ func (w *Waiter) Await(ctx context.Context, done func() bool) error {
 // Status returns the state of the workload at the end of the last wait.
 func (w *Waiter) Status() outcome.Status { return outcome.Classify(w.workload, w.last.list) }
 
+// CheckDeployed returns driver.ErrNeverReady if the last wait ended with a blocked pod.
+func (w *Waiter) CheckDeployed() error {
+	if status := w.Status(); status.HasBlockedPod {
+		return fmt.Errorf("%w: %s", driver.ErrNeverReady, status.Detail)
+	}
+	return nil
+}
+
 // HasSettled reports whether the last wait ended with a settled workload, and with a controller that
 // neither fails nor loops.
 func (w *Waiter) HasSettled() bool {
@@ -206,7 +214,7 @@ func (w *Waiter) pendingPods() []*series.ObjectView {
 	}
 	out := slices.DeleteFunc(slices.Clone(w.last.pods), func(pod *series.ObjectView) bool {
 		return pod.Status.Phase != "Running" || pod.IsTerminating() || pod.IsReady() || isGateOpen(pod) ||
-			w.pods.IsHeldUnready(pod.Metadata.Name, versionOf(pod))
+			w.pods.IsHeldUnready(pod.Metadata.Name, versionOf(pod)) || outcome.PodObstacle(pod) != ""
 	})
 	slices.SortStableFunc(out, func(a, b *series.ObjectView) int { return compareVersions(versionOf(a), versionOf(b)) })
 	return out

@@ -32,7 +32,7 @@ func (w *Waiter) patience() time.Duration {
 		out = max(out, max(left, 0)+stallTime)
 	}
 	switch {
-	case status.State == outcome.WaitingForPods && w.pods == nil:
+	case (status.State == outcome.WaitingForPods || status.HasBlockedPod) && w.pods == nil:
 		return max(out, realPodStartLimit)
 	case status.State == outcome.WaitingForTimer && !status.HasTimer: // pods are terminating
 		return max(out, MaxDelay)

@@ -58,6 +58,8 @@ func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set
 		s.adapt(o, namespaces[0], keptArgs)
 	}
 	s.generateNeeds(f.PodNeeds(workload))
+	s.adaptClaims(f.ContestedDisks(workload))
+	s.confineAntiAffinity(namespaces[0])
 	s.adaptPods(f.AutoscalerFor(workload))
 	return s
 }

@@ -48,7 +48,6 @@ func (s *Set) adaptPods(autoscaler *manifest.Autoscaler) {
 	s.Replace(o, podSpec+".readinessGates", append(slices.Clip(gates), fields{"conditionType": cluster.ReadinessGate}),
 		judge.ReasonReadinessGate)
 	s.removeNodeRequirements(o)
-	s.replaceVolumeClaims(o)
 	replicas, _ := Get(s.Workload(), "spec.replicas").(int64)
 	if autoscaler != nil {
 		replicas = int64(autoscaler.MaxReplicas)
@@ -69,10 +68,7 @@ var (
 		"the default scheduler placed the pods of {object}, not the one that it names")()
 	reasonDevices = scenario.Deciding(judge.AspectPlacement, "the test cluster has no devices",
 		"the pods of {object} did not wait for the devices that they claim")()
-	reasonPorts = scenario.Deciding(judge.AspectPlacement, "the test cluster has too few nodes for ports of the host",
-		"the pods of {object} did not need a node with free host ports")()
-	reasonVolumes = scenario.Deciding(judge.AspectStartup, "the test cluster has no persistent volumes",
-		"the pods of {object} did not wait for their persistent volumes")()
+	reasonHostNetwork = judge.DecidesNothing("simulated pods need addresses of their own, so host ports replace the host's network")
 )
 
 // removeNodeRequirements removes the fields that ask for nodes, classes or devices of the user's cluster.
@@ -87,30 +83,18 @@ func (s *Set) removeNodeRequirements(o *unstructured.Unstructured) {
 		s.Replace(o, podSpec+".schedulerName", nil, reasonScheduler)
 	}
 	s.Replace(o, podSpec+".resourceClaims", nil, reasonDevices)
-	if Get(o, podSpec+".hostNetwork") == true {
-		s.Replace(o, podSpec+".hostNetwork", nil, reasonPorts)
-	}
 	for _, container := range containerPaths(o) {
 		s.Replace(o, container+".resources.claims", nil, reasonDevices)
+	}
+	if Get(o, podSpec+".hostNetwork") != true {
+		return
+	}
+	s.Replace(o, podSpec+".hostNetwork", nil, reasonHostNetwork)
+	for _, container := range containerPaths(o) {
 		for _, port := range Items(o, container+".ports") {
-			s.Replace(o, port+".hostPort", nil, reasonPorts)
+			s.Replace(o, port+".hostPort", Get(o, port+".containerPort"), reasonHostNetwork)
 		}
 	}
-}
-
-// replaceVolumeClaims replaces persistent volumes by empty directories.
-func (s *Set) replaceVolumeClaims(o *unstructured.Unstructured) {
-	volumes, _ := toUnstructured(Get(o, podSpec+".volumes")).([]any)
-	for i, item := range volumes {
-		if volume, _ := item.(fields); volume["persistentVolumeClaim"] != nil || volume["ephemeral"] != nil {
-			volumes[i] = fields{"name": volume["name"], "emptyDir": fields{}}
-		}
-	}
-	for _, claim := range Items(o, "spec.volumeClaimTemplates") {
-		volumes = append(volumes, fields{"name": Get(o, claim+".metadata.name"), "emptyDir": fields{}})
-	}
-	s.Replace(o, podSpec+".volumes", volumes, reasonVolumes)
-	s.Replace(o, "spec.volumeClaimTemplates", nil, reasonVolumes)
 }
 
 // nodeCapacity is the capacity of one simulated node (manifests/kwok/node.yaml). A cluster has at least
@@ -135,6 +119,12 @@ func (s *Set) whyUnschedulable(o *unstructured.Unstructured, replicas int64) str
 			(Get(o, constraint+".topologyKey") != corev1.LabelHostname || Get(o, constraint+".minDomains") != nil) {
 			return "the topologySpreadConstraints"
 		}
+	}
+	if hasHostPorts(o) {
+		return "the host ports"
+	}
+	if hasDisk, hasSinglePodClaim := s.exclusiveClaims(); hasDisk || hasSinglePodClaim {
+		return "the access mode of a claim"
 	}
 	return exceededCapacity(o, replicas)
 }
@@ -200,6 +190,7 @@ func (s *Set) UseTestApp(app driver.TestAppConfig) {
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app"}}}}
 	(&driver.Driver{Capabilities: cluster.Capabilities{cluster.CapabilityKubelet}, TestAppImage: imagePlaceholder}).
 		ConfigureRealPods(&template, app)
+	s.keepStartConditions(&template.Spec)
 	spec := toUnstructured(template.Spec).(fields)
 	for _, kept := range []string{"affinity", "topologySpreadConstraints", "nodeName", "serviceAccountName", "serviceAccount"} {
 		setValue(spec, []string{kept}, Get(o, podSpec+"."+kept))

@@ -35,6 +35,11 @@ func (s *Set) UseScheduler() error {
 			"remove that from a copy of the manifest, or use the move evict", why, Title(o))
 	}
 	s.Replace(o, podSpec+".affinity.podAffinity"+required, nil, reasonPodAffinity)
+	hasDisk, hasSinglePodClaim := s.exclusiveClaims()
+	if hasDisk {
+		s.separateVersions()
+	}
+	s.MayBlockPods = s.MayBlockPods || hasDisk || hasSinglePodClaim
 	s.Replace(o, field, nil, reasonOtherNodes)
 	if i := s.indexOf(o, field); i >= 0 && s.Substitutions[i].Original == "" {
 		s.Substitutions = slices.Delete(s.Substitutions, i, i+1)

@@ -29,6 +29,8 @@ type Set struct {
 	Substitutions []judge.Substitution         `json:"substitutions,omitempty"`
 	// Ignored holds the ignoreDifferences of the Argo CD Application, by object title.
 	Ignored map[string]manifest.IgnoredFields `json:"ignoreDifferences,omitempty"`
+	// MayBlockPods reports that the scheduler or a kubelet may refuse a pod in the run, which no model predicts.
+	MayBlockPods bool `json:"mayBlockPods,omitempty"`
 
 	// scaledObject is the ScaledObject that was left out, as written. It may hold credentials, so it is not stored.
 	scaledObject *unstructured.Unstructured
@@ -54,7 +56,7 @@ func (s *Set) OmitsReplicas() bool {
 // Clone returns a deep copy.
 func (s *Set) Clone() *Set {
 	return &Set{Objects: lists.Map(s.Objects, (*unstructured.Unstructured).DeepCopy), Substitutions: slices.Clone(s.Substitutions),
-		Ignored: maps.Clone(s.Ignored), scaledObject: s.scaledObject}
+		Ignored: maps.Clone(s.Ignored), MayBlockPods: s.MayBlockPods, scaledObject: s.scaledObject}
 }
 
 // Workload returns the Rollout, Deployment or StatefulSet.
