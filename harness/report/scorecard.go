@@ -58,6 +58,9 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 		t.print("Use -v to see omitted details.\n")
 	}
 	defer t.widenForLogs()()
+	if t.view.HasAnswer() {
+		t.paragraph("", t.view.fidelity())
+	}
 	t.paragraph("", t.view.scope())
 	t.paragraph("", t.view.exit.Line(t.view.totals()))
 	return t.err

@@ -26,9 +26,10 @@ func WriteScorecardJSON(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 		Format   string                   `json:"format"`
 		ExitCode int                      `json:"exitCode"`
 		Summary  string                   `json:"summary"`
+		Fidelity string                   `json:"fidelity,omitempty"`
 		Totals   map[scorecard.Answer]int `json:"totals"`
 		scorecard.Scorecard
-	}{scorecardFormat, exitCode, v.scope() + " " + v.exit.Line(v.totals()), totals, s})
+	}{scorecardFormat, exitCode, v.scope() + " " + v.exit.Line(v.totals()), v.fidelity(), totals, s})
 }
 
 // These limits keep the Markdown within the 65,536 characters of a comment on GitHub.
@@ -60,7 +61,7 @@ func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) er
 	}
 	m.scorecardList("## Coverage and notes", notes)
 	if v.HasAnswer() {
-		m.block("%s", scorecardFidelity)
+		m.block("%s", v.fidelity())
 	}
 	return m.writeTo(w)
 }
@@ -141,7 +142,8 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error
 // pass a report whose cases are all skipped or missing.
 func (v scorecardView) coverageSuite() junitSuite {
 	suite := junitSuite{Name: "coverage"}
-	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(append([]string{v.scope()}, v.generalNotes(math.MaxInt)...)...)}}
+	lines := append([]string{v.scope(), v.fidelity()}, v.generalNotes(math.MaxInt)...)
+	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(lines...)}}
 	if !v.HasAnswer() && (len(v.Rows) > 0 || v.baseline() == "") {
 		scope.Error = &junitMessage{Message: "no question got an answer", Type: string(scorecard.NotTested)}
 	} else if v.isUnfinished() || v.exit.Interrupted {

@@ -62,13 +62,10 @@ func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 	p := scorecardPage{
 		Lead: v.lead(), Problems: lists.Map(v.problems(), v.problemCard),
 		Notes:  lists.GroupBy(v.notes(), func(n scoreNote) string { return n.Label }),
-		Unread: lists.Map(v.Unread, unreadText), GeneralNotes: v.Notes,
+		Unread: lists.Map(v.Unread, unreadText), GeneralNotes: v.Notes, Fidelity: v.fidelity(),
 		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), v.ColumnOf(q).Text} }),
 	}
 	p.Lead.Details = []string{v.scope(), v.exit.Line(v.totals())}
-	if v.HasAnswer() {
-		p.Fidelity = scorecardFidelity
-	}
 	for _, row := range v.Rows {
 		p.Rows = append(p.Rows, scoreRow{row.Workload, lists.Map(v.columnsOf(row), newScoreBox)})
 	}

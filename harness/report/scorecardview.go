@@ -231,8 +231,13 @@ func (v scorecardView) totals() string {
 	return strings.Join(out, ", ")
 }
 
-// scorecardFidelity says what every scorecard rests on.
-const scorecardFidelity = "The controllers were real and the pods were simulated, so your application's code was not tested."
+// fidelity says what every answer rests on, or returns "" if there is none.
+func (v scorecardView) fidelity() string {
+	if !v.HasAnswer() {
+		return ""
+	}
+	return "Your application did not run: the controllers were real, and the pods were simulated."
+}
 
 // A scoreNote qualifies the same kind of result in several places.
 type scoreNote struct {

@@ -22,7 +22,7 @@ func Fill(plan Plan, columns []Column, runs []Run) Scorecard {
 	for i, row := range plan.Rows {
 		results := make([]Result, len(row.Questions))
 		for k, e := range row.Questions {
-			harms = append(harms, f.answer(&results[k], row.WorkloadRef, e, card.ColumnOf(e.Question).Event)...)
+			harms = append(harms, f.answer(&results[k], row.WorkloadRef, e, card.ColumnOf(e.Question))...)
 		}
 		card.Rows[i] = Scores{Workload: row.Workload, Results: results}
 	}
@@ -50,12 +50,12 @@ type outcome struct {
 }
 
 // answer fills in the result of a question from the worst of its outcomes, and returns the harm in all of them.
-func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQuestion, event string) (harms []harm) {
+func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQuestion, column Column) (harms []harm) {
 	if !e.Applies() {
 		*result = Result{Question: e.Question, Answer: NotApplicable, Detail: e.NotApplicable}
 		return nil
 	}
-	outcomes := f.outcomesOf(workload, e, event)
+	outcomes := f.outcomesOf(workload, e, column)
 	*result = slices.MinFunc(outcomes, func(a, b outcome) int { return cmp.Compare(a.Answer.rank(), b.Answer.rank()) }).Result
 	var caveats, untested []string
 	for _, o := range outcomes {
@@ -81,14 +81,14 @@ func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQ
 }
 
 // outcomesOf returns at least one outcome.
-func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, event string) (out []outcome) {
+func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, column Column) (out []outcome) {
 	for _, t := range e.Runs {
 		runs := f.runsByCell[t.Cell]
 		if len(runs) == 0 {
 			runs = []Run{{}}
 		}
 		for _, r := range runs {
-			out = append(out, judgedRun{PlannedRun: t, Run: r, event: event, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
+			out = append(out, judgedRun{PlannedRun: t, Run: r, column: column, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
 		}
 	}
 	for _, d := range e.CertainProblems {

@@ -3,7 +3,10 @@
 // Fill turns it into a Scorecard from their verdicts. It does no I/O.
 package scorecard
 
-import "reckon.dev/reckon/harness/judge/findings"
+import (
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
+)
 
 // Question is the ID of one column of the scorecard.
 type Question string
@@ -32,6 +35,8 @@ type Column struct {
 	Event string
 	// CostHeading is set if the question asks for a cost, which a safe answer must then show.
 	CostHeading string
+	// DecidedBy lists the aspects on which the answer depends. A substitution that can decide one is a caveat.
+	DecidedBy []judge.Aspect
 }
 
 // A Plan is a scorecard without answers. It is stored with the campaign, so that the scorecard can

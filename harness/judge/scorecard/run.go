@@ -15,8 +15,7 @@ import (
 type judgedRun struct {
 	PlannedRun
 	Run
-	// event is the Event of the question.
-	event    string
+	column   Column
 	manifest findings.Location
 	oldRuns  []Run
 }
@@ -152,6 +151,11 @@ func (t judgedRun) caveats(hasHarm bool) []string {
 	out := judge.NonEmpty(t.Caveat)
 	if hasHarm {
 		return out
+	}
+	for _, s := range t.Verdict.Substitutions {
+		if slices.Contains(t.column.DecidedBy, s.Decides) {
+			out = append(out, s.Caveat)
+		}
 	}
 	out = append(out, t.Verdict.Warnings...)
 	if r := t.Verdict.Routing; r != nil && r.Warning != "" {

@@ -36,7 +36,7 @@ func (t judgedRun) describe(h harm) string {
 	default:
 		event = fmt.Sprintf("the run for the finding %q", t.Predicted.Rule)
 	}
-	out := cmp.Or(t.event, event) + " " + strings.Join(lists.Unique(impacts), ", and ")
+	out := cmp.Or(t.column.Event, event) + " " + strings.Join(lists.Unique(impacts), ", and ")
 	lostRequests := func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Worst != nil }
 	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], lostRequests) {
 		out += "; " + describeRequests(t.Verdict.Requests)

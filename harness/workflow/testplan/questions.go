@@ -3,6 +3,7 @@ package testplan
 import (
 	"slices"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
@@ -28,25 +29,31 @@ var questions []question
 
 func init() {
 	type column = scorecard.Column
+	var (
+		analysis    = []judge.Aspect{judge.AspectAnalysis}
+		traffic     = []judge.Aspect{judge.AspectTraffic}
+		replacement = []judge.Aspect{judge.AspectStartup, judge.AspectPlacement}
+		release     = slices.Concat(replacement, traffic)
+	)
 	questions = []question{
-		{Column: column{Question: scorecard.QuestionUpdate, Text: "Does an update complete without losing requests?", Event: "an update"},
-			whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).update},
-		{Column: column{Question: scorecard.QuestionRollback, Text: "Is a rollback safe?", Event: "a rollback"},
-			whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).rollback},
-		{Column: column{Question: scorecard.QuestionAbort, Text: "Is an abort safe?", Event: "an abort"},
-			whyNotApplicable: (*testedWorkload).whyNoRollout, planRun: (*testedWorkload).abort},
-		{Column: column{Question: scorecard.QuestionBadRelease, Text: "Is a bad release stopped?", Event: "the test"},
-			whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).badRelease},
-		{Column: column{Question: scorecard.QuestionGoodRelease, Text: "Is a good release let through?", Event: "the test"},
-			whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).goodRelease},
-		{Column: column{Question: scorecard.QuestionDrain, Text: "Can a node be drained?", Event: "a node drain"},
-			planRun: (*testedWorkload).drain},
+		{Column: column{Question: scorecard.QuestionUpdate, Text: "Does an update complete without losing requests?", Event: "an update",
+			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).update},
+		{Column: column{Question: scorecard.QuestionRollback, Text: "Is a rollback safe?", Event: "a rollback",
+			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).rollback},
+		{Column: column{Question: scorecard.QuestionAbort, Text: "Is an abort safe?", Event: "an abort",
+			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoRollout, planRun: (*testedWorkload).abort},
+		{Column: column{Question: scorecard.QuestionBadRelease, Text: "Is a bad release stopped?", Event: "the test",
+			DecidedBy: analysis}, whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).badRelease},
+		{Column: column{Question: scorecard.QuestionGoodRelease, Text: "Is a good release let through?", Event: "the test",
+			DecidedBy: analysis}, whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).goodRelease},
+		{Column: column{Question: scorecard.QuestionDrain, Text: "Can a node be drained?", Event: "a node drain",
+			DecidedBy: replacement}, planRun: (*testedWorkload).drain},
 		{Column: column{Question: scorecard.QuestionZone, Text: "What does a lost zone cost?", Event: "a lost zone",
-			CostHeading: "What a lost zone costs"}, isOptional: true, planRun: (*testedWorkload).loseZone},
+			CostHeading: "What a lost zone costs", DecidedBy: replacement}, isOptional: true, planRun: (*testedWorkload).loseZone},
 		{Column: column{Question: scorecard.QuestionFindings, Text: "Does each error that check predicts really happen?"},
 			plan: (*testedWorkload).askFindings},
-		{Column: column{Question: scorecard.QuestionUpgrade, Text: "Does upgrading the controller leave the workload alone?"},
-			planUpgrade: change.upgrade},
+		{Column: column{Question: scorecard.QuestionUpgrade, Text: "Does upgrading the controller leave the workload alone?",
+			DecidedBy: traffic}, planUpgrade: change.upgrade},
 	}
 }
 

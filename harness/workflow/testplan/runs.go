@@ -1,6 +1,7 @@
 package testplan
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -151,14 +152,25 @@ func (w *testedWorkload) analysisRun() *run {
 
 func (w *testedWorkload) badRelease() draftRun {
 	return draftRun{run: w.analysisRun(), PlannedRun: scorecard.PlannedRun{IgnoredGuards: []string{healthyStoppedGuard},
-		Findings: w.explanations(scorecard.QuestionBadRelease)}}
+		Findings: w.explanations(scorecard.QuestionBadRelease), Caveat: w.analysisCaveat(scorecard.QuestionBadRelease)}}
+}
+
+// analysisCaveat quotes the worst finding about an analysis that concerns a question, or returns "". A run can
+// hide it, because it supplies the series of every pod and the results of other providers.
+func (w *testedWorkload) analysisCaveat(q scorecard.Question) string {
+	f, ok := lists.Find(w.explanations(q), func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo && f.AcceptReason == "" })
+	if !ok {
+		return ""
+	}
+	first, _, _ := strings.Cut(f.Sentence(), ". ")
+	return fmt.Sprintf("the run may hide what reckon check reports (rule %s): %s", f.Rule, strings.TrimSuffix(first, "."))
 }
 
 func (w *testedWorkload) goodRelease() draftRun {
 	t := draftRun{run: w.analysisRun(), PlannedRun: scorecard.PlannedRun{Guards: []string{healthyStoppedGuard, "other-providers"},
-		Findings: w.explanations(scorecard.QuestionGoodRelease)}}
+		Findings: w.explanations(scorecard.QuestionGoodRelease), Caveat: w.analysisCaveat(scorecard.QuestionGoodRelease)}}
 	if len(w.findingsOf(check.RuleEmptyResult, check.RuleNaNResult)) > 0 {
-		t.Caveat = "tested with steady traffic; reckon check warns about what the analysis does without any"
+		t.Caveat = joinPhrases(t.Caveat, "tested with steady traffic; reckon check warns about what the analysis does without any")
 	}
 	return t
 }

@@ -38,6 +38,10 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		out.SkippedGuards = []judge.SkippedGuard{{ID: "other-providers", Title: "Metrics of other providers",
 			Reason: "only Prometheus is real, and these metrics were scripted to pass: " + listMetrics(untested)}}
 	}
+	if slices.Contains(p.Cases(), CaseErrors) && p.scriptedOutcomeOf(CaseErrors) == measurementsFail {
+		out.SkippedGuards = append(out.SkippedGuards, judge.SkippedGuard{ID: "errors-noticed", Title: "Providers notice errors",
+			Reason: "the measurements of " + listMetrics(p.failableMetrics()) + " were scripted to fail, and no query looks at errors"})
+	}
 	if k := p.SimulatedSecondsPerSecond(); k > 1 {
 		out.Notes = append(out.Notes,
 			fmt.Sprintf("time ran %d times faster; the outcomes are in simulated time, the timeline in real time", k))

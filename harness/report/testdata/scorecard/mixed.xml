@@ -4,6 +4,7 @@
     <properties></properties>
     <testcase name="workloads" classname="coverage">
       <system-out><![CDATA[Tested 4 of 7 workloads on Argo Rollouts v1.8.2 (from platform.yaml:11); 3 not selected (see --all). Found 1 problem, which made 2 answers unsafe.
+Your application did not run: the controllers were real, and the pods were simulated.
 The replica count is assumed.
 prod/cart also stands for these equivalent workloads: prod-eu/cart (overlay eu).]]></system-out>
     </testcase>
