@@ -70,6 +70,7 @@ func TestActionCheckStep(t *testing.T) {
 		"shell syntax stays text": {
 			[]string{"INPUT_AGAINST=$(echo a)", "INPUT_SARIF_FILE=a; b", "INPUT_ARGS=--values=*\n\n  --strict\n", "INPUT_PATHS=a b\n-v\n`echo c`"},
 			"<--against=$(echo a)><--output=sarif=a; b><--values=*><--strict><--><a b><-v><`echo c`>"},
+		"a stricter result":   {[]string{"INPUT_FAIL_ON=warning"}, "<--fail-on=warning><-->"},
 		"a link to the rules": {[]string{"ACTION_REPOSITORY=o/r", "ACTION_REF=v1"}, "<https://example.com/o/r/blob/v1/docs/rules.md>"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -126,6 +126,9 @@ func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
 	t.Parallel()
 	unread := rollbackSheet(func(run *scorecard.PlannedRun) { run.Guards = []string{"stuck"} })
 	unread.Unread = []findings.Finding{{Summary: "charts/web cannot be rendered."}}
+	caution := rollbackSheet(func(run *scorecard.PlannedRun) { run.Premises = []scorecard.Premise{{Text: "This assumes 3 nodes."}} })
+	strict := caution
+	strict.FailOn = scorecard.Caution
 	for name, c := range map[string]struct {
 		planned scorecard.Plan
 		shard   int
@@ -136,9 +139,11 @@ func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
 		"accepted harm": {rollbackSheet(func(run *scorecard.PlannedRun) {
 			run.Findings = []findings.Finding{{Rule: "rollback", AcceptReason: "we roll forward"}}
 		}), 0, exit.CodePass, "accepted safe"},
-		"an unread input":         {unread, 0, exit.CodeFail, "safe safe"},
-		"the shard with the harm": {rollbackSheet(nil), 1, exit.CodeFail, "unsafe not-tested"},
-		"the other shard":         {rollbackSheet(nil), 2, exit.CodePass, "not-tested safe"},
+		"a caution":                {caution, 0, exit.CodePass, "caution safe"},
+		"a caution with --fail-on": {strict, 0, exit.CodeFail, "caution safe"},
+		"an unread input":          {unread, 0, exit.CodeFail, "safe safe"},
+		"the shard with the harm":  {rollbackSheet(nil), 1, exit.CodeFail, "unsafe not-tested"},
+		"the other shard":          {rollbackSheet(nil), 2, exit.CodePass, "not-tested safe"},
 		"a shard without the old side": {rollbackSheet(func(run *scorecard.PlannedRun) { run.OldCell = ordersRollback }), 1,
 			exit.CodePass, "not-tested not-tested"},
 	} {
@@ -285,6 +290,7 @@ func TestBadInputToTestGetsOneError(t *testing.T) {
 		web + " --version prometheus=3":       "expected a release such as prometheus=v2.34.0",
 		web + " --version v1.8.2 --to v1.9.2": "remove --version v1.8.2",
 		web + " --parallel 0":                 "--parallel: invalid value 0",
+		web + " --fail-on warning":            "expected one of unsafe, caution",
 		web + " -o pdf":                       `unknown output "pdf"`,
 		web + " -o json=" + web:               "already used as an input",
 		web + " --job-namespace ci":           "--job-namespace requires --on",

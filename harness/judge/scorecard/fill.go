@@ -82,16 +82,21 @@ func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQ
 
 // outcomesOf returns at least one outcome.
 func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, column Column) (out []outcome) {
+	hasRun := false
 	for _, t := range e.Runs {
 		runs := f.runsByCell[t.Cell]
 		if len(runs) == 0 {
 			runs = []Run{{}}
 		}
 		for _, r := range runs {
+			hasRun = hasRun || r.Verdict != nil
 			out = append(out, judgedRun{PlannedRun: t, Run: r, column: column, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
 		}
 	}
 	for _, d := range e.CertainProblems {
+		if d.IsCaution && !hasRun { // it would make the question look tested
+			continue
+		}
 		h := harm{finding: &d, cause: causeOf(d), magnitude: d.Magnitude(), AffectedAnswer: AffectedAnswer{Sentence: d.Sentence(), Args: d.ReproduceArgs}}
 		h.answer = answerFor(&d, e.HasKnownProblems)
 		out = append(out, outcome{Result{Answer: h.answer, Detail: h.Sentence, Args: h.Args}, []harm{h}})

@@ -200,7 +200,8 @@ func TestFillAnswersAnEntryWithoutRuns(t *testing.T) {
 	defects := []findings.Finding{stuckFinding}
 	for want, e := range map[Answer]PlannedQuestion{
 		NotApplicable: {NotApplicable: "it has no analysis"},
-		NotTested:     {},
+		NotTested:     {NotTested: "it cannot be planned", CertainProblems: []findings.Finding{noHook}},
+		Caution:       {Runs: []PlannedRun{{Cell: "new"}}, CertainProblems: []findings.Finding{noHook}},
 		PartlyTested:  {NotTested: "it runs in another shard", Runs: []PlannedRun{{Cell: "new"}}},
 		Unsafe:        {CertainProblems: defects},
 		Known:         {CertainProblems: defects, HasKnownProblems: true},
@@ -273,6 +274,14 @@ func TestASafeAnswerKeepsItsCaveats(t *testing.T) {
 		if !strings.Contains(strings.Join(got.Caveats, "\n"), want) {
 			t.Errorf("the caveats %q do not mention %q", got.Caveats, want)
 		}
+	}
+}
+
+func TestACautionKeepsItsCaveats(t *testing.T) {
+	run := runOf(broken("errors", 5)).with(losing(4, 0)).with(func(v *judge.Verdict) { v.Warnings = []string{"a warning"} })
+	got := fillOne(PlannedRun{Findings: []findings.Finding{noHook}}, run).Rows[0].Results[0]
+	if got.Answer != Caution || !slices.Equal(got.Caveats, []string{"a warning"}) {
+		t.Errorf("got %s with the caveats %q, want a caution with only the warning", got.Answer, got.Caveats)
 	}
 }
 

@@ -30,13 +30,21 @@ func (w *testedWorkload) askFindings() (e draftQuestion) {
 		case f.Reproduction == nil, w.isShownBy(e.runs, f):
 			e.CertainProblems = append(e.CertainProblems, f)
 		default:
-			e.runs = append(e.runs, draftRun{run: w.add(w.reproduction(f)), PlannedRun: scorecard.PlannedRun{Predicted: &f}})
+			e.runs = append(e.runs, draftRun{run: w.add(w.reproduction(f)),
+				PlannedRun: scorecard.PlannedRun{Predicted: &f, IgnoredGuards: unrelatedTo(f)}})
 		}
 	}
 	if len(e.runs)+len(e.CertainProblems) == 0 && e.NotTested == "" {
 		e.NotApplicable = "check predicts no error"
 	}
 	return e
+}
+
+// unrelatedTo returns the guards that do not count in the run that reproduces a finding.
+func unrelatedTo(f findings.Finding) []string {
+	return lists.Filter(unrelatedGuards, func(guard string) bool {
+		return !slices.ContainsFunc(f.Violations, func(v findings.Violation) bool { return v.Guard == guard })
+	})
 }
 
 // isShownBy reports whether one of the runs already stands for a finding of the same rule, from which no guard

@@ -220,6 +220,17 @@ func TestNoWorkloadGoesUnmentioned(t *testing.T) {
 	}
 }
 
+func TestBrokenMetricsWithOneRunAreReportedSeparately(t *testing.T) {
+	broken := strings.Replace(errorRateTemplate, "[2m]", "", 1)
+	q := inRepository(t, map[string]string{"web.yaml": broken + strings.Replace(broken, "name: errors", "name: more", 1) + workloadYAML("Rollout", "web", 4,
+		"strategy: {canary: {steps: [{setWeight: 50}, {analysis: {templates: [{templateName: errors}]}}, {analysis: {templates: [{templateName: more}]}}]}}")})
+	q.Questions = []scorecard.Question{scorecard.QuestionFindings}
+	e := mustGenerate(t, q).Scorecard.Rows[0].Questions[0]
+	if len(e.Runs) != 1 || len(e.CertainProblems) != 1 || !slices.Contains(e.Runs[0].IgnoredGuards, "spread") {
+		t.Errorf("got %+v, want one run that ignores the placement, and one problem without a run", e)
+	}
+}
+
 func TestTheTextAloneGivesTheSamePlan(t *testing.T) {
 	q := inRepository(t, map[string]string{"app.yaml": routedYAML(""), "ingress.yaml": ingressYAML("web")})
 	q.Overrides = plan.Overrides{KubernetesVersion: "v1.33.4", RealTime: true}
