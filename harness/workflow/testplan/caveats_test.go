@@ -74,3 +74,12 @@ func TestStandInsLimitOnlyTheAnswersThatTheyCanDecide(t *testing.T) {
 		})
 	}
 }
+
+func TestEveryQuestionListsWhatDecidesIt(t *testing.T) {
+	t.Parallel()
+	for _, c := range Columns() {
+		if len(c.DecidedBy) == 0 && c.Question != scorecard.QuestionFindings { // each finding has a different run
+			t.Errorf("set DecidedBy in the row of the question %s, so that its answers mention stand-ins", c.Question)
+		}
+	}
+}
