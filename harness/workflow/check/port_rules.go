@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
@@ -24,7 +25,8 @@ const (
 )
 
 func init() {
-	register(Rule{ID: portNameRuleID, checkWorkload: (*reportBuilder).checkPortNames},
+	register(Rule{ID: portNameRuleID, Explains: append(slices.Clip(releaseQuestions), scorecard.QuestionDrain, scorecard.QuestionZone),
+		checkWorkload: (*reportBuilder).checkPortNames},
 		Rule{ID: readinessRuleID, Decides: onlyUpdate, checkWorkload: (*reportBuilder).checkReadinessProbe})
 }
 

@@ -8,12 +8,14 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 const (
-	nodesParam = "nodes"
+	nodesParam  = "nodes"
+	nodesRemedy = "Set your number as nodes under assume in .reckon.yaml."
 	// defaultNodes applies if the settings have no number, and the steady state needs no more.
 	defaultNodes = 3
 	// versionsAtOnce is how many versions of a workload a run can have at full size.
@@ -33,11 +35,26 @@ func (w *testedWorkload) placePods(t *draftRun, replicas int, testsFit bool) {
 		nodes = max(defaultNodes, p.MinNodes)
 	}
 	t.run.params[nodesParam] = strconv.Itoa(cmp.Or(w.Assumptions.Nodes, nodes))
-	if p.NeedsFreeZones {
-		t.Premises = append(t.Premises, scorecard.Premise{Guards: []string{outcome.GuardStuck},
-			Text: fmt.Sprintf("This assumes that the nodes are in %d zones.", cluster.Zones)})
-	} else if p.NeedsFreeNodes && w.Assumptions.Nodes == 0 {
-		t.Premises = append(t.Premises, scorecard.Premise{Guards: []string{outcome.GuardStuck},
-			Text: fmt.Sprintf("This assumes %d nodes, and that none is added. State your number under assume: nodes in .reckon.yaml.", nodes)})
+	switch {
+	case p.NeedsFreeZones:
+		t.assumeIfStuck("This assumes that the nodes are in %d zones.", cluster.Zones)
+	case w.Assumptions.Nodes > 0:
+	case p.NeedsFreeNodes:
+		t.assumeIfStuck("This assumes %d nodes, and that none is added. "+nodesRemedy, nodes)
+	case p.HasDisk:
+		t.assumeIfStuck("This assumes that the volume is a disk, and that the new pod lands on another of %d nodes. "+nodesRemedy, nodes)
+	}
+}
+
+// assumeIfStuck makes a stuck workload a caution that states an assumption.
+func (t *draftRun) assumeIfStuck(format string, count int) {
+	t.Premises = append(t.Premises, scorecard.Premise{Guards: []string{outcome.GuardStuck}, Text: fmt.Sprintf(format, count)})
+}
+
+// assumeDrainedNodes states the size of the cluster if a strict spread can keep a drain's replacement pods
+// Pending, because the cordoned node still counts.
+func (w *testedWorkload) assumeDrainedNodes(t *draftRun) {
+	if set := userobjects.Collect(w.manifests, w.Object); set.HasStrictSpread() && !set.HasRequiredAntiAffinity() && !set.HasHostPorts() {
+		t.assumeIfStuck("This assumes %d nodes.", plan.DefaultSimulatedNodes)
 	}
 }

@@ -187,6 +187,7 @@ func (w *testedWorkload) drain() draftRun {
 	}
 	t.run, t.Guards = w.scripted("drain", rolloutscript.ScriptOf(moves.DrainNode), w.MinReplicas), []string{outcome.GuardStuck}
 	maps.Copy(t.run.limits, w.limitsWithout(w.MinReplicas, w.MinReplicas))
+	w.assumeDrainedNodes(&t)
 	if w.MinReplicas == 1 {
 		t.Caveat = "it has one pod, so it is down until that is replaced"
 	}

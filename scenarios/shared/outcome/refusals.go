@@ -13,13 +13,10 @@ import (
 // so it must not change.
 const WebhookName = "sidecar-injector.reckon.dev"
 
-const (
-	resourceEvents       = recording.ResourceEvents
-	resourceStatefulSets = "statefulsets.apps"
-)
+const resourceStatefulSets = "statefulsets.apps"
 
 // RefusalResources lists the resources that Refusals reads.
-var RefusalResources = []string{recording.ResourceReplicaSets, resourceStatefulSets, resourceEvents}
+var RefusalResources = []string{recording.ResourceReplicaSets, resourceStatefulSets, recording.ResourceEvents}
 
 // RefusedOwner returns the ReplicaSet or StatefulSet whose pod the webhook refused according to v, or "".
 // A ReplicaSet reports that in a condition, and a StatefulSet only in an Event.
@@ -28,7 +25,7 @@ func RefusedOwner(resource string, v *series.ObjectView) string {
 	switch {
 	case resource == recording.ResourceReplicaSets && failed && strings.Contains(message, WebhookName):
 		return "ReplicaSet " + v.Metadata.Name
-	case resource == resourceEvents && v.InvolvedObject.Kind == "StatefulSet" && strings.Contains(v.Message, WebhookName):
+	case resource == recording.ResourceEvents && v.InvolvedObject.Kind == "StatefulSet" && strings.Contains(v.Message, WebhookName):
 		return "StatefulSet " + v.InvolvedObject.Name
 	}
 	return ""
@@ -44,7 +41,7 @@ type Refusals map[string]struct {
 func (r Refusals) Observe(resource string, v *series.ObjectView) {
 	missing, refused := replicas(v)-v.Status.Replicas, RefusedOwner(resource, v)
 	name := "StatefulSet " + v.InvolvedObject.Name
-	if resource != resourceEvents {
+	if resource != recording.ResourceEvents {
 		name = map[string]string{recording.ResourceReplicaSets: "ReplicaSet ", resourceStatefulSets: "StatefulSet "}[resource] + v.Metadata.Name
 	}
 	owner := r[name]
@@ -85,7 +82,7 @@ func AddRefusedPodsGuard(p *judge.Prediction, limits map[string]float64, predict
 			for _, c := range changes {
 				v := c.Decoded.(*series.ObjectView)
 				if c.Type == recording.Deleted {
-					if c.Resource == resourceEvents {
+					if c.Resource == recording.ResourceEvents {
 						continue
 					}
 					v.Spec.Replicas = new(0)

@@ -19,6 +19,8 @@ type Placement struct {
 	MinNodes int
 	// NeedsFreeNodes and NeedsFreeZones report that the number of nodes or zones can block a new pod.
 	NeedsFreeNodes, NeedsFreeZones bool
+	// HasDisk reports that a new pod on another node cannot attach a volume of the old pods.
+	HasDisk bool
 }
 
 // Placement returns the constraints of the workload at a replica count. It returns false if there are
@@ -26,7 +28,7 @@ type Placement struct {
 func (s *Set) Placement(replicas int) (out Placement, ok bool) {
 	o := s.TemplateSource()
 	hasDisk, hasSinglePodClaim := s.exclusiveClaims()
-	out = Placement{MinNodes: 1, NeedsFreeNodes: s.HasRequiredAntiAffinity() || s.HasHostPorts()}
+	out = Placement{MinNodes: 1, HasDisk: hasDisk, NeedsFreeNodes: s.HasRequiredAntiAffinity() || s.HasHostPorts()}
 	ok = (out.NeedsFreeNodes || hasDisk || hasSinglePodClaim || s.HasStrictSpread()) && unknownTopology(o)+exceededCapacity(o, 1) == ""
 	if s.HasHostPorts() || avoids(o, o) {
 		out.MinNodes = replicas
