@@ -105,3 +105,20 @@ func LocalBackends(route Object) (out []Reference) {
 	}
 	return out
 }
+
+// MayGenerate reports whether the object is a custom resource that may create a ConfigMap or Secret, because
+// it contains its name.
+func (o Object) MayGenerate(name, namespace string) bool {
+	group := o.GroupVersionKind().Group
+	isCustom := strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && group != "argoproj.io"
+	if !isCustom || cmp.Or(o.GetNamespace(), namespace) != namespace {
+		return false
+	}
+	whole, _ := o.Whole() // the name of an unreadable one still counts
+	for value := range tree.All(whole.Object) {
+		if value == name {
+			return true
+		}
+	}
+	return false
+}

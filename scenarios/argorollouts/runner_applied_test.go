@@ -20,6 +20,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
@@ -265,7 +266,7 @@ func children(value any) map[string]any {
 func TestAManifestOfAnApplyMoveHasNoProvidersOrPlugins(t *testing.T) {
 	t.Parallel()
 	for _, file := range []string{"istio", "bluegreen", "plugin"} {
-		set, err := rolloutspec.ReadObjects("runner/testdata/applied/"+file+".yaml", "")
+		set, err := rolloutspec.ReadObjects(new(render.Loader), "runner/testdata/applied/"+file+".yaml", "")
 		if err != nil {
 			t.Fatal(err)
 		}

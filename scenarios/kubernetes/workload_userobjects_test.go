@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/deployments"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -96,7 +97,7 @@ func TestAnAppliedManifestKeepsTheOverridesOfFieldsThatItDoesNotChange(t *testin
 	if err := os.WriteFile(filepath.Join(dir, "next.yaml"), []byte(changed), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	next, err := p.(*deployments.StalledUpdateParams).Origin.ReadSuccessor("Deployment", "next.yaml", dir)
+	next, err := p.(*deployments.StalledUpdateParams).Origin.ReadSuccessor(new(render.Loader), "Deployment", "next.yaml", dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,8 @@ const (
 	QuestionDrain       Question = "drain"
 	QuestionZone        Question = "zone"
 	QuestionFindings    Question = "findings"
+	// QuestionChange is asked only when two revisions are compared.
+	QuestionChange Question = "change"
 	// QuestionUpgrade is asked only when two controller versions are compared.
 	QuestionUpgrade Question = "upgrade"
 )

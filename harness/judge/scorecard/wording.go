@@ -41,7 +41,11 @@ func (t judgedRun) describe(h harm) string {
 	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], lostRequests) {
 		out += "; " + describeRequests(t.Verdict.Requests)
 	}
-	return capitalize(strings.TrimSuffix(out, ".")) + "."
+	out = capitalize(strings.TrimSuffix(out, ".")) + "."
+	if t.column.Question == QuestionChange && h.finding != nil { // a reviewer needs to know which edit does that
+		out += " " + h.finding.Sentence()
+	}
+	return out
 }
 
 func (t judgedRun) describeImpact(g judge.GuardResult) string {

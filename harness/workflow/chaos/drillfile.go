@@ -64,11 +64,11 @@ func marshalDrill(m *campaign.Manifest, failed chaos.Case, summary, dir string) 
 	script := tree.ListAt(params, "script")
 	for i, move := range script {
 		text, _ := move.(string)
-		if path, ok := strings.CutPrefix(text, moves.Apply+" "); ok && !strings.HasPrefix(text, moves.ApplyAgain) {
+		if keyword, path, ok := strings.Cut(text, " "); ok && (moves.Move{Keyword: keyword}).ReadsManifest() && !strings.HasPrefix(text, moves.ApplyAgain) {
 			if path, err = search.RelativePath(dir, path); err != nil {
 				return nil, err
 			}
-			script[i] = moves.Apply + " " + path
+			script[i] = keyword + " " + path
 		}
 	}
 	disturbed := maps.Clone(params)

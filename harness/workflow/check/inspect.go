@@ -2,6 +2,7 @@ package check
 
 import (
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
@@ -46,6 +47,14 @@ type Workload struct {
 	Updates Updates
 
 	revision *revision
+}
+
+// KindOf returns the kind of the object that findings are about. It reverses workloadName.
+func KindOf(ref findings.WorkloadRef) string {
+	if kind, _, hasKind := strings.Cut(ref.Name, " "); hasKind {
+		return kind
+	}
+	return "Rollout"
 }
 
 // Workloads returns all workloads, Rollouts first.

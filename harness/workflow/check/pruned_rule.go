@@ -16,6 +16,7 @@ const prunedConfigRuleID findings.RuleID = "pruned-config"
 
 func init() {
 	register(Rule{ID: prunedConfigRuleID, Kinds: onlyRollouts, Decides: []scorecard.Question{scorecard.QuestionAbort},
+		Explains:      []scorecard.Question{scorecard.QuestionChange},
 		checkWorkload: (*reportBuilder).checkPrunedConfig})
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
@@ -16,7 +15,7 @@ import (
 const removedObjectRuleID, staleHashRuleID findings.RuleID = "object-removed", "stale-hash"
 
 func init() {
-	register(Rule{ID: removedObjectRuleID, checkObjectChange: removedObjectFindings},
+	register(Rule{ID: removedObjectRuleID, Decides: onlyUpdate, WarnsOnAssumption: true, checkObjectChange: removedObjectFindings},
 		Rule{ID: staleHashRuleID, Kinds: onlyRollouts, checkChange: staleHashFinding})
 }
 
@@ -112,27 +111,14 @@ func (c objectChange) isGenerated(ref manifest.Reference) bool {
 	if ref.Kind != "Secret" && ref.Kind != "ConfigMap" {
 		return false
 	}
-	return slices.ContainsFunc(c.generators(), func(o manifest.Object) bool {
-		for value := range tree.All(o.Object) {
-			if value == ref.Name && cmp.Or(o.GetNamespace(), ref.Namespace) == ref.Namespace {
-				return true
-			}
-		}
-		return false
-	})
+	return slices.ContainsFunc(c.generators(), func(o manifest.Object) bool { return o.MayGenerate(ref.Name, ref.Namespace) })
 }
 
-// possibleGenerators returns the custom resources that isGenerated looks at.
-func possibleGenerators(old, now *manifest.Set) (out []manifest.Object) {
-	for _, o := range now.Objects() {
-		group := o.GroupVersionKind().Group
-		isCustom := strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && group != "argoproj.io"
-		if isCustom && len(old.Definitions(referenceTo(o))) < len(now.Definitions(referenceTo(o))) {
-			whole, _ := o.Whole() // the name of an unreadable one still counts
-			out = append(out, whole)
-		}
-	}
-	return out
+// possibleGenerators returns the new objects, which isGenerated looks at.
+func possibleGenerators(old, now *manifest.Set) []manifest.Object {
+	return lists.Filter(now.Objects(), func(o manifest.Object) bool {
+		return len(old.Definitions(referenceTo(o))) < len(now.Definitions(referenceTo(o)))
+	})
 }
 
 // removalDoubt returns why a removed object may still be in the cluster, or "".

@@ -71,8 +71,11 @@ func RuleOf(f findings.Finding) Rule {
 
 // CanExplain reports whether the rule's findings can explain the harm that a question observes.
 func (r Rule) CanExplain(q scorecard.Question) bool {
-	return r.ConfirmedBy == q || slices.Contains(r.Explains, q)
+	return r.ConfirmedBy == q || slices.Contains(r.Explains, q) || q == scorecard.QuestionChange && r.IsAboutChange()
 }
+
+// IsAboutChange reports whether the rule's findings come from the step between two revisions.
+func (r Rule) IsAboutChange() bool { return r.checkChange != nil || r.checkObjectChange != nil }
 
 func (r Rule) appliesTo(o manifest.Object) bool {
 	return r.Kinds == nil || slices.Contains(r.Kinds, o.GetKind())

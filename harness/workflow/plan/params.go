@@ -100,9 +100,10 @@ func (w parsedOverrides) loadParamFiles(s scenario.Scenario, params any, from pa
 	}
 	if user, ok := params.(interface {
 		UseValidator(rolloutproblem.Validator)
-		UseLoader(*render.Loader)
 	}); ok {
 		user.UseValidator(w.validator)
+	}
+	if user, ok := params.(interface{ UseLoader(*render.Loader) }); ok {
 		user.UseLoader(w.Loader)
 	}
 	return s.LoadParamFiles(params, func(param string) string { return from[param].Dir() })

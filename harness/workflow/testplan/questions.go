@@ -16,7 +16,7 @@ type question struct {
 	isOptional bool
 	// whyNotApplicable returns why the question does not apply to a workload, or "". It may be nil.
 	whyNotApplicable func(*testedWorkload) string
-	// A question has one of these functions. planRun drafts the run that answers it, and plan all of its
+	// Each question but change has one of these functions. planRun drafts the run that answers it, and plan all of its
 	// answer. planUpgrade does that if the controller's version changes, whichever questions are selected.
 	planRun     func(*testedWorkload) draftRun
 	plan        func(*testedWorkload) draftQuestion
@@ -36,6 +36,8 @@ func init() {
 		release     = slices.Concat(replacement, traffic)
 	)
 	questions = []question{
+		{Column: column{Question: scorecard.QuestionChange, Text: "Can this change be deployed, aborted and reverted?", Event: "the change",
+			DecidedBy: release}},
 		{Column: column{Question: scorecard.QuestionUpdate, Text: "Does an update complete without losing requests?", Event: "an update",
 			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).update},
 		{Column: column{Question: scorecard.QuestionRollback, Text: "Is a rollback safe?", Event: "a rollback",
@@ -79,9 +81,9 @@ func (q question) column() scorecard.Column { return q.Column }
 
 func (q question) isSelectable() bool { return q.planUpgrade == nil }
 
-// asks reports whether the request selects a question.
+// asks reports whether the request selects a question about one state of a workload.
 func (r Request) asks(q question) bool {
-	return q.isSelectable() && (slices.Contains(r.Questions, q.Question) || len(r.Questions) == 0 && !q.isOptional)
+	return q.isSelectable() && q.Question != scorecard.QuestionChange && (slices.Contains(r.Questions, q.Question) || len(r.Questions) == 0 && !q.isOptional)
 }
 
 // ask returns how a selectable question about the workload is answered, and adds the runs that this needs.

@@ -75,11 +75,15 @@ func (w *testedWorkload) release(topic string, script rolloutscript.Script, pred
 	if !slices.ContainsFunc(predicted, isError) {
 		w.allowUnavailable(t.run, replicas)
 	}
-	canary := w.spec("strategy", "canary")
-	if canary != nil && canary["trafficRouting"] == nil && w.manifests.TrafficEntersStableService(w.Object) { // its canary pods get no traffic by design
-		t.run.limits[routing.GuardMissingPods] = float64(replicas)
-	}
+	w.allowIdleCanary(t.run, replicas)
 	return t
+}
+
+// allowIdleCanary raises a run's limit on missing pods if the canary's pods get no traffic by design.
+func (w *testedWorkload) allowIdleCanary(r *run, replicas int) {
+	if canary := w.spec("strategy", "canary"); canary != nil && canary["trafficRouting"] == nil && w.manifests.TrafficEntersStableService(w.Object) {
+		r.limits[routing.GuardMissingPods] = float64(replicas)
+	}
 }
 
 func (w *testedWorkload) update() draftRun {

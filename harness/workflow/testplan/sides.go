@@ -30,6 +30,8 @@ const oldLabelSuffix = " (old)"
 type change struct {
 	// old is nil if the workload is new.
 	now, old *testedWorkload
+	// added holds the workload's findings that check reports as new or worse.
+	added []findings.Finding
 }
 
 // buildComparison drafts a test of the selected workloads that have changed, whose runs also run on
@@ -54,20 +56,33 @@ func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 	if isUpgrade {
 		d.scope = upgradeScope(in, selected)
 	} else {
-		d.scope = changeScope(q.Against, in, selected, changes)
+		d.scope = changeScope(q, in, selected, changes)
 	}
 	d.scope.NotSelected, d.scope.Unchanged = len(all)-len(selected), len(selected)-len(changes)
 	for _, same := range lists.GroupBy(changes, change.fingerprints) {
-		c := same[0]
-		row := d.addRow(q, in.Report, lists.Map(same, func(c change) *testedWorkload { return c.now }))
+		c, asked := same[0], q
+		skipsOthers := len(q.Questions) == 0 && c.changesOnlyImages()
+		if skipsOthers {
+			asked.Questions = []scorecard.Question{scorecard.QuestionChange}
+		}
+		row := d.addRow(asked, in.Report, lists.Map(same, func(c change) *testedWorkload { return c.now }))
 		for i := range row.questions {
-			c.compare(&row.questions[i], in.Report.Diff.Added)
+			c.compare(&row.questions[i])
+		}
+		if skipsOthers {
+			d.skipQuestions(q, row)
+		}
+		if q.asksChange() {
+			d.addChange(c, row)
 		}
 		d.addOldRuns(c, row)
 		if c.changesVersion() {
 			d.scope.From = c.old.version
 			d.addUpgrades(c, row)
 		}
+	}
+	if q.addsObjectRows() {
+		d.addObjectRows(in)
 	}
 	return d, nil
 }
@@ -81,10 +96,10 @@ func upgradeScope(in *check.Inspection, selected []*testedWorkload) scorecard.Sc
 }
 
 // changeScope is like scopeOf, but input that was unreadable before fails the test only if it has changed.
-func changeScope(against string, in *check.Inspection, selected []*testedWorkload, changes []change) scorecard.Scope {
+func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, changes []change) scorecard.Scope {
 	out := scopeOf(in.Report, selected)
 	unread := out.Unread
-	out.Against, out.Unread = against, nil
+	out.Against, out.Unread = q.Against, nil
 	for _, f := range unread {
 		hasChanged := slices.ContainsFunc(changes, func(c change) bool { return c.now.Ref == f.Workload() })
 		if hasChanged || containsFinding(in.Report.Diff.Added, f) {
@@ -93,27 +108,32 @@ func changeScope(against string, in *check.Inspection, selected []*testedWorkloa
 			out.Notes = append(out.Notes, "not tested, because it cannot be read: "+describeUnread(f))
 		}
 	}
-	workloads := sets.New(slices.Concat(in.Report.Rollouts, in.Report.Workloads)...)
-	for _, f := range in.Report.Diff.Added {
-		if !isAboutInput(f) && !workloads.Has(f.Workload()) {
-			out.Notes = append(out.Notes, fmt.Sprintf("not tested, but check reports a new error for %s: %s", f.WorkloadName, f.Sentence()))
-		}
+	if q.addsObjectRows() {
+		return out
 	}
-	if gone := removedWorkloads(in); len(gone) > 0 {
-		out.Notes = append(out.Notes, fmt.Sprintf("not tested, because only %s has them: %s", against, suggest.List(gone, 8)))
+	for _, f := range newObjectErrors(in) {
+		out.Notes = append(out.Notes, fmt.Sprintf("not tested, but check reports a new error for %s: %s", f.WorkloadName, f.Sentence()))
+	}
+	if gone := lists.Unique(lists.Map(removedWorkloads(in), func(w check.Workload) string { return w.Ref.Name })); len(gone) > 0 {
+		out.Notes = append(out.Notes, fmt.Sprintf("not tested, because only %s has them: %s", q.Against, suggest.List(gone, 8)))
 	}
 	return out
 }
 
-// removedWorkloads returns the names of the old workloads that have no counterpart.
-func removedWorkloads(in *check.Inspection) (names []string) {
+// newObjectErrors returns the new errors about objects that are not workloads, such as Jobs and routes.
+func newObjectErrors(in *check.Inspection) []findings.Finding {
+	workloads := sets.New(slices.Concat(in.Report.Rollouts, in.Report.Workloads)...)
+	return lists.Filter(in.Report.Diff.Added, func(f findings.Finding) bool { return !isAboutInput(f) && !workloads.Has(f.Workload()) })
+}
+
+// removedWorkloads returns the old workloads that have no counterpart. A Deployment that has become the
+// workloadRef of a Rollout is not one of them.
+func removedWorkloads(in *check.Inspection) []check.Workload {
 	paired := sets.New(slices.Collect(maps.Values(in.Report.PairWorkloads(in.Old.Report)))...)
-	for _, was := range slices.Concat(in.Old.Report.Rollouts, in.Old.Report.Workloads) {
-		if !paired.Has(was) {
-			names = append(names, was.Name)
-		}
-	}
-	return lists.Unique(names)
+	return lists.Filter(in.Old.Workloads(), func(was check.Workload) bool {
+		ref := manifest.Reference{Kind: was.GetKind(), Namespace: was.GetNamespace(), Name: was.GetName()}
+		return !paired.Has(was.Ref) && len(in.Manifests.Definitions(ref)) < len(in.Old.Manifests.Definitions(ref))
+	})
 }
 
 func containsFinding(all []findings.Finding, f findings.Finding) bool {
@@ -129,26 +149,28 @@ func changesOf(in *check.Inspection, workloads []*testedWorkload) (out []change)
 		old[w.Ref] = w
 	}
 	pairs := in.Report.PairWorkloads(in.Old.Report)
-	added := map[findings.WorkloadRef]bool{} // as by an edit of an Application or of a ServiceMonitor
-	for _, f := range slices.Concat(in.Report.Diff.Added, in.Report.Diff.AddedAdvisories) {
-		added[f.Workload()] = true
-	}
+	// An edit of an Application or of a ServiceMonitor can also add a finding.
+	added := lists.IndexBy(slices.Concat(in.Report.Diff.Added, in.Report.Diff.AddedAdvisories), findings.Finding.Workload)
 	for _, w := range workloads {
-		c := change{now: w, old: old[pairs[w.Ref]]}
-		if c.old == nil || added[w.Ref] || c.changesVersion() || !reflect.DeepEqual(w.renderedObjects(), c.old.renderedObjects()) {
+		c := change{now: w, old: old[pairs[w.Ref]], added: added[w.Ref]}
+		if c.old == nil || len(c.added) > 0 || c.changesVersion() || c.changesObjects() {
 			out = append(out, c)
 		}
 	}
 	return out
 }
 
-// renderedObjects returns the content of the workload and of the objects that are deployed with it.
+// renderedObjects returns a copy of the workload and of the objects that are deployed with it.
 func (w *testedWorkload) renderedObjects() map[string]map[string]any {
 	out := map[string]map[string]any{}
 	for _, o := range append(w.manifests.ObjectsDeployedWith(w.Object), w.Object) {
-		out[o.String()] = o.Object
+		out[o.String()] = o.DeepCopy().Object
 	}
 	return out
+}
+
+func (c change) changesObjects() bool {
+	return !reflect.DeepEqual(c.now.renderedObjects(), c.old.renderedObjects())
 }
 
 func (c change) changesVersion() bool {
@@ -157,36 +179,41 @@ func (c change) changesVersion() bool {
 
 // fingerprints is equal for changes whose runs would be the same on both sides. Workloads that are
 // equivalent only now need a row each, because their harm may be new in just one.
-func (c change) fingerprints() (out [2][sha256.Size]byte) {
+func (c change) fingerprints() (out [3][sha256.Size]byte) {
 	out[0] = c.now.fingerprint()
 	if c.old != nil {
-		out[1] = c.old.fingerprint()
+		out[1], out[2] = c.old.fingerprint(), c.stepFingerprint()
 	}
 	return out
 }
 
 // affectsRuns reports whether the two sides can give different results. A new image, for example, cannot.
 func (c change) affectsRuns() bool {
-	both := c.fingerprints()
-	return both[0] != both[1] || c.changesVersion()
+	return c.now.fingerprint() != c.old.fingerprint() || c.changesVersion()
 }
 
-// compare gives a question what it needs to tell known harm from new harm. added holds the findings that
-// check reports as new or worse.
-func (c change) compare(e *draftQuestion, added []findings.Finding) {
-	if c.old == nil {
-		return
-	}
-	c.old.findRejections()
-	isNew := func(f findings.Finding) bool { // check does not report every rejection
-		hasSameRule := func(old findings.Finding) bool { return old.Rule == f.Rule }
-		return containsFinding(added, f) || !slices.ContainsFunc(slices.Concat(c.old.findings, c.old.rejections), hasSameRule)
-	}
-	if fresh := lists.Filter(e.CertainProblems, isNew); len(fresh) > 0 {
+// isNew reports whether the old side does not have a finding, or a less severe one.
+func (c change) isNew(f findings.Finding) bool {
+	hasSameRule := func(old findings.Finding) bool { return old.Rule == f.Rule } // check does not report every rejection
+	return c.old == nil || containsFinding(c.added, f) || !slices.ContainsFunc(slices.Concat(c.old.findings, c.old.rejections), hasSameRule)
+}
+
+// markKnownProblems keeps a question's new certain problems, or else marks all as known.
+func (c change) markKnownProblems(e *draftQuestion) {
+	if fresh := lists.Filter(e.CertainProblems, c.isNew); len(fresh) > 0 {
 		e.CertainProblems = fresh
 	} else {
 		e.HasKnownProblems = len(e.CertainProblems) > 0
 	}
+}
+
+// compare gives a question what it needs to tell known harm from new harm.
+func (c change) compare(e *draftQuestion) {
+	if c.old == nil {
+		return
+	}
+	c.old.findRejections()
+	c.markKnownProblems(e)
 	if lost := c.lostReferences(); len(lost) > 0 && len(e.runs) > 0 {
 		e.NotTested = joinPhrases(e.NotTested, fmt.Sprintf("the change removes %s, which the Rollout still needs, "+
 			"so its updates work only if that comes from somewhere else", strings.Join(lost, " and ")))
@@ -200,7 +227,7 @@ func (c change) compare(e *draftQuestion, added []findings.Finding) {
 		if k := slices.IndexFunc(before, t.asksTheSameAs); k >= 0 {
 			t.oldRun = before[k].run
 		} else if t.Predicted != nil {
-			t.KnownFindings = !isNew(*t.Predicted)
+			t.KnownFindings = !c.isNew(*t.Predicted)
 		}
 	}
 }

@@ -5,6 +5,7 @@ package testplan
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -97,6 +98,9 @@ type draftRun struct {
 
 // build drafts the test of the selected workloads.
 func build(q Request, in *check.Inspection) (*draft, error) {
+	if q.Against == "" && slices.Contains(q.Questions, scorecard.QuestionChange) {
+		return nil, exit.UsageError(errors.New("--question change needs an older state to start from; add --against, as in --against origin/main"))
+	}
 	if in.Old != nil {
 		return buildComparison(q, in)
 	}

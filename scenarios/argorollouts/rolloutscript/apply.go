@@ -30,31 +30,32 @@ func (p *Params) loadFiles(dir func(param string) string) error {
 		return err
 	}
 	p.Script.shared().UseScaledObjects(p.UserObjects(), p.Manifests)
-	return cmp.Or(p.Script.shared().LeaveAbsent(p.AbsentParams, p.UserObjects(), p.Manifests),
+	return cmp.Or(p.Script.shared().PrepareSyncs(p.UserObjects(), p.Manifests), p.Script.shared().LeaveAbsent(p.AbsentParams, p.UserObjects(), p.Manifests),
 		p.Script.shared().CheckAutoscalers(p.UserObjects()), p.Script.shared().CheckPatchTargets(p.UserObjects(), p.Manifests))
 }
 
 func (p *Params) loadManifests(dir func(param string) string) (err error) {
 	p.ReappliesInOneWrite = slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.Keyword == moves.ApplyAgain })
-	if !slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.Keyword == moves.Apply }) {
+	if !slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.shared().ReadsManifest() }) {
 		return nil
 	}
+	loader := p.Loader()
 	workload, qualified := recording.Workload{Kind: recording.KindRollout}, ""
 	workload.Name = p.initialRollout().GetName()
 	if p.UserRollout != nil {
 		qualified = p.UserRollout.Name
 	}
 	p.Manifests, err = p.Script.shared().LoadManifests(workload, func(reference string) (*userobjects.Set, error) {
-		set, err := rolloutspec.ReadObjects(reference, dir("script"), p.Plugins...)
+		set, err := rolloutspec.ReadObjects(loader, reference, dir("script"), p.Plugins...)
 		if err != nil && qualified != "" && !strings.Contains(reference, "#") { // the manifest may hold several Rollouts
-			if named, _ := rolloutspec.ReadObjects(reference+"#"+qualified, dir("script"), p.Plugins...); named != nil {
+			if named, _ := rolloutspec.ReadObjects(loader, reference+"#"+qualified, dir("script"), p.Plugins...); named != nil {
 				return named, nil
 			}
 		}
 		return set, err
 	})
 	if p.Manifests != nil && p.File != "" && p.File != "-" { // standard input cannot be read twice
-		p.Manifests[moves.InitialManifest], err = rolloutspec.ReadObjects(p.File, dir(rolloutspec.ManifestParam), p.Plugins...)
+		p.Manifests[moves.InitialManifest], err = rolloutspec.ReadObjects(loader, p.File, dir(rolloutspec.ManifestParam), p.Plugins...)
 	}
 	return err
 }

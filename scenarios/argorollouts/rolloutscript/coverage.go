@@ -53,6 +53,9 @@ func (p *Params) setUpGap(plan *runner.RolloutPlan, on runner.Environment) *runn
 	if p.Fast {
 		return &runner.Gap{Param: scenario.FastParam, Reason: scenario.FastReason}
 	}
+	if p.SkipPauses {
+		return &runner.Gap{Param: SkipPausesParam, Reason: "the model does not cover " + SkipPausesParam}
+	}
 	if field, ok := errors.AsType[*scenario.FieldError](on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas)); ok {
 		return &runner.Gap{Param: field.Field, Reason: field.Msg}
 	}
@@ -61,9 +64,10 @@ func (p *Params) setUpGap(plan *runner.RolloutPlan, on runner.Environment) *runn
 
 func (p *Params) scriptedMoves(c *Simulation) (out []runner.ScriptedMove) {
 	for _, end := range c.phases {
+		awaitsAbort := end.UntilWeight == nil && len(end.laterMoves) > 0 && end.laterMoves[0].Keyword == MoveAbort
 		out = append(out, runner.ScriptedMove{
 			Title: end.Title, Shared: end.Move.shared(), UntilWeight: end.UntilWeight, SkipWait: end.SkipWait, HeldPods: end.lost,
-			HoldsAnalysis: end.laterMoves.HoldsAnalysis,
+			HoldsAnalysis: end.laterMoves.HoldsAnalysis, SkipsPauses: p.SkipPauses && !awaitsAbort,
 			Perform: func(ctx context.Context, s *runner.Executor) error {
 				if err := (&performer{s, p}).perform(ctx, end.Move); err != nil {
 					return err

@@ -28,6 +28,9 @@ import (
 // faster than that number.
 const maxScriptMoves = 200
 
+// SkipPausesParam names Params.SkipPauses.
+const SkipPausesParam = "skipPauses"
+
 // Params holds the parameters of the rollout scenario.
 type Params struct {
 	rolloutspec.Manifest
@@ -45,7 +48,9 @@ type Params struct {
 	MinPauseSeconds      int               `json:"minPauseSeconds,omitempty" asked:"yes" min:"0" max:"3600" doc:"lengthen shorter timed pauses to this, so that a move can happen during them; 0 disables it"`
 	WithIstiod           bool              `json:"withIstiod,omitempty" asked:"yes" doc:"also run istiod, and check the routes and endpoints that it delivers to a simulated sidecar"`
 	ReplacementStartup   scenario.Duration `json:"replacementStartup,omitempty" asked:"yes" min:"0s" max:"1m" doc:"how long the simulated replacements of evicted pods take to start, unless the next move follows at once"`
+	SkipPauses           bool              `json:"skipPauses,omitempty" asked:"yes" doc:"end each pause at once, unless the next move is an abort without until; there is no prediction"`
 	scenario.FastMode
+	moves.SharedLoader `json:"-"`
 	// Manifests holds what the script's apply moves refer to.
 	Manifests moves.Manifests `json:"manifests,omitempty" derived:"yes"`
 	// ReappliesInOneWrite is unset in older recordings, in which "apply again" wrote each field separately.
@@ -95,6 +100,7 @@ var _ runner.TimerUser = (*Params)(nil)
 func (p *Params) TimerNeeds() runner.TimerNeeds {
 	return runner.TimerNeeds{
 		MinPause:        time.Duration(p.MinPauseSeconds) * time.Second,
+		SkipsPauses:     p.SkipPauses,
 		ChangesStrategy: slices.ContainsFunc(p.Script, ScriptMove.mayChangeStrategy),
 		EndsAnalyses:    slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.EndsAnalysis() && m.AnalysisPosition == "" }),
 	}
@@ -271,7 +277,7 @@ func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	if p.LiveRollout != nil {
 		plan.TemplateHashByVersion, plan.SoleRouteName = p.LiveRollout.TemplateHashByVersion, p.LiveRollout.SoleRouteName
 	} else {
-		plan.Demand = plan.SharedMoves.Demand(p.Script.stepName, p.UserObjects())
+		plan.Demand = plan.SharedMoves.Demand(p.Script.stepName, p.UserObjects(), p.Manifests)
 	}
 	return plan
 }

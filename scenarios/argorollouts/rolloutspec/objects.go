@@ -165,8 +165,8 @@ func (s *UserRollout) OmitsNamedRoute() bool {
 
 // ReadObjects reads a Rollout and the objects that are deployed with it, for an apply move. It does not
 // validate the Rollout, because the run shows how the API server and the controller treat it.
-func ReadObjects(reference, dir string, plugins ...Plugin) (*userobjects.Set, error) {
-	found, err := render.LoadWorkload("Rollout", reference, dir)
+func ReadObjects(loader *render.Loader, reference, dir string, plugins ...Plugin) (*userobjects.Set, error) {
+	found, err := loader.LoadWorkload("Rollout", reference, dir)
 	if err != nil {
 		return nil, err
 	}

@@ -31,6 +31,8 @@ type ScriptedMove struct {
 	// starts it after the controller's first reaction.
 	UntilWeight *int
 	SkipWait    bool
+	// SkipsPauses ends each pause that follows the move.
+	SkipsPauses bool
 	// HoldsAnalysis reports whether a later move ends the analysis at a position. Other analyses pass.
 	HoldsAnalysis func(rollouts.AnalysisPosition) bool
 	// HeldPods is the predicted number of pods of each version that the script holds unready after
@@ -89,7 +91,10 @@ func (s *Executor) steadyStep(move ScriptedMove, do func(context.Context) error)
 		step.Until = func() bool { return s.reachedWeight() >= *move.UntilWeight }
 	}
 	w.Assist = func(ctx context.Context) (bool, error) {
-		return PassBlockingAnalysis(ctx, s.Driver, move.HoldsAnalysis)
+		if passed, err := PassBlockingAnalysis(ctx, s.Driver, move.HoldsAnalysis); passed || err != nil || !move.SkipsPauses {
+			return passed, err
+		}
+		return s.skipPause(ctx)
 	}
 	return step
 }

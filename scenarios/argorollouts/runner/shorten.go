@@ -133,6 +133,8 @@ type TimerNeeds struct {
 	ChangesStrategy bool
 	// EndsAnalyses reports whether a move must find an analysis or experiment still running.
 	EndsAnalyses bool
+	// SkipsPauses reports whether the run ends pauses itself. It then waits for every scale-down delay.
+	SkipsPauses bool
 }
 
 // A TimerUser is a set of parameters that limits how far timers are shortened.
@@ -244,6 +246,10 @@ func (p timerPolicy) rule(t timescale.Timer) timescale.Rule {
 		if p.EndsAnalyses {
 			out.Min = max(out.Min, timescale.Background)
 		}
+	}
+	if p.SkipsPauses && t.Kind != timescale.Pause && t.Kind != timescale.ProgressDeadline {
+		out.Passive = false
+		return out
 	}
 	if !p.hasGap || t.Kind == timescale.Wait || t.Kind == timescale.Scaling {
 		return out

@@ -148,8 +148,8 @@ func KeepRevisions(set *userobjects.Set, n int) {
 
 // ReadSuccessor reads a manifest that is applied over the workload. Where a parameter overrides a
 // field and the manifest does not change that field, the override stays.
-func (o *Origin) ReadSuccessor(kind, reference, dir string) (*userobjects.Set, error) {
-	m, err := findWorkload(new(render.Loader), kind, reference, dir)
+func (o *Origin) ReadSuccessor(loader *render.Loader, kind, reference, dir string) (*userobjects.Set, error) {
+	m, err := findWorkload(loader, kind, reference, dir)
 	if err != nil {
 		return nil, err
 	}

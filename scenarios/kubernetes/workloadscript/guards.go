@@ -98,7 +98,7 @@ func (b guardBuilder) sizes() (out []int, changesStrategy bool) {
 		}
 		var spec map[string]any
 		kind, _ := m.PatchTarget()
-		if set := b.scriptParams().Manifests[m.Operand]; m.Keyword == moves.Apply && set != nil {
+		if set := b.scriptParams().Manifests[m.Operand]; m.ReadsManifest() && set != nil {
 			spec = tree.MapAt(set.Workload().Object, "spec")
 		} else if kind == "" || kind == string(b.Workload().Kind) {
 			spec = tree.MapAt(m.Patch, "spec")
@@ -110,7 +110,7 @@ func (b guardBuilder) sizes() (out []int, changesStrategy bool) {
 			n = int(replicas)
 		}
 		for _, field := range []string{"strategy", "updateStrategy"} {
-			if _, isSet := spec[field]; isSet || m.Keyword == moves.Apply {
+			if _, isSet := spec[field]; isSet || m.ReadsManifest() {
 				changesStrategy = changesStrategy || !reflect.DeepEqual(spec[field], b.origin().Field("spec."+field))
 			}
 		}
@@ -185,7 +185,7 @@ func (b guardBuilder) addTrafficGuards(out *judge.Prediction, window series.Wind
 	o := routing.Options{Workload: b.Workload(), Window: window, Limits: b.in.Guards, EntryService: b.entryService()}
 	o.RequestSettings = b.RequestSettings()
 	script := b.scriptParams().Script
-	o.Demand = script.Demand(func(i int) string { return moveStep(script, i) }, b.origin().UserObjects())
+	o.Demand = script.Demand(func(i int) string { return moveStep(script, i) }, b.origin().UserObjects(), b.scriptParams().Manifests)
 	// With a ScaledObject, the recording shows whether there is traffic at zero replicas.
 	hasNoTraffic := len(services) == 0 || slices.Min(sizes) == 0 && b.origin().UserObjects().ScaledObject() == nil
 	add := func(id string, byDefault bool, predict func(replicas, ready int) float64) {
@@ -242,7 +242,7 @@ func (b guardBuilder) addNodeLoss(out *judge.Prediction) {
 	o := routing.Options{Workload: b.Workload(), Limits: b.in.Guards, EntryService: b.entryService(),
 		Window: series.Window{FirstStep: step(0), LastStep: workload.StepQuietPeriod},
 		Guards: []routing.GuardAlias{{Name: routing.GuardOverload, Metric: routing.GuardOverload}},
-		Demand: script.Demand(step, b.origin().UserObjects())}
+		Demand: script.Demand(step, b.origin().UserObjects(), b.scriptParams().Manifests)}
 	sizes, _ := b.sizes()
 	scalesUp := script.HasLoad() || !slices.IsSortedFunc(b.demands(sizes), func(a, b int) int { return b - a })
 	if out.MeasureRouting == nil && !scalesUp {

@@ -62,7 +62,7 @@ func possibleVersions(script moves.Script) []string {
 	out := []string{workload.V1}
 	for _, m := range script {
 		switch m.Definition().Name {
-		case moves.Update, moves.BadUpdate, moves.UpdateAndScale, moves.Apply, moves.Patch, moves.RestartPods:
+		case moves.Update, moves.BadUpdate, moves.UpdateAndScale, moves.Apply, moves.Sync, moves.Patch, moves.RestartPods:
 			out = append(out, version(len(out)))
 		}
 	}

@@ -29,6 +29,7 @@ type ScriptParams struct {
 	scenario.FastMode
 	moves.AbsentParams
 	moves.NodeParams
+	moves.SharedLoader `json:"-"`
 }
 
 // AppliedObjects implements userobjects.Applier.
@@ -190,14 +191,18 @@ func adaptObjects(s scenarioParams, set *userobjects.Set, revisions int) {
 func loadManifests[P scenarioParams](s P, dir func(param string) string) (err error) {
 	p, sizes := s.scriptParams(), scaledSizes(s)
 	p.Manifests, err = p.Script.LoadManifests(s.Workload(), func(reference string) (*userobjects.Set, error) {
-		set, err := s.origin().ReadSuccessor(string(s.Workload().Kind), reference, dir("script"))
+		set, err := s.origin().ReadSuccessor(p.Loader(), string(s.Workload().Kind), reference, dir("script"))
 		if err == nil && slices.Min(sizes) != slices.Max(sizes) {
 			set.AllowReplicas(slices.Min(sizes), slices.Max(sizes))
 		}
 		return set, err
 	})
+	if err != nil {
+		return err
+	}
 	p.Script.UseScaledObjects(s.origin().UserObjects(), p.Manifests)
-	return cmp.Or(err, p.Script.LeaveAbsent(p.AbsentParams, s.origin().UserObjects(), p.Manifests), p.Script.CheckReplicas(sizes),
+	return cmp.Or(p.Script.PrepareSyncs(s.origin().UserObjects(), p.Manifests),
+		p.Script.LeaveAbsent(p.AbsentParams, s.origin().UserObjects(), p.Manifests), p.Script.CheckReplicas(sizes),
 		p.Script.CheckAutoscalers(s.origin().UserObjects()),
 		p.Script.CheckPatchTargets(s.origin().UserObjects(), p.Manifests))
 }
@@ -222,7 +227,7 @@ func needs(s scenarioParams) cluster.Capabilities {
 	script := s.scriptParams().Script
 	_, isDeployment := s.(*deploymentParams)
 	if !isDeployment || slices.ContainsFunc(script, func(m moves.Move) bool {
-		return m.Keyword == moves.Apply || m.Patch != nil || m.CreatesWorkload()
+		return m.AppliesManifest() || m.Patch != nil || m.CreatesWorkload()
 	}) {
 		return script.Needs(cluster.CapabilityScriptedReadiness)
 	}

@@ -62,7 +62,7 @@ func (s Script) LeaveAbsent(p AbsentParams, initial *userobjects.Set, applied Ma
 // that a later manifest adds or no longer needs. Generating it would repair the fault under test.
 func (s Script) repairsServiceAccount(o *unstructured.Unstructured, applied Manifests) bool {
 	return o.GetKind() == "ServiceAccount" && s.CreatesWorkload() && slices.ContainsFunc(s, func(m Move) bool {
-		return m.Keyword == Apply && !slices.Contains(lists.Map(applied[m.Operand].Missing(), kindAndName), kindAndName(o))
+		return m.ReadsManifest() && !slices.Contains(lists.Map(applied[m.Operand].Missing(), kindAndName), kindAndName(o))
 	})
 }
 

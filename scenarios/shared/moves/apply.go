@@ -17,26 +17,39 @@ import (
 
 	"reckon.dev/reckon/harness/util/mergepatch"
 	"reckon.dev/reckon/harness/util/tree"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 const mergePatch = types.MergePatchType
 
 // applyManifest applies each object of a manifest with one write. Like kubectl, it continues after
 // an object that the API server refuses, and deletes nothing.
-func (t *Target) applyManifest(ctx context.Context, m Move) (refused error) {
-	set := t.Manifests[m.Operand]
-	if set == nil {
-		return fmt.Errorf("the manifest %s was not read when the run was planned", m.Operand)
-	}
-	if t.keda != nil {
-		t.keda.ExpectChange()
-	}
-	objects, err := set.Resolve(ctx, t.Driver)
+func (t *Target) applyManifest(ctx context.Context, m Move) error {
+	objects, err := t.resolveManifest(ctx, m)
 	if err != nil {
 		return err
 	}
-	if objects, err = t.keepRunChanges(ctx, objects); err != nil {
-		return err
+	return t.applyAll(ctx, objects, nil)
+}
+
+// resolveManifest returns the objects that a move applies.
+func (t *Target) resolveManifest(ctx context.Context, m Move) ([]*object, error) {
+	set := t.Manifests[m.Operand]
+	if set == nil {
+		return nil, fmt.Errorf("the manifest %s was not read when the run was planned", m.Operand)
+	}
+	objects, err := set.Resolve(ctx, t.Driver)
+	if err != nil {
+		return nil, err
+	}
+	return t.keepRunChanges(ctx, objects)
+}
+
+// applyAll applies objects in order, and returns the first refusal. rules, which may be nil, says which objects
+// are recreated after one.
+func (t *Target) applyAll(ctx context.Context, objects []*object, rules *userobjects.Set) (refused error) {
+	if t.keda != nil {
+		t.keda.ExpectChange()
 	}
 	w, _, err := t.observeVersions(ctx)
 	if err != nil {
@@ -49,6 +62,9 @@ func (t *Target) applyManifest(ctx context.Context, m Move) (refused error) {
 	}
 	for _, o := range objects {
 		err := t.apply(ctx, o, keyOf(o) == templateHolder(w))
+		if isRefused(err) && rules.SyncRuleOf(keyOf(o).String()).Recreates {
+			err = t.recreate(ctx, o, keyOf(o) == templateHolder(w))
+		}
 		if err != nil && !isRefused(err) {
 			return err
 		}

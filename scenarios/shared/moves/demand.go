@@ -14,18 +14,20 @@ func (m Move) SetsDemand() bool {
 
 // mayOverwriteReplicas reports whether the move can change spec.replicas although the traffic stays the same.
 func (m Move) mayOverwriteReplicas() bool {
-	return m.Keyword == Apply || m.Keyword == ApplyAgain || m.Patch != nil || isSelfHeal(m)
+	return m.AppliesManifest() || m.Keyword == ApplyAgain || m.Patch != nil || isSelfHeal(m)
 }
 
 // Demand returns how the traffic changes during the script. step returns the name of the i-th move's
 // step, and set may be nil. The result is nil if only the traffic can change spec.replicas.
-func (s Script) Demand(step func(i int) string, set *userobjects.Set) routing.Demand {
+func (s Script) Demand(step func(i int) string, set *userobjects.Set, applied Manifests) routing.Demand {
 	if !slices.ContainsFunc(s, Move.mayOverwriteReplicas) {
 		return nil
 	}
 	out := routing.Demand{}
 	for i, m := range s {
 		switch {
+		case m.Keyword == Sync && scalesDown(set, applied[m.Operand]):
+			out[step(i)] = routing.DemandChangesOnce
 		case m.mayOverwriteReplicas():
 			out[step(i)] = routing.DemandIsConstant
 		case set.ScaledObject() != nil && s[:i+1].HasLoad(): // KEDA follows the load for the rest of the script

@@ -23,18 +23,21 @@ func (s Script) Intent(steps []string, initial *userobjects.Set, applied Manifes
 		})
 	}
 	for i, m := range s {
+		if m.Keyword != "" && slices.ContainsFunc(s, Move.isSync) {
+			out.Checkpoints = append(out.Checkpoints, outcome.Checkpoint{Step: steps[i], Move: m.Keyword})
+		}
 		d := m.Definition()
 		if d == nil {
 			continue
 		}
 		switch d.Name {
-		case Update, BadUpdate, UpdateAndScale, RollBack, Patch, RestartPods, Apply, ApplyAgain:
+		case Update, BadUpdate, UpdateAndScale, RollBack, Patch, RestartPods, Apply, ApplyAgain, Sync, Revert:
 			out.VersionRequests = append(out.VersionRequests,
-				outcome.VersionRequest{Step: steps[i], Move: m.String(), IsManifest: d.Name == Apply || d.Name == ApplyAgain})
+				outcome.VersionRequest{Step: steps[i], Move: m.String(), IsManifest: m.AppliesManifest() || d.Name == ApplyAgain})
 		case Partition:
 			out.HasPartition = out.HasPartition || m.Number() > 0
 		}
-		if set := applied[m.Operand]; d.Name == Apply && set != nil {
+		if set := applied[m.Operand]; m.ReadsManifest() && set != nil {
 			addManifest(&out, set)
 			out.ChangesSelection = out.ChangesSelection || initial != nil && changesSelection(initial, set)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -18,11 +19,20 @@ type Manifests map[string]*userobjects.Set
 // pauses, in every field on which both manifests agree.
 const InitialManifest = ""
 
+// SharedLoader lets the scripts of a plan share the manifests that they render. Embed it in the parameters.
+type SharedLoader struct{ loader *render.Loader }
+
+// UseLoader sets the plan's loader.
+func (s *SharedLoader) UseLoader(l *render.Loader) { s.loader = l }
+
+// Loader returns the plan's loader, or a new one.
+func (s *SharedLoader) Loader() *render.Loader { return cmp.Or(s.loader, new(render.Loader)) }
+
 // LoadManifests reads the manifests of the script's apply moves. read must prepare one as the
 // scenario prepares its own. Each manifest must hold the workload w. It returns nil if there is none.
 func (s Script) LoadManifests(w recording.Workload, read func(reference string) (*userobjects.Set, error)) (out Manifests, err error) {
 	for i, m := range s {
-		if m.Keyword != Apply || out[m.Operand] != nil {
+		if !m.ReadsManifest() || out[m.Operand] != nil {
 			continue
 		}
 		if path, _, _ := strings.Cut(m.Operand, "#"); path == "-" {
@@ -54,7 +64,7 @@ func (m Manifests) Substitutions(script Script, listed []judge.Substitution) (ou
 		seen[s] = true
 	}
 	for _, move := range script {
-		if move.Keyword != Apply {
+		if !move.ReadsManifest() {
 			continue
 		}
 		for _, s := range cmp.Or(m[move.Operand], &userobjects.Set{}).Substitutions {

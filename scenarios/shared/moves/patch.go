@@ -92,7 +92,7 @@ func (s Script) CheckPatchTargets(initial *userobjects.Set, applied Manifests) e
 	}
 	known := lists.Map(initial.Objects, userobjects.Title)
 	for i, m := range s {
-		if set := applied[m.Operand]; m.Keyword == Apply && set != nil {
+		if set := applied[m.Operand]; m.ReadsManifest() && set != nil {
 			known = append(known, lists.Map(set.Objects, userobjects.Title)...)
 		}
 		kind, name := m.PatchTarget()

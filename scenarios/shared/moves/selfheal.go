@@ -66,7 +66,7 @@ func (t *Target) stopSelfHeal() {
 
 // noteCommit follows the replica count that moves change in the manifest, rather than on the cluster.
 func (t *Target) noteCommit(m Move) {
-	if m.UpdateAndScaleTo != nil || m.Keyword == Apply {
+	if m.UpdateAndScaleTo != nil || m.AppliesManifest() {
 		t.committedReplicas = m.UpdateAndScaleTo
 	}
 }
@@ -92,6 +92,9 @@ func (t *Target) performWithSelfHeal(ctx context.Context, w *steady.Waiter, m Mo
 		return do(ctx)
 	}
 	step.AwaitOtherClient = func(ctx context.Context) (bool, error) {
+		if pruned, err := t.pruneLast(ctx, w); pruned || err != nil {
+			return pruned, err
+		}
 		if wrote, err := h.catchUp(ctx); wrote || err != nil || t.keda == nil {
 			return wrote, err
 		}
@@ -137,7 +140,7 @@ func (h *healer) catchUp(ctx context.Context) (reverted bool, err error) {
 }
 
 func (h *healer) revertAll(ctx context.Context) error {
-	for _, key := range slices.SortedFunc(maps.Keys(h.applied), func(a, b objectKey) int { return strings.Compare(a.String(), b.String()) }) {
+	for _, key := range sortedKeys(h.applied) {
 		if err := h.revert(ctx, key); err != nil && !isRefused(err) {
 			return fmt.Errorf("%s: %w", SelfHeal, err)
 		}
@@ -162,7 +165,7 @@ func (h *healer) revert(ctx context.Context, key objectKey) error {
 	if len(all) == 0 || h.reverts[id] >= maxReverts {
 		return nil
 	}
-	compared, rules := declared.DeepCopy(), h.Initial.IgnoredIn(key.String())
+	compared, rules := declared.DeepCopy(), h.current().IgnoredIn(key.String())
 	for _, path := range rules.Paths {
 		copyField(compared.Object, live.Object, path)
 	}
@@ -207,7 +210,7 @@ func (h *healer) committed(ctx context.Context, key objectKey) (*object, error) 
 	case key != h.workloadKey():
 	case h.committedReplicas != nil:
 		tree.MapAt(o.Object, "spec")["replicas"] = int64(*h.committedReplicas)
-	case h.Initial.OmitsReplicas() && h.applied[key] == h.installed[key]:
+	case h.current().OmitsReplicas() && (h.synced != nil || h.applied[key] == h.installed[key]):
 		unstructured.RemoveNestedField(o.Object, "spec", "replicas")
 	}
 	if key != templateHolder(h.applied[h.workloadKey()]) {

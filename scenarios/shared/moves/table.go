@@ -240,7 +240,7 @@ var Table = []*Definition{
 var Shared = &Grammar[Move]{Get: func(m *Move) Move { return *m }, Set: func(m *Move, to Move) { *m = to }}
 
 func init() {
-	Table = slices.Concat(Table, meshMoves, selfHealMoves, apiFaultMoves)
+	Table = slices.Concat(Table, syncMoves, meshMoves, selfHealMoves, apiFaultMoves)
 	for _, d := range Table {
 		Shared.Moves = append(Shared.Moves, &d.Syntax)
 	}

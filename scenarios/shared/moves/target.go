@@ -46,6 +46,9 @@ type Target struct {
 	// installed holds each object as Install created it.
 	installed map[objectKey]*object
 	versions  Versions
+	// synced holds the manifests of the last sync, if any, and prunedLast the objects that it has yet to prune.
+	synced     *userobjects.Set
+	prunedLast []*object
 	// patchedVersions lists the versions that stand for a patch of the pod template.
 	patchedVersions []string
 	// cordoned and lostNodes hold the nodes that moves have drained or switched off.

@@ -11,6 +11,8 @@ type Intent struct {
 	// VersionRequests lists the moves that can ask for a version. HasSelfHeal enables GuardWrongVersion.
 	VersionRequests []VersionRequest
 	HasSelfHeal     bool
+	// Checkpoints lists the moves after which GuardStuck also applies.
+	Checkpoints []Checkpoint
 	// HasPartition enables GuardPartition for a StatefulSet.
 	HasPartition bool
 	// HasSpread is set if the pods have a topology spread constraint with DoNotSchedule. It enables GuardSpread.

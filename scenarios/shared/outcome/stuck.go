@@ -72,6 +72,9 @@ func (t *timeline) findStuck() finding {
 			}
 		}
 	}
+	if f, isStuck := t.findStuckCheckpoint(); isStuck {
+		return f
+	}
 	if !t.isComplete {
 		return finding{skipReason: "the run ended before its last move was complete"}
 	}

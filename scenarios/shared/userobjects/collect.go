@@ -28,7 +28,7 @@ const (
 // cluster. Its pods have the version label v1. The caller adds what only a Rollout's strategy needs.
 // The analysis arguments named in keptArgs keep their literal values.
 func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set {
-	s, namespaces := &Set{}, []string{cmp.Or(workload.GetNamespace(), "default")}
+	s, namespaces := &Set{origin: origin{f, workload}}, []string{cmp.Or(workload.GetNamespace(), "default")}
 	for _, o := range append(f.ObjectsDeployedWith(workload), workload) {
 		if s.Find(o.GetKind(), o.GetName()) != nil {
 			continue // a route with the same name in another namespace

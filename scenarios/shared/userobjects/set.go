@@ -31,9 +31,13 @@ type Set struct {
 	Ignored map[string]manifest.IgnoredFields `json:"ignoreDifferences,omitempty"`
 	// MayBlockPods reports that the scheduler or a kubelet may refuse a pod in the run, which no model predicts.
 	MayBlockPods bool `json:"mayBlockPods,omitempty"`
+	// Sync holds what PrepareSyncs has found, by object title.
+	Sync map[string]SyncRule `json:"sync,omitempty"`
 
 	// scaledObject is the ScaledObject that was left out, as written. It may hold credentials, so it is not stored.
 	scaledObject *unstructured.Unstructured
+	// origin is unset in a Set that was decoded.
+	origin origin
 }
 
 // IgnoredIn returns the fields of an object that Argo CD does not compare. s may be nil.
@@ -56,7 +60,7 @@ func (s *Set) OmitsReplicas() bool {
 // Clone returns a deep copy.
 func (s *Set) Clone() *Set {
 	return &Set{Objects: lists.Map(s.Objects, (*unstructured.Unstructured).DeepCopy), Substitutions: slices.Clone(s.Substitutions),
-		Ignored: maps.Clone(s.Ignored), MayBlockPods: s.MayBlockPods, scaledObject: s.scaledObject}
+		Ignored: maps.Clone(s.Ignored), MayBlockPods: s.MayBlockPods, Sync: maps.Clone(s.Sync), origin: s.origin, scaledObject: s.scaledObject}
 }
 
 // Workload returns the Rollout, Deployment or StatefulSet.

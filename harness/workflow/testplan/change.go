@@ -1,0 +1,231 @@
+package testplan
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
+	"reckon.dev/reckon/harness/workflow/check"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/outcome"
+)
+
+// apply drafts the answer to the question change: a run that goes from the old state to the new one and back.
+// Errors of check about that step count even if no run can show them.
+func (c change) apply() (e draftQuestion) {
+	w := c.now
+	if c.old != nil {
+		c.old.findRejections()
+	}
+	switch {
+	case len(w.rejections) > 0:
+		e.CertainProblems = w.rejections
+		c.markKnownProblems(&e)
+	case w.Problem != "":
+		e.NotTested = w.Problem
+	case c.old != nil && !c.changesObjects():
+		e.NotApplicable = "its manifests are unchanged"
+	case c.old != nil && c.old.Problem != "":
+		e.NotTested = "its old state cannot run: " + c.old.Problem
+	case c.old != nil && c.old.MaxReplicas > 0 && len(c.old.rejections) == 0:
+		e.runs = []draftRun{c.syncRun()}
+	case w.MaxReplicas > 0:
+		e.runs = []draftRun{w.creation()}
+	default:
+		e.NotApplicable = "it has 0 replicas before and after the change"
+	}
+	if errs := lists.Filter(w.findings, func(f findings.Finding) bool { return isError(f) && check.RuleOf(f).IsAboutChange() }); len(errs) > 0 {
+		e.CertainProblems, e.HasKnownProblems = errs, false
+	}
+	return e
+}
+
+// creation returns the run that deploys a workload of which no older version runs. It has no pods to lose.
+func (w *testedWorkload) creation() draftRun {
+	t := draftRun{run: w.scripted("change", rolloutscript.ScriptOf(moves.Create), w.MinReplicas)}
+	t.Guards, t.Findings = []string{outcome.GuardStuck}, w.explanations(scorecard.QuestionUpdate)
+	t.Caveat = "no older version of it runs, so only its creation was tested"
+	return t
+}
+
+// syncRun returns the run of the change itself. Its oldRun shows the harm that any update had before.
+func (c change) syncRun() draftRun {
+	sync := rolloutscript.MoveWith(moves.Arguments{Operand: c.now.Reference.String()})
+	sync.Keyword = moves.Sync
+	t := draftRun{run: c.old.commitRun(c.now, c.now.commitScript(sync, c.startsUpdate()))}
+	t.IgnoredGuards, t.Caveat = unrelatedGuards, "no real requests; traffic was computed from the recorded routes and pods"
+	for _, q := range []scorecard.Question{scorecard.QuestionChange, scorecard.QuestionUpdate, scorecard.QuestionAbort, scorecard.QuestionRollback} {
+		t.Findings = append(t.Findings, c.now.explanations(q)...)
+	}
+	if c.now.MaxReplicas == 0 {
+		t.Caveat = joinPhrases(t.Caveat, "not reverted, because the change scales it to 0")
+	}
+	switch {
+	case c.changesOnlyImages():
+		t.oldRun = t.run
+	case c.startsUpdate():
+		t.oldRun = c.old.commitRun(c.old, c.old.commitScript(rolloutscript.ScriptMove{Keyword: moves.Update}, true))
+	}
+	return t
+}
+
+// commitScript returns the script that deploys the workload with a move, aborts and retries an update of a
+// Rollout, and reverts the commit.
+func (w *testedWorkload) commitScript(deploy rolloutscript.ScriptMove, startsUpdate bool) (out rolloutscript.Script) {
+	if manifest.SyncPolicyOf(w.Object).SelfHeals {
+		out = out.Then(moves.SelfHeal)
+	}
+	out = append(out, deploy)
+	if w.MaxReplicas == 0 { // its pods would return under full traffic
+		return out
+	}
+	if w.isRollout() && startsUpdate {
+		abort := rolloutscript.ScriptMove{Keyword: rolloutscript.MoveAbort}
+		if weight := w.lastPartialWeight(); weight > 0 {
+			out = append(out, rolloutscript.UntilWeight(weight))
+		} else {
+			abort.WithoutWaiting = len(w.Updates.Full) == 1 // it never waits for a promotion
+		}
+		out = append(out, abort).Then(rolloutscript.MoveRetry)
+	}
+	return out.Then(moves.Revert)
+}
+
+// lastPartialWeight returns the last canary weight that splits the traffic, or 0.
+func (w *testedWorkload) lastPartialWeight() int {
+	for _, step := range slices.Backward(tree.MapsAt(w.spec("strategy", "canary"), "steps")) {
+		if weight, _ := step["setWeight"].(int64); 0 < weight && weight < 100 {
+			return int(weight)
+		}
+	}
+	return 0
+}
+
+// commitRun returns the run of a commitScript that starts from w and deploys next.
+func (w *testedWorkload) commitRun(next *testedWorkload, script rolloutscript.Script) *run {
+	r := w.scripted("change", script, w.MinReplicas)
+	phrases := lists.Map(script, func(m rolloutscript.ScriptMove) string {
+		if m.Operand != "" { // a reference may contain YAML's special characters
+			return strconv.Quote(m.String())
+		}
+		return m.String()
+	})
+	r.params[scriptParam], r.params[scenario.FastParam] = "["+strings.Join(phrases, ", ")+"]", "true"
+	if w.isRollout() {
+		r.params[rolloutscript.SkipPausesParam] = "true"
+		w.lengthenPauses(r)
+	}
+	for _, side := range []*testedWorkload{w, next} { // either strategy may give up pods on purpose
+		var allowed run
+		side.allowUnavailable(&allowed, max(1, side.MinReplicas))
+		side.allowIdleCanary(&allowed, side.MinReplicas)
+		for guard, limit := range allowed.limits {
+			r.limits[guard] = max(limit, r.limits[guard])
+		}
+	}
+	w.applyLimits(r)
+	return r
+}
+
+// startsUpdate reports whether the change edits the pod template.
+func (c change) startsUpdate() bool {
+	return !reflect.DeepEqual(c.old.manifests.PodTemplate(c.old.Object), c.now.manifests.PodTemplate(c.now.Object))
+}
+
+// changesOnlyImages reports whether the two sides differ in images, and in nothing else.
+func (c change) changesOnlyImages() bool {
+	if c.old == nil || c.affectsRuns() || len(c.added) > 0 || !c.startsUpdate() {
+		return false
+	}
+	return reflect.DeepEqual(c.old.objectsWithoutImages(), c.now.objectsWithoutImages())
+}
+
+func (w *testedWorkload) objectsWithoutImages() map[string]map[string]any {
+	out := w.renderedObjects()
+	for _, o := range out {
+		pod := tree.MapAt(o, "spec", "template", "spec")
+		for _, container := range slices.Concat(tree.MapsAt(pod, "containers"), tree.MapsAt(pod, "initContainers")) {
+			delete(container, "image")
+		}
+	}
+	return out
+}
+
+// stepFingerprint covers what the fingerprints of the two sides leave out: how the change gets from one to the other.
+func (c change) stepFingerprint() [sha256.Size]byte {
+	parts := []any{c.changesOnlyImages(), c.startsUpdate(), manifest.SyncPolicyOf(c.now.Object)}
+	for _, sides := range [][2]*testedWorkload{{c.old, c.now}, {c.now, c.old}} {
+		other := sides[1].renderedObjects()
+		for _, o := range sides[0].manifests.ObjectsDeployedWith(sides[0].Object) {
+			parts = append(parts, o.GetKind(), other[o.String()] == nil, manifest.SyncPolicyOf(o))
+		}
+	}
+	text, _ := json.Marshal(parts) // they are strings, booleans and structs of booleans
+	return sha256.Sum256(text)
+}
+
+// addChange adds the question change to a row, with its runs.
+func (d *draft) addChange(c change, row *draftRow) {
+	e := c.apply()
+	e.Question = scorecard.QuestionChange
+	for _, t := range e.runs {
+		t.run.label = c.now.label(t.run.topic)
+		d.runs = append(d.runs, t.run)
+	}
+	row.questions = slices.Insert(row.questions, 0, e)
+}
+
+// skipQuestions adds the questions that are not asked of a workload in which only an image changed.
+func (d *draft) skipQuestions(q Request, row *draftRow) {
+	for _, question := range lists.Filter(questions, q.asks) {
+		e := scorecard.PlannedQuestion{Question: question.Question, NotApplicable: "only an image changed, which cannot change this answer"}
+		row.questions = append(row.questions, draftQuestion{PlannedQuestion: e})
+	}
+	d.scope.Notes = lists.Unique(append(d.scope.Notes, "where only an image changed, only the question change was asked, "+
+		"because an image cannot change the other answers; --question asks them anyway"))
+}
+
+// asksChange reports whether the request selects the question change.
+func (r Request) asksChange() bool {
+	return r.Against != "" && (len(r.Questions) == 0 || slices.Contains(r.Questions, scorecard.QuestionChange))
+}
+
+// addsObjectRows reports whether the question change is also asked of what cannot be selected by name.
+func (r Request) addsObjectRows() bool { return r.asksChange() && len(r.Workloads) == 0 }
+
+// addObjectRows adds a row for each object that is not a workload and has new errors, and for each removed workload.
+func (d *draft) addObjectRows(in *check.Inspection) {
+	add := func(kind string, problems ...findings.Finding) {
+		e := draftQuestion{PlannedQuestion: scorecard.PlannedQuestion{Question: scorecard.QuestionChange, CertainProblems: problems}}
+		d.rows = append(d.rows, draftRow{Workload: scorecard.Workload{WorkloadRef: problems[0].Workload(), Kind: kind}, questions: []draftQuestion{e}})
+	}
+	for _, errs := range lists.GroupBy(newObjectErrors(in), findings.Finding.Workload) {
+		add(check.KindOf(errs[0].Workload()), errs...)
+	}
+	for _, w := range removedWorkloads(in) {
+		add(w.GetKind(), removal(w))
+	}
+}
+
+// removal returns the caution for a workload that the change removes, renames or gives another kind.
+func removal(w check.Workload) findings.Finding {
+	effect := "Nothing prunes it, so its pods keep running until you delete it."
+	if policy := manifest.SyncPolicyOf(w.Object); policy.Prunes && policy.PrunesLast {
+		effect = "It is pruned once all other objects are healthy."
+	} else if policy.Prunes {
+		effect = "It is pruned at once, so its pods stop before those of any replacement are ready."
+	}
+	return findings.Finding{Severity: findings.SeverityWarning, IsCaution: true, WorkloadName: w.Ref.Name, Manifest: w.Ref.Manifest,
+		DeployedAs: w.Ref.DeployedAs, Summary: fmt.Sprintf("This change removes or renames %s. %s No run tests what that does to its clients.", w.Object, effect)}
+}

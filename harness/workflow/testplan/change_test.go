@@ -1,0 +1,82 @@
+package testplan
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/judge/scorecard"
+)
+
+// describeChanges lists what answers the question change in each row, and whether other questions have runs.
+func describeChanges(g *Generated) string {
+	var out []string
+	for _, row := range g.Scorecard.Rows {
+		e := row.Questions[0]
+		text := fmt.Sprintf("%s %s:", row.Name, e.Question)
+		for _, f := range e.CertainProblems {
+			text += fmt.Sprint(" ", f.Severity, "/", f.Rule)
+		}
+		for _, t := range e.Runs {
+			script := t.Args[slices.IndexFunc(t.Args, func(arg string) bool { return strings.HasPrefix(arg, "script=") })]
+			text += " " + strings.TrimPrefix(script, "script=")
+			if t.OldCell == t.Cell {
+				text += " all known"
+			} else if t.OldCell != "" {
+				text += " paired"
+			}
+		}
+		if slices.ContainsFunc(row.Questions[1:], func(e scorecard.PlannedQuestion) bool { return len(e.Runs) > 0 }) {
+			text += " and more"
+		}
+		out = append(out, text)
+	}
+	return strings.Join(out, "; ")
+}
+
+func TestChange(t *testing.T) {
+	const sync = `"sync .#shop/web@app.yaml"`
+	canary := workloadYAML("Rollout", "web", 4, "strategy: {canary: {steps: [{setWeight: 25}, {pause: {duration: 1h}}]}}")
+	blueGreen := workloadYAML("Rollout", "web", 2, "strategy: {blueGreen: {activeService: web, autoPromotionEnabled: false}}")
+	stepless, deployment := workloadYAML("Rollout", "web", 2, "strategy: {canary: {}}"), workloadYAML("Deployment", "web", 2, "paused: false")
+	service := serviceYAML("web", "web")
+	claim := "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: shop}, spec: {storageClassName: slow}}\n"
+	bump := strings.NewReplacer(":1'", ":2'").Replace
+	for name, c := range map[string]struct{ old, now, want string }{
+		"an image":             {canary, bump(canary), "shop/web change: [" + sync + ", until 25, abort, retry, revert] all known"},
+		"an image, blue-green": {blueGreen + service, bump(blueGreen) + service, "shop/web change: [" + sync + ", abort, retry, revert] all known"},
+		"an image, no steps":   {stepless, bump(stepless), "shop/web change: [" + sync + ", abort at once, retry, revert] all known"},
+		"a Deployment's image": {deployment, bump(deployment), "Deployment shop/web change: [" + sync + ", revert] all known"},
+		"a variable": {deployment, strings.Replace(deployment, "name: app,", "name: app, env: [{name: A}],", 1),
+			"Deployment shop/web change: [" + sync + ", revert] paired and more"},
+		"no update":         {canary, canary + service, "shop/web change: [" + sync + ", revert] and more"},
+		"a removed Service": {blueGreen + service, blueGreen, "shop/web change: error/object-removed [" + sync + ", revert] and more"},
+		"an edited claim":   {canary + claim, canary + strings.Replace(claim, "slow", "fast", 1), "PersistentVolumeClaim shop/data change: error/immutable-field"},
+		"another kind":      {deployment, stepless, "shop/web change: [create] and more; Deployment shop/web change: warning/"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q, before := inRepository(t, map[string]string{"app.yaml": c.now}), t.TempDir()
+			if err := os.WriteFile(before+"/app.yaml", []byte(c.old), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			q.Against = before
+			g := mustGenerate(t, q)
+			if got := describeChanges(g); got != c.want {
+				t.Errorf("got  %s\nwant %s\n%+v", got, c.want, g.Scorecard.Rows[0].Questions[0].NotTested)
+			}
+			if strings.HasSuffix(c.want, "all known") && len(g.Plan.Cells) != 1 {
+				t.Errorf("%d runs, want 1", len(g.Plan.Cells))
+			}
+		})
+	}
+}
+
+func TestChangeNeedsAnOlderState(t *testing.T) {
+	q := inRepository(t, map[string]string{"app.yaml": workloadYAML("Deployment", "web", 2, "paused: false")})
+	q.Questions = []scorecard.Question{scorecard.QuestionChange}
+	if _, err := Generate(t.Context(), q); err == nil || !strings.Contains(err.Error(), "add --against") {
+		t.Errorf("error %v", err)
+	}
+}
