@@ -202,6 +202,9 @@ func (p *Params) objectsToApply() *userobjects.Set {
 		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: "AnalysisRun", Field: "status.metricResults.measurements.finishedAt",
 			Reason: reasonBackdated})
 	}
+	if p.ChosenSpeedup > 0 {
+		capIdleDelays(s)
+	}
 	return s
 }
 

@@ -75,6 +75,26 @@ func TestSpeedupLeavesWholeSeconds(t *testing.T) {
 	}
 }
 
+func TestIdleDelaysAreCapped(t *testing.T) {
+	for _, c := range []struct {
+		file, field, old, new string
+		want                  int64
+	}{
+		{"blue-green", blueGreenPath + ".scaleDownDelaySeconds", "autoPromotionEnabled: false", "scaleDownDelaySeconds: 3600", 5},
+		{"blue-green", blueGreenPath + ".abortScaleDownDelaySeconds", "autoPromotionEnabled: false", "abortScaleDownDelaySeconds: 3600", 5},
+		{"blue-green", blueGreenPath + ".abortScaleDownDelaySeconds", "autoPromotionEnabled: false", "abortScaleDownDelaySeconds: 0", 0},
+		{"correct", minReadyField, "  strategy:", "  minReadySeconds: 600\n  strategy:", 5},
+	} {
+		p, err := planFile(t, c.file, c.old, c.new)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := userobjects.Get(p.objectsToApply().Workload(), c.field); got != c.want {
+			t.Errorf("%q became %v, want %d", c.new, got, c.want)
+		}
+	}
+}
+
 func TestALongUpdateIsRunWithANote(t *testing.T) {
 	p, err := planFile(t, "correct", "duration: 1m", "duration: 10m", "interval: 30s", "interval: 7s")
 	if err != nil {

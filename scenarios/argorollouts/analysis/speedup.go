@@ -98,6 +98,9 @@ func (t timeline) checkSpeedup(k int) error {
 // highest faithful one. A timer is shortened to a single second only if maxUpdateTime requires it.
 func (t timeline) chooseSpeedup() int {
 	shortest, length := t.shortestTimer(), t.updateLength()
+	if t.hasBackgroundAnalysis() { // it measures while new pods wait to become available
+		length += t.duration(t.Workload(), minReadyField)
+	}
 	best := 1
 	for k := 2; k <= min(int(shortest/time.Second), maxSpeedup); k++ {
 		limit := preferredUpdateTime
@@ -195,11 +198,38 @@ func shorten(s *userobjects.Set, k int, reason judge.Reason) {
 			s.Replace(ro, field, seconds(defaultScaleDownDelay), reason)
 		}
 	}
-	roundUp("spec.minReadySeconds", false)
+	roundUp(minReadyField, false)
 	for _, strategy := range []string{canaryPath, blueGreenPath} {
 		roundUp(strategy+".scaleDownDelaySeconds", hasScaleDownDelay(ro, strategy))
 		roundUp(strategy+".abortScaleDownDelaySeconds", hasScaleDownDelay(ro, strategy))
 	}
+}
+
+// maxIdleDelaySeconds limits, in real time, each delay during which no analysis measures.
+const maxIdleDelaySeconds = 5
+
+// capIdleDelays limits the delays in s that only keep the script waiting. The speedup does not depend on them,
+// so it may leave them long.
+func capIdleDelays(s *userobjects.Set) {
+	t, ro := timeline{Set: s}, s.Workload()
+	limit := func(field string, hasDefault bool) {
+		if t.duration(ro, field) > maxIdleDelaySeconds*time.Second || hasDefault && userobjects.Get(ro, field) == nil {
+			s.Replace(ro, field, maxIdleDelaySeconds, scenario.ShortenedReason)
+		}
+	}
+	if !t.hasBackgroundAnalysis() {
+		limit(minReadyField, false)
+	}
+	for _, strategy := range []string{canaryPath, blueGreenPath} {
+		limit(strategy+".scaleDownDelaySeconds", hasScaleDownDelay(ro, strategy))
+		limit(strategy+".abortScaleDownDelaySeconds", hasScaleDownDelay(ro, strategy))
+	}
+}
+
+const minReadyField = "spec.minReadySeconds"
+
+func (t timeline) hasBackgroundAnalysis() bool {
+	return userobjects.Get(t.Workload(), canaryPath+".analysis") != nil
 }
 
 // hasScaleDownDelay reports whether the strategy at a path keeps the old pods after a promotion.
