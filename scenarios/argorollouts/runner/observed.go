@@ -52,6 +52,11 @@ func (s *Executor) waiter() *steady.Waiter {
 // the controller has followed it, and from observed state from then on.
 func (s *Executor) runScriptedMove(ctx context.Context, i int, predicted []rollouts.ScriptPhase) error {
 	move, isLast := s.Script[i], i == len(s.Script)-1
+	if i > 0 && !s.Script[i-1].SkipWait {
+		if err := s.releaseExperimentServices(ctx); err != nil {
+			return err
+		}
+	}
 	if i >= len(predicted) || s.mode == modeDiverged {
 		if i == len(predicted) && i > 0 && s.mode != modeDiverged {
 			if err := s.holdPods(ctx, s.Script[i-1]); err != nil {
@@ -158,6 +163,10 @@ func (s *Executor) replay(ctx context.Context, stops []rollouts.MoveResult) erro
 }
 
 func (s *Executor) replayMove(ctx context.Context, stop rollouts.MoveResult) error {
+	if mv := &stop.Move; s.hasUserScript() && mv.Kind == rollouts.MoveAllowReadyPods && mv.Count >= s.previousRow.AvailableByVersion.Of(mv.Version) {
+		// The move loses no pod in the simulation, so it must not lose one of a cluster that has more.
+		mv.Count = max(mv.Count, s.observe().sets[mv.Version].Status.ReadyReplicas)
+	}
 	mv, w := stop.Move, s.waiter()
 	apply := func(ctx context.Context) error { return s.ApplyMove(ctx, stop) }
 	available := func() bool { return s.observe().sets[mv.Version].Status.AvailableReplicas >= mv.Count }
