@@ -100,7 +100,7 @@ type PredictionInput struct {
 	ForRun bool
 	// OnlyClaims, if it is not nil, lists the IDs of the only claims that the caller of Evaluate
 	// reads. A scenario may then omit other claims, source references, and the guards that need real
-	// requests or an autoscaler. Runs never set it.
+	// requests or an autoscaler. It may omit guards on the outcome too, unless one is listed. Runs never set it.
 	OnlyClaims []string
 }
 

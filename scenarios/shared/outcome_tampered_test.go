@@ -174,6 +174,23 @@ func TestTamperingBreaksGuards(t *testing.T) {
 	}
 }
 
+func TestOnlyAnAnalysisThatTheControllerCancelsIsIgnored(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[string]judge.Status{"v1.8.3": judge.StatusBroken, "v1.9.2": judge.StatusHeld} {
+		rec := enginetest.Load(t, baselines+"rollouts-reports/rollout-3724-a-preview-loses-its-pod-argo-rollouts-"+version+"-1")
+		rec.Header.Guards = map[string]float64{outcome.GuardIgnoredAnalysis: 0}
+		var got judge.GuardResult
+		for _, g := range rec.Verdict().Guards {
+			if g.ID == outcome.GuardIgnoredAnalysis {
+				got = g
+			}
+		}
+		if got.Status != want || (want == judge.StatusBroken) != strings.Contains(got.Impact, "cancelled") {
+			t.Errorf("%s: the guard is %q (%s), want %q", version, got.Status, got.Impact, want)
+		}
+	}
+}
+
 func TestCrashIsUnsafeAndNotInvalid(t *testing.T) {
 	t.Parallel()
 	rec := enginetest.Load(t, promoted)

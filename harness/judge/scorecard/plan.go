@@ -21,6 +21,9 @@ const (
 	QuestionDrain       Question = "drain"
 	QuestionZone        Question = "zone"
 	QuestionFindings    Question = "findings"
+	// QuestionBrokenRelease is about pods that never become ready, and QuestionBadRelease about errors.
+	QuestionBrokenRelease Question = "broken-release"
+	QuestionLoad          Question = "load"
 	// QuestionChange is asked only when two revisions are compared.
 	QuestionChange Question = "change"
 	// QuestionUpgrade is asked only when two controller versions are compared.

@@ -267,10 +267,23 @@ func (p *reconciler) analyseBlueGreen(v View, run *analysisPhase, due, whole boo
 		return
 	}
 	if *run == analysisRunning {
-		p.rule = rule
+		p.rule, p.cancelsAnalysis = rule, due
 	}
 	run.terminate()
 	p.react(*run)
+}
+
+// cancelAnalysesOnScaleIn cancels a blue-green analysis whose ReplicaSet has just shrunk. The next reconcile
+// still finds the removed pods in the ReplicaSet's status, and requires exactly the desired number.
+// rollout/analysis.go:276, :287 and :300, utils/annotations/annotations.go:257 (v1.8.2)
+func (p *reconciler) cancelAnalysesOnScaleIn() {
+	v, runs := p.view(), &p.m.world.analyses
+	if p.rules.AnalysisSurvivesPodLoss || v.NewReplicaSet == nil || p.live(v.NewReplicaSet).SpecReplicas >= v.NewReplicaSet.Available {
+		return
+	}
+	p.cancelsAnalysis = runs.count(analysisRunning) > 0
+	runs.prePromotion.terminate()
+	runs.postPromotion.terminate()
 }
 
 // passed reports whether the analysis at a position had passed before this reconcile and was not

@@ -13,6 +13,7 @@ func (p *reconciler) blueGreen() {
 	p.removeAbort = s.FullyPromoted() && s.Abort // rollout/controller.go:572 (v1.8.2)
 	if scaling {
 		p.scaleBlueGreen()
+		p.cancelAnalysesOnScaleIn()
 		p.patchScaled()
 		return
 	}

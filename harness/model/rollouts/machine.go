@@ -426,7 +426,7 @@ func (m *Machine) record(p *reconciler, before []ReplicaSet) {
 	row.WeightDecisionBranch, row.DesiredWeight = p.decision.Branch, p.decision.DesiredWeight
 	row.Basis = m.basisOf(p.rule, p.decision.Branch)
 	row.WeightBlockedBy, row.Events, row.Err = p.held, p.events, p.err
-	row.WeightWrittenBeforeSubsets, row.SizesAfterCleanup = p.weightFirst, p.sizesAfterCleanup
+	row.WeightWrittenBeforeSubsets, row.SizesAfterCleanup, row.CancelsAnalysis = p.weightFirst, p.sizesAfterCleanup, p.cancelsAnalysis
 	if !m.trace.isRacing() {
 		row.Race = m.startRace(p, before)
 	}

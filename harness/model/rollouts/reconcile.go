@@ -51,6 +51,8 @@ type reconciler struct {
 	// failed is true if an analysis failed, which aborts the update. retried is true in the first
 	// reconcile after a retry.
 	failed, retried bool
+	// cancelsAnalysis becomes Row.CancelsAnalysis.
+	cancelsAnalysis bool
 }
 
 // notifyWatcher passes the simulated cluster state to the OnStateChange callback, if there is one.

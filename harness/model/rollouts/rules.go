@@ -115,9 +115,9 @@ type ReleaseRules struct {
 	// update. rollout/sync.go:589 (v1.10.1)
 	NoDeadlineAbortIfCompleted bool `rule:"progressDeadlineAbort"`
 
-	// AnalysisSurvivesPodLoss keeps a pre-promotion analysis running when the preview loses a pod.
-	// Releases before v1.8.4 terminate it, which counts as success. rollout/analysis.go:283
-	// (v1.9.2)
+	// AnalysisSurvivesPodLoss keeps a blue-green analysis running when its ReplicaSet loses a pod or is
+	// resized. Releases before v1.8.4 terminate it, which counts as success. rollout/analysis.go:283
+	// and :309 (v1.9.2)
 	AnalysisSurvivesPodLoss bool `rule:"prePromotionAnalysis"`
 
 	// InconclusiveHoldsAtPause is true if a background analysis that turns inconclusive during a pause

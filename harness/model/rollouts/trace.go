@@ -34,6 +34,8 @@ type Row struct {
 	// SizesAfterCleanup holds the sizes between two writes of one reconcile to the same old ReplicaSet: the
 	// first removes its unavailable pods. It is nil if there were no such writes.
 	SizesAfterCleanup PodsByVersion
+	// CancelsAnalysis is true if the reconcile cancels a blue-green analysis that the update still waits for.
+	CancelsAnalysis bool
 	// Race is set in the first row of consecutive reconciles that can take another order.
 	Race               *Race
 	AvailableByVersion PodsByVersion

@@ -13,9 +13,13 @@ import (
 	"reckon.dev/reckon/harness/util/yamledit"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
 const inconclusiveRuleID findings.RuleID = "analysis-inconclusive"
+
+// RuleAnalysisCancelled is the ID of the rule about scaling during a blue-green analysis.
+const RuleAnalysisCancelled findings.RuleID = "analysis-cancelled"
 
 // analysisRules lists the rules for Rollouts with analyses. The load during an abort is left to the rule
 // "abort".
@@ -58,6 +62,23 @@ var analysisRules = []simulatedRule{
 		IgnoredGuards: defaultGuards, HasNoEdit: true,
 		FinalValues: []finalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service never returns to the previous version"}},
 	},
+	{
+		Rule: Rule{ID: RuleAnalysisCancelled, WarnsOnAssumption: true}, Subject: "an update that is scaled during its analysis",
+		TriggerEvent: "it is scaled during a blue-green analysis that would fail", Scenario: "rollout",
+		Script: func(u Updates, replicas int) script {
+			scale := rolloutscript.MoveWith(moves.Arguments{ScaleTo: new(scaledByOne(replicas))})
+			return continued(u.lastBlueGreenAnalysis, scale, failAnalysis(u.lastBlueGreenPosition))
+		},
+		Resize: scaledByOne, IgnoredGuards: defaultGuards, ExtraGuards: []string{outcome.GuardIgnoredAnalysis}, HasNoEdit: true,
+	},
+}
+
+// scaledByOne returns the nearest other replica count above 0.
+func scaledByOne(replicas int) int {
+	if replicas == 1 {
+		return 2
+	}
+	return replicas - 1
 }
 
 // failAnalysis returns the move that fails the analysis at a position. The position may be empty.
@@ -73,6 +94,10 @@ func (of *normalizedSpec) addAnalysisUpdates(u *Updates) {
 		}
 		if b.PrePromotionAnalysis != nil {
 			u.failedAnalysis = append(updateThrough(nil), failAnalysis(""))
+			u.lastBlueGreenAnalysis, u.lastBlueGreenPosition = updateThrough(nil), rollouts.PositionPrePromotion
+		}
+		if u.postPromotion != nil {
+			u.lastBlueGreenAnalysis, u.lastBlueGreenPosition = u.postPromotion, rollouts.PositionPostPromotion
 		}
 		return
 	}

@@ -238,13 +238,13 @@ func (q query) evaluate(version string, replicas int) evaluation {
 	return evaluation{violations: violations, impacts: guardImpacts(p, violations), replicas: replicas}
 }
 
-// claimIDs returns the claims that the rule reads. The list is never nil.
+// claimIDs returns the claims that the rule reads, and its extra guards. The list is never nil.
 func (s *simulatedRule) claimIDs() []string {
 	out := make([]string, len(s.FinalValues))
 	for i, end := range s.FinalValues {
 		out[i] = end.ClaimID
 	}
-	return out
+	return append(out, s.ExtraGuards...)
 }
 
 // kubernetesVersion is the release whose model is used for Deployments and StatefulSets.

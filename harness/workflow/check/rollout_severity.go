@@ -70,7 +70,11 @@ func (s *simulatedRule) summary(violations []findings.Violation, impacts map[str
 	if !described {
 		return fmt.Sprintf("When %s, %s.", s.TriggerEvent, cmp.Or(worst.BadOutcome, worst.String()))
 	}
-	text := fmt.Sprintf("%s %ss %s", s.Subject, impact.Verb.Base, impact.Object)
+	verb := impact.Verb.Base + "s"
+	if impact.Verb.Base == "be" {
+		verb = "is"
+	}
+	text := fmt.Sprintf("%s %s %s", s.Subject, verb, impact.Object)
 	if worst.Guard == routing.GuardOverload && impact.Verb == judge.VerbSend {
 		text += fmt.Sprintf(" (%gx the normal load)", math.Round(10*worst.Worst)/10)
 	}

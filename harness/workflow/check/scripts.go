@@ -6,6 +6,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -23,7 +24,10 @@ type Updates struct {
 	// failedAnalysis fails the background analysis or the first one. duringBackground pauses while the
 	// background analysis runs, and postPromotion reaches the post-promotion analysis.
 	failedAnalysis, duringBackground, postPromotion script
-	hasWorkloadRef                                  bool
+	// lastBlueGreenAnalysis reaches the last analysis of a blue-green Rollout, which is at lastBlueGreenPosition.
+	lastBlueGreenAnalysis script
+	lastBlueGreenPosition rollouts.AnalysisPosition
+	hasWorkloadRef        bool
 }
 
 // updates returns the scripts that depend on the Rollout's steps.

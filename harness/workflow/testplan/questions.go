@@ -4,9 +4,11 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
+	"reckon.dev/reckon/harness/workflow/check"
 )
 
 // A question is one row of the table of questions.
@@ -16,11 +18,15 @@ type question struct {
 	isOptional bool
 	// whyNotApplicable returns why the question does not apply to a workload, or "". It may be nil.
 	whyNotApplicable func(*testedWorkload) string
+	// whyNotTested returns why planRun cannot answer the question although it applies, or "". It may be nil.
+	whyNotTested func(*testedWorkload) string
 	// Each question but change has one of these functions. planRun drafts the run that answers it, and plan all of its
 	// answer. planUpgrade does that if the controller's version changes, whichever questions are selected.
 	planRun     func(*testedWorkload) draftRun
 	plan        func(*testedWorkload) draftQuestion
 	planUpgrade func(change) draftQuestion
+	// reproduces names a rule whose warnings get a run of their own beside that of planRun.
+	reproduces findings.RuleID
 }
 
 // questions holds all questions, in the order of the scorecard's columns. It is set by init, because the
@@ -44,14 +50,20 @@ func init() {
 			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).rollback},
 		{Column: column{Question: scorecard.QuestionAbort, Text: "Is an abort safe?", Event: "an abort",
 			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoRollout, planRun: (*testedWorkload).abort},
+		{Column: column{Question: scorecard.QuestionBrokenRelease, Text: "Does it survive releases that never become ready?", Event: "a broken release",
+			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).brokenRelease},
 		{Column: column{Question: scorecard.QuestionBadRelease, Text: "Is a bad release stopped?", Event: "the test",
-			DecidedBy: analysis}, whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).badRelease},
+			DecidedBy: analysis}, whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).badRelease,
+			reproduces: check.RuleAnalysisCancelled},
 		{Column: column{Question: scorecard.QuestionGoodRelease, Text: "Is a good release let through?", Event: "the test",
 			DecidedBy: analysis}, whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).goodRelease},
 		{Column: column{Question: scorecard.QuestionDrain, Text: "Can a node be drained?", Event: "a node drain",
 			DecidedBy: replacement}, planRun: (*testedWorkload).drain},
 		{Column: column{Question: scorecard.QuestionZone, Text: "What does a lost zone cost?", Event: "a lost zone",
 			CostHeading: "What a lost zone costs", DecidedBy: replacement}, isOptional: true, planRun: (*testedWorkload).loseZone},
+		{Column: column{Question: scorecard.QuestionLoad, Text: "Does the autoscaler follow traffic that grows during a canary?",
+			Event: "traffic that grew during a canary", DecidedBy: release}, isOptional: true,
+			whyNotApplicable: (*testedWorkload).whyNoLoad, whyNotTested: (*testedWorkload).whyLoadUnmeasured, planRun: (*testedWorkload).load},
 		{Column: column{Question: scorecard.QuestionFindings, Text: "Does each error that check predicts really happen?"},
 			plan: (*testedWorkload).askFindings},
 		{Column: column{Question: scorecard.QuestionUpgrade, Text: "Does upgrading the controller leave the workload alone?",
@@ -102,11 +114,14 @@ func (w *testedWorkload) ask(id scorecard.Question) (e draftQuestion) {
 		e.NotTested = w.Problem
 	case w.MaxReplicas == 0:
 		e.NotTested = w.noReplicasReason()
+	case q.whyNotTested != nil && q.whyNotTested(w) != "":
+		e.NotTested = q.whyNotTested(w)
 	default:
 		t := q.planRun(w)
 		w.applyLimits(t.run)
 		t.run = w.add(t.run)
-		e.runs, e.CertainProblems = []draftRun{t}, w.unobservable(id)
+		e.runs = append([]draftRun{t}, w.reproduceWarnings(q.reproduces)...)
+		e.CertainProblems = w.unobservable(id)
 	}
 	e.Question = id
 	return e

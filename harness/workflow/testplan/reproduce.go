@@ -54,6 +54,17 @@ func (w *testedWorkload) isShownBy(runs []draftRun, f findings.Finding) bool {
 		slices.ContainsFunc(runs, func(t draftRun) bool { return t.Predicted.Rule == f.Rule && t.run.isSameAs(w.reproduction(f)) })
 }
 
+// reproduceWarnings returns a run for each warning of a rule. Only the guards that the warning names count.
+func (w *testedWorkload) reproduceWarnings(rule findings.RuleID) (out []draftRun) {
+	for _, f := range w.findingsOf(rule) {
+		if f.Reproduction != nil {
+			guards := lists.Map(f.Violations, func(v findings.Violation) string { return v.Guard })
+			out = append(out, draftRun{run: w.add(w.reproduction(f)), PlannedRun: scorecard.PlannedRun{Predicted: &f, Guards: guards}})
+		}
+	}
+	return out
+}
+
 // runThatShows returns the run of another question in which a finding must show, if there is one.
 func (w *testedWorkload) runThatShows(f findings.Finding) (draftRun, bool) {
 	question := check.RuleOf(f).ConfirmedBy

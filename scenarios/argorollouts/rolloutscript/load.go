@@ -27,18 +27,22 @@ type hpaSync struct {
 	load, replicas int
 }
 
-// podUsageGuardID is the ID of the guard on the busiest pod's usage during a load move. Its default
-// limit is the HPA's target plus the 10 % tolerance.
+// The guards on the busiest pod's usage.
 const (
 	podUsageGuardID  = "usage"
-	usageLimit       = 110
 	usageDescription = "usage of the busiest pod during a \"load\" move, as a percentage of the HPA target"
+	// LastingUsageGuard is the ID of the guard on the usage that remains once the HPA has reacted.
+	LastingUsageGuard       = "lasting-usage"
+	lastingUsageDescription = "usage of the busiest pod at the end of a script with a \"load\" move, as a percentage of the HPA target; " +
+		"checked only if a limit is set"
+	// UsageLimit is the HPA's target plus the 10 % tolerance.
+	UsageLimit = 110
 )
 
-// guardDescriptions returns the common Rollout guards and podUsageGuardID.
+// guardDescriptions returns the common Rollout guards and those of this scenario.
 func guardDescriptions() map[string]string {
 	out := runner.DefaultGuardDescriptions()
-	out[podUsageGuardID] = usageDescription
+	out[podUsageGuardID], out[LastingUsageGuard] = usageDescription, lastingUsageDescription
 	out[routing.GuardUnreplacedPods] = routing.UnreplacedPodsDescription
 	out[routing.GuardNoHealthyUpstream] = routing.NoHealthyUpstreamDescription
 	return out
@@ -122,8 +126,17 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 	out.Guards = append(out.Guards,
 		judge.Guard{ID: podUsageGuardID, Title: "Usage of the busiest pod", Sentence: usageDescription,
 			Basis: []string{"load x overload"}, Series: podUsageGuardID, Impact: usageImpact,
-			Limit: judge.GuardLimit(limits, podUsageGuardID, usageLimit), PredictedWorst: new(float64(l.busiest)),
+			Limit: judge.GuardLimit(limits, podUsageGuardID, UsageLimit), PredictedWorst: new(float64(l.busiest)),
 			Window: runner.StepWindow(l.title)})
+	if limit, requested := limits[LastingUsageGuard]; requested {
+		out.Guards = append(out.Guards, judge.Guard{ID: LastingUsageGuard, Title: "Usage of the busiest pod at the end",
+			Sentence: lastingUsageDescription, Series: podUsageGuardID, Impact: lastingUsageImpact, Limit: limit,
+			Window: runner.StepWindow(runner.StepQuietPeriod)})
+	}
+}
+
+func lastingUsageImpact(peak judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbLeave, Object: fmt.Sprintf("the busiest pod at %.0f %% of the HPA target after the HPA had run", peak.Value)}
 }
 
 func usageImpact(peak judge.Peak) judge.Impact {

@@ -62,7 +62,16 @@ func ScriptOf(keywords ...string) Script {
 func (s Script) Then(keywords ...string) Script { return slices.Concat(s, ScriptOf(keywords...)) }
 
 // YAML returns the script as the value of --set, such as "[update, abort]".
-func (s Script) YAML() string { return "[" + strings.Join(s.Phrases(), ", ") + "]" }
+func (s Script) YAML() string { return "[" + strings.Join(lists.Map(s, ScriptMove.yaml), ", ") + "]" }
+
+// yaml returns the move as a phrase, or as a mapping if it is a patch, whose phrase only describes it.
+func (m ScriptMove) yaml() string {
+	if m.Patch == nil {
+		return m.String()
+	}
+	text, _ := json.Marshal(m.Arguments) // a patch holds only JSON values
+	return string(text)
+}
 
 // shared returns the part of the move that all workload kinds have.
 func (m ScriptMove) shared() moves.Move {

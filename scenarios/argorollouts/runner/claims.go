@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/sourceref"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
 // Predict returns the full prediction for the plan: claims, guards, time series, chart and table. The
@@ -41,7 +42,7 @@ func (p *RolloutPlan) addClaimsAndGuards(out judge.Prediction, limits map[string
 		out.Claims = p.DefaultClaims()
 	}
 	out.Claims = slices.DeleteFunc(out.Claims, func(c judge.Claim) bool { return !p.WantsClaim(c.ID) })
-	if p.onlyClaims == nil {
+	if p.onlyClaims == nil || slices.ContainsFunc(p.onlyClaims, outcome.IsGuard) {
 		p.addOutcomeGuards(&out, limits)
 	}
 	return out

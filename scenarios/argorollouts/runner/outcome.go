@@ -15,7 +15,7 @@ func (p *RolloutPlan) addOutcomeGuards(out *judge.Prediction, limits map[string]
 	o := outcome.Options{
 		Workload: recording.Workload{Kind: recording.KindRollout, Name: p.names().rollout},
 		Window:   p.DrillWindow(), Limits: limits, Moves: []string{}, TimedMoves: p.timedMoves(),
-		Predicted:       &outcome.Predicted{Stuck: p.predictStuck(), AbortedPods: p.predictAbortedPods(), IgnoresAnalysis: p.predictIgnoredAnalysis()},
+		Predicted:       &outcome.Predicted{Stuck: p.predictStuck(), AbortedPods: p.predictAbortedPods(), IgnoredAnalysis: p.predictIgnoredAnalysis()},
 		HasAnalyses:     p.UserRollout != nil && p.UserRollout.Analyses != nil,
 		SelfHealsRoutes: p.SharedMoves.HasSelfHeal() && p.names().virtualService != "" && p.Spec.Routing != rollouts.RoutingNone,
 	}
@@ -55,25 +55,34 @@ func (p *RolloutPlan) predictAbortedPods() int {
 	return counter.Max
 }
 
-// predictIgnoredAnalysis reports whether a version is promoted after an unsuccessful analysis of it, with
-// no abort and no user's promotion in between.
-func (p *RolloutPlan) predictIgnoredAnalysis() bool {
-	ignored, before := false, &p.InitialRow
+// predictIgnoredAnalysis returns how the analysis of a version ended, if the version is promoted without its
+// success, and with no abort and no user's promotion in between.
+func (p *RolloutPlan) predictIgnoredAnalysis() outcome.AnalysisEnd {
+	var ignored outcome.AnalysisEnd
+	before, firstRow := &p.InitialRow, 0
 	for i := range p.MoveResults {
-		r := &p.MoveResults[i].FinalRow
-		switch p.MoveResults[i].Move.Kind {
+		stop := &p.MoveResults[i]
+		r := &stop.FinalRow
+		if slices.ContainsFunc(p.Rows[firstRow:stop.TraceLength], func(r rollouts.Row) bool { return r.CancelsAnalysis }) {
+			ignored = outcome.AnalysisCancelled
+		}
+		switch stop.Move.Kind {
 		case rollouts.MoveAnalysisFails, rollouts.MoveAnalysisErrors, rollouts.MoveAnalysisInconclusive:
-			ignored = ignored || before.RunningAnalyses > 0 && before.StableVersion != before.CurrentVersion
+			if before.RunningAnalyses > 0 && before.StableVersion != before.CurrentVersion {
+				ignored = outcome.AnalysisUnsuccessful
+			}
 		case rollouts.MovePromote, rollouts.MovePromoteFull, rollouts.MoveSkipCurrentStep, rollouts.MoveSkipAllSteps:
-			ignored = false
+			ignored = 0
 		}
-		ignored = ignored && !r.Abort && r.CurrentVersion == before.CurrentVersion
-		if ignored && r.StableVersion == r.CurrentVersion {
-			return true
+		if r.Abort || r.CurrentVersion != before.CurrentVersion {
+			ignored = 0
 		}
-		before = r
+		if ignored != 0 && r.StableVersion == r.CurrentVersion {
+			return ignored
+		}
+		before, firstRow = r, stop.TraceLength
 	}
-	return false
+	return 0
 }
 
 // predictStuck describes where the simulated Rollout is stuck at the end, or returns "".

@@ -1,10 +1,28 @@
 package outcome
 
 import (
+	"regexp"
 	"slices"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
 )
+
+// An AnalysisEnd is how an analysis ended that should have prevented a promotion. 0 means that there was none.
+type AnalysisEnd int
+
+// The ways in which an analysis ends without having passed.
+const (
+	// AnalysisUnsuccessful means that it failed, had an error or was inconclusive.
+	AnalysisUnsuccessful AnalysisEnd = iota + 1
+	// AnalysisCancelled means that the controller terminated it, which gives it the phase Successful.
+	AnalysisCancelled
+)
+
+// cancelledAnalyses holds the names of the AnalysisRuns that the controller terminated. Only its log
+// distinguishes them from those that a user terminated. rollout/analysis.go:417 (v1.8.2)
+var cancelledAnalyses = series.Definition{Name: "controller.cancelled-analyses", Description: "AnalysisRuns that the controller cancelled",
+	Log: &series.FromLog{Component: controllerComponent, Match: regexp.MustCompile(`Canceling the analysis run '([^']+)'`)}}
 
 // badAnalyses returns the names of the current version's AnalysisRuns that ended without success.
 func (s *snapshot) badAnalyses() (names []string) {
@@ -29,12 +47,32 @@ func (m *moment) showsDecision(wasUpToUser bool) bool {
 	return st.Abort || st.PromoteFull || st.ControllerPause && len(st.PauseConditions) == 0 || wasUpToUser && !m.isUpToUser
 }
 
-// findIgnoredAnalysis finds the first promotion that follows an unsuccessful analysis of the same
+// analysisEnds returns the current version's AnalysisRuns that have not passed, by name. A cancelled run counts
+// from its start, because the log and the Rollout are not recorded in a common order. A canary's runs are
+// cancelled by design, as when the last step completes.
+func (m *moment) analysisEnds(isCancelled map[string]bool) map[string]AnalysisEnd {
+	out, blueGreen := map[string]AnalysisEnd{}, &m.workload.Status.BlueGreen
+	for _, name := range []string{blueGreen.PrePromotionAnalysis.Name, blueGreen.PostPromotionAnalysis.Name} {
+		if isCancelled[name] {
+			out[name] = AnalysisCancelled
+		}
+	}
+	for _, name := range m.badAnalyses {
+		out[name] = AnalysisUnsuccessful
+	}
+	return out
+}
+
+// findIgnoredAnalysis finds the first promotion that follows an unsuccessful or cancelled analysis of the same
 // version, with no user's decision in between. A pause alone is not a decision: the controller ends
 // it in the write that promotes, and only the controller writes status.stableRS.
 func (t *timeline) findIgnoredAnalysis() finding {
-	seen, ignored, hash := map[string]bool{}, false, ""
-	wasUpToUser := false
+	seen, isCancelled := map[string]AnalysisEnd{}, map[string]bool{}
+	for _, line := range pointsOf(t.set, cancelledAnalyses.Name) {
+		isCancelled[line.Value.Text] = true
+	}
+	var ignored AnalysisEnd
+	hash, wasUpToUser := "", false
 	for i := range t.moments {
 		m := &t.moments[i]
 		if m.workload == nil {
@@ -42,24 +80,31 @@ func (t *timeline) findIgnoredAnalysis() finding {
 		}
 		st := &m.workload.Status
 		isSameVersion := st.CurrentPodHash == hash
-		ignored, hash = ignored && isSameVersion, st.CurrentPodHash
-		if ignored && st.StableRS == hash {
-			return t.at(m, ignoredAnalysisFinding(true))
+		hash = st.CurrentPodHash
+		if ignored != 0 && isSameVersion && st.StableRS == hash {
+			return t.at(m, ignoredAnalysisFinding(ignored))
 		}
-		for _, name := range m.badAnalyses {
+		for name, end := range m.analysisEnds(isCancelled) {
 			// A run that had ended before the window, or before its version was applied again, does not count.
-			ignored = ignored || !seen[name] && isSameVersion && st.StableRS != hash
-			seen[name] = true
+			if seen[name] != end && st.StableRS != hash {
+				ignored = max(ignored, end)
+			}
+			seen[name] = end
 		}
-		ignored = ignored && !m.showsDecision(wasUpToUser)
+		if !isSameVersion || m.showsDecision(wasUpToUser) {
+			ignored = 0
+		}
 		wasUpToUser = m.isUpToUser
 	}
 	return finding{}
 }
 
-func ignoredAnalysisFinding(isIgnored bool) finding {
-	if !isIgnored {
-		return finding{}
+func ignoredAnalysisFinding(end AnalysisEnd) finding {
+	switch end {
+	case AnalysisUnsuccessful:
+		return finding{value: 1, impact: "promoted although its analysis did not succeed"}
+	case AnalysisCancelled:
+		return finding{value: 1, impact: "promoted although the controller cancelled its analysis"}
 	}
-	return finding{value: 1, impact: "promoted although its analysis did not succeed"}
+	return finding{}
 }

@@ -40,7 +40,7 @@ var guards = map[string]struct {
 	GuardAbortedPods: {"New pods of an aborted version", "pods",
 		"number of pods that an aborted version gets after it was scaled to zero, without a retry", judge.Verb{Past: "gave", Base: "give"}},
 	GuardIgnoredAnalysis: {"Promoted despite its analysis", judge.UnitYesNo,
-		"checks whether the controller promotes a version by itself after an analysis of it failed, had an error or was inconclusive",
+		"checks whether the controller promotes a version by itself after an analysis of it failed, had an error, was inconclusive or was cancelled",
 		judge.Verb{Past: "was", Base: "be"}},
 	GuardLostRoute: {"Lost header or mirror route", judge.UnitYesNo,
 		"checks whether a sync removes a route that a step added to a VirtualService, and the controller does not restore it; " +
@@ -146,8 +146,8 @@ type Predicted struct {
 	AbortedPods int
 	// SurplusPods is the predicted value of GuardSurplusPods.
 	SurplusPods int
-	// IgnoresAnalysis is the predicted value of GuardIgnoredAnalysis.
-	IgnoresAnalysis bool
+	// IgnoredAnalysis predicts GuardIgnoredAnalysis.
+	IgnoredAnalysis AnalysisEnd
 	// Panic describes why the controller panics, or is "" if it does not.
 	Panic string
 	// Stalls, PartitionBreaches and EndsWithoutEndpoints predict GuardMissedDeadline, GuardPartition and
@@ -164,7 +164,7 @@ func Add(p *judge.Prediction, o Options) {
 	var stuck, abortedPods, ignoredAnalysis, surplusPods *finding
 	if o.Predicted != nil {
 		stuck, abortedPods = new(stuckFinding(o.Predicted.Stuck)), new(abortedPodsFinding(o.Predicted.AbortedPods))
-		ignoredAnalysis = new(ignoredAnalysisFinding(o.Predicted.IgnoresAnalysis))
+		ignoredAnalysis = new(ignoredAnalysisFinding(o.Predicted.IgnoredAnalysis))
 		surplusPods = new(surplusPodsFinding(o.Predicted.SurplusPods))
 	}
 	templates := addIntentGuards(p, o)
@@ -178,6 +178,7 @@ func Add(p *judge.Prediction, o Options) {
 	}
 	if isRollout && o.isEnabled(GuardIgnoredAnalysis, o.HasAnalyses) {
 		addGuard(p, GuardIgnoredAnalysis, o.Limits, ignoredAnalysis)
+		p.SeriesDefinitions = append(p.SeriesDefinitions, cancelledAnalyses)
 	}
 	if _, requested := o.Limits[GuardSurplusPods]; isRollout && requested {
 		addGuard(p, GuardSurplusPods, o.Limits, surplusPods)
