@@ -243,8 +243,8 @@ func TestTheTextAloneGivesTheSamePlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(p.Cells) != 4 || len(g.Plan.Cells) != 4 {
-		t.Fatalf("got %d and %d cells, want 4", len(p.Cells), len(g.Plan.Cells))
+	if len(p.Cells) != 5 || len(g.Plan.Cells) != 4 {
+		t.Fatalf("got %d and %d cells, want 5", len(p.Cells), len(g.Plan.Cells))
 	}
 	for i, cell := range p.Cells {
 		if want := g.Plan.Cells[i]; string(cell.Params) != string(want.Params) || cell.Versions[scenario.Kubernetes] != "v1.33.4" {
