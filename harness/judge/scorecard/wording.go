@@ -36,6 +36,9 @@ func (t judgedRun) describe(h harm) string {
 	default:
 		event = fmt.Sprintf("the run for the finding %q", t.Predicted.Rule)
 	}
+	if t.Predicted != nil && h.finding == t.Predicted && t.Predicted.IsCaution { // it states what the harm assumes
+		return t.Predicted.Sentence()
+	}
 	out := cmp.Or(t.column.Event, event) + " " + strings.Join(lists.Unique(impacts), ", and ")
 	lostRequests := func(g judge.GuardResult) bool { return g.ID == judge.ErrorsGuard && g.Worst != nil }
 	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], lostRequests) {

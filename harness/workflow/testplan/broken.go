@@ -34,6 +34,7 @@ func (w *testedWorkload) brokenRelease() draftRun {
 	}
 	if w.abortsAtDeadline() {
 		t.run.limits[outcome.GuardMissedDeadline] = 0
+		delete(t.run.limits, outcome.GuardAborted)
 	}
 	if w.GetKind() == "StatefulSet" && w.spec()["podManagementPolicy"] != "Parallel" {
 		t.Premises = slices.Insert(t.Premises, 0, scorecard.Premise{Guards: []string{outcome.GuardStuck}, Text: orderedReadyPremise})

@@ -49,6 +49,8 @@ func TestBrokenReleaseAndLoad(t *testing.T) {
 			[]string{"script=[update, scale 3, post-promotion analysis fails]", "exceeds [ignored-analysis]"}, "patch"},
 		"scaling leaves a canary's analysis alone": {rollout("strategy: {canary: {steps: [{setWeight: 20}, {analysis: {templates: [{templateName: errors}]}}]}}") +
 			errorRateTemplate, scorecard.QuestionBadRelease, []string{"case=basic"}, "scale 3"},
+		"an Experiment must not abort a rollback": {rollout("strategy: {canary: {steps: [{experiment: {duration: 1m, templates: [{name: a, specRef: canary}]}}]}}"),
+			scorecard.QuestionRollback, []string{"aborted-by-controller=0"}, "patch"},
 		"idle stable pods are named": {autoscaled(30, perPod), load, []string{"script=[update, load 150]", "steps=[50, pause forever]", "idle ones"}, "requests=true"},
 		"dynamicStableScale has no idle pods": {strings.Replace(autoscaled(30, perPod), "steps:", "dynamicStableScale: true, steps:", 1), load,
 			[]string{"lasting-usage=110"}, "idle ones"},

@@ -10,9 +10,6 @@ import (
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
-// grownLoad is the traffic of the question load, as a percentage of what the minimum replicas serve at the HPA's target.
-const grownLoad = 150
-
 const idleStablePodsCause = " The stable version keeps all its pods, and the HPA averages the usage over the idle ones too. " +
 	"Set dynamicStableScale, end the steps at a lower weight, or scale on a metric of the total traffic."
 
@@ -44,20 +41,12 @@ func (w *testedWorkload) whyLoadUnmeasured() string {
 	return ""
 }
 
-// lastPartialWeight returns the last canary weight between 0 and 100, or 0 if there is none.
-func (w *testedWorkload) lastPartialWeight() int64 {
-	for _, step := range slices.Backward(tree.MapsAt(w.spec("strategy", "canary"), "steps")) {
-		if weight, _ := step["setWeight"].(int64); 0 < weight && weight < 100 {
-			return weight
-		}
-	}
-	return 0
-}
-
-// load holds a canary at its last weight, raises the traffic as far as maxReplicas could serve, and measures the
-// busiest pod once the autoscaler has reacted.
+// load holds a canary at its last weight, raises the traffic, and measures the busiest pod once the autoscaler has
+// reacted. The traffic grows by the canary's weight, which is the worst case: the canary's additional pods then
+// keep the mean usage at the target. It grows no further than maxReplicas could serve.
 func (w *testedWorkload) load() draftRun {
-	percent, weight, canary := min(grownLoad, 100*w.MaxReplicas/w.MinReplicas), w.lastPartialWeight(), w.spec("strategy", "canary")
+	weight, canary := w.lastPartialWeight(), w.spec("strategy", "canary")
+	percent := min(100+weight, 100*w.MaxReplicas/w.MinReplicas)
 	script := append(rolloutscript.ScriptOf(moves.Update), rolloutscript.MoveWith(moves.Arguments{LoadPercent: &percent}))
 	t := draftRun{run: w.scripted("load", script, w.MinReplicas)}
 	t.run.params["steps"] = fmt.Sprintf("[%d, pause forever]", weight)

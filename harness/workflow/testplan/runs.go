@@ -76,6 +76,9 @@ func (w *testedWorkload) release(topic string, script rolloutscript.Script, pred
 		w.allowUnavailable(t.run, replicas)
 	}
 	w.allowIdleCanary(t.run, replicas)
+	if slices.ContainsFunc(tree.MapsAt(w.spec("strategy", "canary"), "steps"), func(step map[string]any) bool { return step["experiment"] != nil }) {
+		t.run.limits[outcome.GuardAborted] = 0 // an Experiment can fail although the script passes its analyses
+	}
 	return t
 }
 

@@ -22,7 +22,7 @@ import (
 // their scale-down delay. The next Experiment fails while such a Service exists, and a script gets there
 // sooner than a real release does. experiments/experiment.go:249 and :308 (v1.8.2)
 func (s *Executor) releaseExperimentServices(ctx context.Context) error {
-	if !s.hasExperiments() || s.Driver.APIFaults != nil || s.Driver.Controller == nil || s.Driver.Controller.CheckRunning() != nil {
+	if c := s.Driver.Controller; !s.hasExperiments() || s.Driver.APIFaults != nil || c != nil && c.CheckRunning() != nil {
 		return nil
 	}
 	if err := s.Driver.Recorder.Sync(ctx, recording.ResourceExperiments, recording.ResourceServices); err != nil {
