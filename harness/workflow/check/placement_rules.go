@@ -18,7 +18,8 @@ import (
 const surgeNodesRuleID, surgeVolumeRuleID findings.RuleID = "surge-nodes", "surge-volume"
 
 // releaseQuestions are the questions whose runs start new pods beside old ones.
-var releaseQuestions = []scorecard.Question{scorecard.QuestionUpdate, scorecard.QuestionRollback, scorecard.QuestionAbort}
+var releaseQuestions = []scorecard.Question{scorecard.QuestionUpdate, scorecard.QuestionRollback, scorecard.QuestionAbort,
+	scorecard.QuestionBrokenRelease}
 
 func init() {
 	register(Rule{ID: surgeNodesRuleID, Kinds: surgingKinds, Explains: releaseQuestions, checkWorkload: (*reportBuilder).checkSurgeNodes},

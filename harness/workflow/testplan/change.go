@@ -38,7 +38,7 @@ func (c change) apply() (e draftQuestion) {
 		e.NotApplicable = "its manifests are unchanged"
 	case c.old != nil && c.old.Problem != "":
 		e.NotTested = "its old state cannot run: " + c.old.Problem
-	case c.old != nil && c.old.MaxReplicas > 0 && len(c.old.rejections) == 0:
+	case c.old != nil && c.old.MaxReplicas > 0 && len(c.old.rejections) == 0 && !c.old.hasRefusedPods():
 		e.runs = []draftRun{c.syncRun()}
 	case w.MaxReplicas > 0:
 		e.runs = []draftRun{w.creation()}
@@ -55,6 +55,7 @@ func (c change) apply() (e draftQuestion) {
 func (w *testedWorkload) creation() draftRun {
 	t := draftRun{run: w.scripted("change", rolloutscript.ScriptOf(moves.Create), w.MinReplicas)}
 	t.Guards, t.Findings = []string{outcome.GuardStuck}, w.explanations(scorecard.QuestionUpdate)
+	w.placePods(&t, w.MinReplicas, true)
 	t.Caveat = "no older version of it runs, so only its creation was tested"
 	return t
 }
@@ -68,6 +69,7 @@ func (c change) syncRun() draftRun {
 	for _, q := range []scorecard.Question{scorecard.QuestionChange, scorecard.QuestionUpdate, scorecard.QuestionAbort, scorecard.QuestionRollback} {
 		t.Findings = append(t.Findings, c.now.explanations(q)...)
 	}
+	c.now.placePods(&t, max(c.old.MinReplicas, c.now.MinReplicas), true)
 	if c.now.MaxReplicas == 0 {
 		t.Caveat = joinPhrases(t.Caveat, "not reverted, because the change scales it to 0")
 	}
@@ -76,6 +78,7 @@ func (c change) syncRun() draftRun {
 		t.oldRun = t.run
 	case c.startsUpdate():
 		t.oldRun = c.old.commitRun(c.old, c.old.commitScript(rolloutscript.ScriptMove{Keyword: moves.Update}, true))
+		c.old.placePods(&draftRun{run: t.oldRun}, c.old.MinReplicas, true)
 	}
 	return t
 }

@@ -58,3 +58,10 @@ func (w *testedWorkload) assumeDrainedNodes(t *draftRun) {
 		t.assumeIfStuck("This assumes %d nodes.", plan.DefaultSimulatedNodes)
 	}
 }
+
+// hasRefusedPods reports whether a kubelet would keep the workload's pods from ever becoming ready.
+func (w *testedWorkload) hasRefusedPods() bool {
+	set := userobjects.Collect(w.manifests, w.Object)
+	set.CheckPodStarts()
+	return set.MayBlockPods
+}
