@@ -50,7 +50,11 @@ func (w *testedWorkload) abortsAtDeadline() bool {
 // the script stands for the first deadline, because it leaves the same ReplicaSets behind.
 func (w *testedWorkload) brokenReleaseScript() (out rolloutscript.Script) {
 	setDeadline := func(seconds int) rolloutscript.ScriptMove {
-		return rolloutscript.MoveWith(moves.Arguments{Patch: map[string]any{"spec": map[string]any{"progressDeadlineSeconds": seconds}}})
+		spec := map[string]any{"progressDeadlineSeconds": seconds}
+		if minReady, _ := w.spec()["minReadySeconds"].(int64); minReady >= int64(seconds) { // the spec would be invalid
+			spec["minReadySeconds"] = 0
+		}
+		return rolloutscript.MoveWith(moves.Arguments{Patch: map[string]any{"spec": spec}})
 	}
 	if seconds, _ := w.spec()["progressDeadlineSeconds"].(int64); 0 < seconds && seconds <= int64(steady.MaxDelay/time.Second) {
 		out = append(out, setDeadline(longDeadline))

@@ -42,6 +42,8 @@ func TestBrokenReleaseAndLoad(t *testing.T) {
 			[]string{"script=[bad update, promote, bad update, promote, roll back to 1]"}, "patch"},
 		"a deadline that aborts is waited for once": {rollout("progressDeadlineAbort: true, "+blueGreen, ""), broken,
 			[]string{"[bad update, abort, bad update, " + fmt.Sprintf(setsDeadline, 5), "missed-deadline=0", "rule deadline-after-abort"}, "600"},
+		"the short deadline keeps the spec valid": {rollout("progressDeadlineAbort: true, minReadySeconds: 30, "+blueGreen, ""), broken,
+			[]string{`{"minReadySeconds":0,"progressDeadlineSeconds":5}`}, "600"},
 		"no delay leaves no annotation": {rollout("progressDeadlineAbort: true, "+blueGreen, ", abortScaleDownDelaySeconds: 0"), broken,
 			[]string{"missed-deadline=0"}, "deadline-after-abort"},
 		"a basic canary has no delay": {rollout("progressDeadlineAbort: true, strategy: {canary: {}}"), broken, []string{"missed-deadline=0"}, "deadline-after-abort"},

@@ -83,7 +83,7 @@ func TestIdleDelaysAreCapped(t *testing.T) {
 		{"blue-green", blueGreenPath + ".scaleDownDelaySeconds", "autoPromotionEnabled: false", "scaleDownDelaySeconds: 3600", 5},
 		{"blue-green", blueGreenPath + ".abortScaleDownDelaySeconds", "autoPromotionEnabled: false", "abortScaleDownDelaySeconds: 3600", 5},
 		{"blue-green", blueGreenPath + ".abortScaleDownDelaySeconds", "autoPromotionEnabled: false", "abortScaleDownDelaySeconds: 0", 0},
-		{"correct", minReadyField, "  strategy:", "  minReadySeconds: 600\n  strategy:", 5},
+		{"correct", minReadyField, "  strategy:", "  minReadySeconds: 500\n  strategy:", 5},
 	} {
 		p, err := planFile(t, c.file, c.old, c.new)
 		if err != nil {
