@@ -15,8 +15,9 @@ import (
 
 // ObjectsDeployedWith returns the objects that affect how a workload of any kind rolls out or receives
 // traffic: those that it refers to, the Services that select its pods, the routes to these Services,
-// its autoscaler, its PodDisruptionBudgets and what its pods need. They are copies, in the order in which to
-// create them. ConfigMaps and Secrets have their values, which must not be printed or recorded.
+// its autoscaler, its PodDisruptionBudgets, what its pods need, and the policies that admit them. They are
+// copies, in the order in which to create them.
+// ConfigMaps and Secrets have their values, which must not be printed or recorded.
 func (f *Set) ObjectsDeployedWith(w Object) []Object {
 	var out []Object
 	add := func(o Object) {
@@ -38,7 +39,7 @@ func (f *Set) ObjectsDeployedWith(w Object) []Object {
 		}
 	}
 	resolve(slices.Concat(RolloutReferences(w), AdmissionReferences(f.TemplateSource(w))))
-	for _, o := range f.neededObjects(w) {
+	for _, o := range slices.Concat(f.neededObjects(w), f.policiesOf(w)) {
 		add(o)
 	}
 	for _, ref := range RoutesOf(w, routelayout.KindTraefikService, routelayout.KindHTTPRoute) {

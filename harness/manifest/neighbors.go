@@ -33,6 +33,11 @@ type objectIndex struct {
 	byRef map[Reference][]*Object
 	// namespace is for objects without one.
 	namespace string
+	// quotaUsages holds the function that returns the usage of each ResourceQuota.
+	quotaUsages sync.Map
+	// workloads is built at its first use, by indexPeers.
+	workloads     map[[3]string][]Object
+	workloadsOnce sync.Once
 }
 
 // indexObjects prepares the index, which is built at its first use so that it sees IsUndeployed.

@@ -86,3 +86,8 @@ func (r *Rivalry) FixedSize(replicas int) int {
 	}
 	return replicas
 }
+
+func (f *Set) HasWorkingAutoscaler(o Object) bool {
+	s, rivalry := f.AutoscalerFor(o), f.RivalryOver(o)
+	return s != nil && !s.OmitsGroup() && (rivalry == nil || !rivalry.IsCertain)
+}

@@ -24,14 +24,10 @@ func init() {
 // maxQuotaObjects limits the objects that the trial of a fix checks because they share a quota.
 const maxQuotaObjects = 200
 
-func (w *reportBuilder) usageOf(f *manifest.Set, quota manifest.Object) *quotaUsage {
-	return once(&w.quotaUsages, fmt.Sprintf("%p", quota.Unstructured), func() *quotaUsage { return readQuotaUsage(f, quota) })
-}
-
 // checkSurgeQuota reports each ResourceQuota that has no room for the pods that an update must add.
 func (w *reportBuilder) checkSurgeQuota(f *manifest.Set, o podOwner) (out []ruleFinding) {
 	for _, quota := range f.Neighbors(o.Object, "ResourceQuota") {
-		u, surges := w.usageOf(f, quota.Object), o.surges()
+		u, surges := f.UsageOf(quota.Object), o.surges()
 		found, isFull := quotaFinding(o, surges[0], quota, u)
 		if len(surges) > 1 {
 			atMaximum, isFullAtMaximum := quotaFinding(o, surges[1], quota, u)
@@ -50,19 +46,19 @@ func (w *reportBuilder) checkSurgeQuota(f *manifest.Set, o podOwner) (out []rule
 	return out
 }
 
-func quotaFinding(o podOwner, s surge, quota manifest.Neighbor, u *quotaUsage) (ruleFinding, bool) {
-	charge, added := u.chargeOf(u.admitted(o.PodSpec)), s.replicas-u.replicas[o.String()]+s.extraPods
+func quotaFinding(o podOwner, s surge, quota manifest.Neighbor, u *manifest.QuotaUsage) (ruleFinding, bool) {
+	charge, added := u.ChargeOf(u.Admitted(o.PodSpec)), s.replicas-u.Replicas[o.String()]+s.extraPods
 	raise := proposedFix{cost: "the namespace may use that much, and the nodes need room for it", weakens: "the quota"}
 	var shortages, raised []string
 	isCertain, fitsWithoutSurge := false, true
-	for _, name := range slices.Sorted(maps.Keys(u.spec.Hard)) {
-		hard, each := u.spec.Hard[name], charge[name]
-		needed := plusTimes(u.used[name], each, added)
+	for _, name := range slices.Sorted(maps.Keys(u.Spec.Hard)) {
+		hard, each := u.Spec.Hard[name], charge[name]
+		needed := manifest.PlusTimes(u.Used[name], each, added)
 		if s.extraPods == 0 || each.IsZero() || needed.Cmp(hard) <= 0 {
 			continue
 		}
-		certainlyNeeded, atRest := plusTimes(u.certainlyUsed[name], each, added), plusTimes(needed, each, -s.extraPods)
-		own := plusTimes(each, each, s.replicas+s.extraPods-1)
+		certainlyNeeded, atRest := manifest.PlusTimes(u.CertainlyUsed[name], each, added), manifest.PlusTimes(needed, each, -s.extraPods)
+		own := manifest.PlusTimes(each, each, s.replicas+s.extraPods-1)
 		// Workloads that exceed the quota without an update are probably not all deployed.
 		isCertain = isCertain || own.Cmp(hard) > 0 || certainlyNeeded.Cmp(hard) > 0 && atRest.Cmp(hard) <= 0
 		fitsWithoutSurge = fitsWithoutSurge && atRest.Cmp(hard) <= 0
@@ -80,12 +76,12 @@ func quotaFinding(o podOwner, s surge, quota manifest.Neighbor, u *quotaUsage) (
 			s.describe(o), quota.GetName(), strings.Join(shortages, ", ")),
 		Violations: []findings.Violation{{BadOutcome: "ResourceQuota " + quota.GetName() + " refuses new pods"}},
 	}}
-	if !isCertain || !quota.IsCertain || u.hasUncertainDefaults || o.HasOnlyChartDefaults {
+	if !isCertain || !quota.IsCertain || u.HasUncertainDefaults || o.HasOnlyChartDefaults {
 		out.Severity = findings.SeverityWarning
 		out.Summary += " This assumes that everything in the files for this namespace runs in one cluster, as it is written."
 	}
-	if len(u.objects) <= maxQuotaObjects {
-		out.related = append(out.related, u.objects...)
+	if len(u.Objects) <= maxQuotaObjects {
+		out.related = append(out.related, u.Objects...)
 	}
 	if fitsWithoutSurge {
 		out.proposed = s.replaceFixes(o)
@@ -99,10 +95,10 @@ func quotaFinding(o podOwner, s surge, quota manifest.Neighbor, u *quotaUsage) (
 // because a cluster's administrators often add a LimitRange from elsewhere.
 func (w *reportBuilder) checkQuotaResources(f *manifest.Set, o podOwner) []ruleFinding {
 	for _, quota := range f.Neighbors(o.Object, "ResourceQuota") {
-		u := w.usageOf(f, quota.Object)
-		pod := u.admitted(o.PodSpec)
-		container, unset := u.unsetResources(pod)
-		if _, isCharged := u.chargeOf(pod)[corev1.ResourcePods]; !isCharged || len(unset) == 0 {
+		u := f.UsageOf(quota.Object)
+		pod := u.Admitted(o.PodSpec)
+		container, unset := u.UnsetResources(pod)
+		if _, isCharged := u.ChargeOf(pod)[corev1.ResourcePods]; !isCharged || len(unset) == 0 {
 			continue
 		}
 		out := ruleFinding{workload: o.Object, Finding: findings.Finding{
@@ -121,10 +117,10 @@ func (w *reportBuilder) checkQuotaResources(f *manifest.Set, o podOwner) []ruleF
 // fillsQuota reports whether a ResourceQuota would refuse one more pod of the workload.
 func (w *reportBuilder) fillsQuota(f *manifest.Set, o podOwner) bool {
 	for _, quota := range f.Neighbors(o.Object, "ResourceQuota") {
-		u := w.usageOf(f, quota.Object)
-		charge := u.chargeOf(u.admitted(o.PodSpec))
-		for name, hard := range u.spec.Hard {
-			if each := charge[name]; !each.IsZero() && hard.Cmp(plusTimes(u.used[name], each, 1)) < 0 {
+		u := f.UsageOf(quota.Object)
+		charge := u.ChargeOf(u.Admitted(o.PodSpec))
+		for name, hard := range u.Spec.Hard {
+			if each := charge[name]; !each.IsZero() && hard.Cmp(manifest.PlusTimes(u.Used[name], each, 1)) < 0 {
 				return true
 			}
 		}

@@ -23,8 +23,6 @@ type reportBuilder struct {
 	coverageGaps
 	// report receives notes and caveats while rules are evaluated.
 	report *findings.Report
-	// quotaUsages holds a *quotaUsage for each ResourceQuota.
-	quotaUsages sync.Map
 	// indexes caches what rules derive from the whole set of manifests, on first use.
 	indexes sync.Map
 }

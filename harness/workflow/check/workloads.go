@@ -50,11 +50,6 @@ func (o podOwner) atMinimum() podOwner {
 	return o
 }
 
-func hasWorkingAutoscaler(f *manifest.Set, o manifest.Object) bool {
-	s, rivalry := f.AutoscalerFor(o), f.RivalryOver(o)
-	return s != nil && !s.OmitsGroup() && (rivalry == nil || !rivalry.IsCertain)
-}
-
 // readPodOwners reads the valid Deployments, StatefulSets and Rollouts.
 func readPodOwners(f *manifest.Set) []podOwner {
 	objects := slices.DeleteFunc(slices.Concat(f.Workloads, f.Rollouts, f.DuplicateRollouts),
@@ -63,7 +58,7 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	parallel.For(len(all), func(i int) {
 		all[i].Object, all[i].templateSource = objects[i], f.TemplateSource(objects[i])
 		all[i].Manifest, all[i].err = workload.ReadWorkload(objects[i], f.PodTemplate(objects[i]), f.AutoscalerAndPDBsOf(objects[i]))
-		all[i].isAutoscaled = hasWorkingAutoscaler(f, objects[i])
+		all[i].isAutoscaled = f.HasWorkingAutoscaler(objects[i])
 		all[i].services = f.ProductionServices(objects[i], manifest.PodLabelsOf(objects[i].Object, f.PodTemplate(objects[i])))
 		all[i].ports = balancedPorts(all[i].services)
 	})

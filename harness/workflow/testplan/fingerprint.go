@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -18,13 +19,19 @@ func (w *testedWorkload) fingerprint() [sha256.Size]byte {
 	if w.Problem != "" {
 		return sha256.Sum256(fmt.Append(nil, w.Ref))
 	}
-	parts := []any{w.MinReplicas, w.MaxReplicas, w.PDBPods, w.PartialReason, w.Assumptions, relevantContent(w.Object)}
-	for _, o := range w.manifests.ObjectsDeployedWith(w.Object) {
+	deployed := w.manifests.ObjectsDeployedWith(w.Object)
+	peers, hasAllPeers := w.manifests.PeersOf(w.Object, deployed)
+	hasPodSecurity := slices.ContainsFunc(deployed, func(o manifest.Object) bool { return o.GetKind() == "Namespace" })
+	parts := []any{w.MinReplicas, w.MaxReplicas, w.PDBPods, w.PartialReason, w.Assumptions, w.unmetNeeds(), hasAllPeers,
+		w.manifests.QuotaShares(w.Object, nil), w.manifests.ForeignPolicies(w.Object)}
+	for _, o := range append(deployed, w.Object) {
 		if !isMutableConfig(o) {
-			parts = append(parts, relevantContent(o))
+			parts = append(parts, relevantContent(o, hasPodSecurity))
 		}
 	}
-	parts = append(parts, w.unmetNeeds())
+	for _, peer := range peers {
+		parts = append(parts, peer.SharedKind, peer.Replicas)
+	}
 	for _, f := range w.findings {
 		parts = append(parts, f.Rule, f.Severity, f.AcceptReason)
 		if isError(f) { // each line that needs a fix is reported
@@ -66,20 +73,29 @@ func replaceWord(text []byte, word, with string) []byte {
 	return pattern.ReplaceAllLiteral(text, []byte(with))
 }
 
-// Fields that cannot affect a run, because its pods are simulated.
 var (
-	ignoredPodFields       = []string{"volumes", "imagePullSecrets", "securityContext"}
-	ignoredContainerFields = []string{"image", "imagePullPolicy", "command", "args", "env", "envFrom", "volumeMounts", "securityContext"}
+	// ignoredFields of a pod or a container cannot affect a run, because its pods are simulated.
+	ignoredFields = []string{"imagePullSecrets", "image", "imagePullPolicy", "command", "args", "env", "envFrom", "volumeMounts"}
+	// plainVolumes are allowed at every Pod Security level.
+	plainVolumes = []string{"configMap", "secret", "projected", "emptyDir", "downwardAPI"}
 )
 
 // relevantContent returns a copy of an object without the fields that cannot affect a run.
-func relevantContent(o manifest.Object) map[string]any {
+func relevantContent(o manifest.Object, hasPodSecurity bool) map[string]any {
 	out := o.DeepCopy().Object
 	delete(out, "status")
 	pod := tree.MapAt(out, "spec", "template", "spec")
-	maps.DeleteFunc(pod, func(field string, _ any) bool { return slices.Contains(ignoredPodFields, field) })
-	for _, container := range slices.Concat(tree.MapsAt(pod, "containers"), tree.MapsAt(pod, "initContainers")) {
-		maps.DeleteFunc(container, func(field string, _ any) bool { return slices.Contains(ignoredContainerFields, field) })
+	if pod == nil {
+		return out
+	}
+	pod["volumes"] = lists.Filter(tree.MapsAt(pod, "volumes"), func(volume map[string]any) bool {
+		isPlain := slices.ContainsFunc(plainVolumes, func(source string) bool { return volume[source] != nil })
+		return volume["persistentVolumeClaim"] != nil || hasPodSecurity && !isPlain
+	})
+	for _, fields := range slices.Concat(tree.MapsAt(pod, "containers"), tree.MapsAt(pod, "initContainers"), []map[string]any{pod}) {
+		maps.DeleteFunc(fields, func(field string, _ any) bool {
+			return slices.Contains(ignoredFields, field) || field == "securityContext" && !hasPodSecurity
+		})
 	}
 	return out
 }

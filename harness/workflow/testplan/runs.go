@@ -186,7 +186,8 @@ func (w *testedWorkload) goodRelease() draftRun {
 // allows the fewest evictions. The pods that it evicts are missing by design.
 func (w *testedWorkload) drain() draftRun {
 	t := draftRun{PlannedRun: scorecard.PlannedRun{Findings: w.explanations(scorecard.QuestionDrain)}}
-	if w.PDBPods > w.MinReplicas { // a script has only this workload's pods, so its PDB would allow too few evictions
+	_, hasAllPeers := w.manifests.PeersOf(w.Object, w.manifests.ObjectsDeployedWith(w.Object))
+	if w.PDBPods > w.MinReplicas && !hasAllPeers { // with only some of its pods, the PDB would allow too few evictions
 		t.run = &run{scenario: "eviction", topic: "drain", workloadParam: check.DeploymentParam, reference: check.AsDeployment(w.Reference, w.Object).String(),
 			params: map[string]string{"how": "drain", "replicas": strconv.Itoa(w.PDBPods)}}
 		t.Caveat = "one Deployment stands for all workloads that share the PodDisruptionBudget"

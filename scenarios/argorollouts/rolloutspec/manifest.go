@@ -262,6 +262,9 @@ func applyRollout(v rolloutproblem.Validator, params any, f *manifest.Set, ro ma
 		if isFile {
 			r.noteBrokenRoutes(v)
 			r.Objects = collectFor(params, f, ro)
+			if !isScripted {
+				r.Objects.Isolate()
+			}
 			r.UncoveredFields = slices.Concat(r.UncoveredFields, uncoveredFields(r.Objects))
 		}
 		r.Rejections = rejections

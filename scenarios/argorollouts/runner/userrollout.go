@@ -51,6 +51,7 @@ func (p *RolloutPlan) ObjectsToApply() *userobjects.Set {
 		p.overrideSteps(s)
 	}
 	p.adaptAutoscaler(s)
+	s.LeaveOutExceededQuotas()
 	if p.UserRollout.IsPaused() && !p.SharedMoves.CreatesWorkload() {
 		s.Substitutions = append(s.Substitutions, moves.DeferredPause(s.Workload()))
 	}
@@ -247,5 +248,9 @@ func (p *RolloutPlan) UncoveredFields() []string {
 			out = append(out, "spec of "+userobjects.Title(budget))
 		}
 	}
-	return out
+	replicas := spec.Replicas
+	for i := range p.Rows {
+		replicas = max(replicas, p.Rows[i].Replicas)
+	}
+	return append(out, s.QuotasBelow(replicas*max(2, len(p.Versions)))...)
 }

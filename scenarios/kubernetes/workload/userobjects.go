@@ -99,6 +99,7 @@ func collectObjects(manifests *manifest.Set, w manifest.Object, params any) *use
 	set := userobjects.Collect(manifests, w)
 	o, names := set.Workload(), scenario.ParamNames(params)
 	if _, runsAny := params.(AnySpecRunner); !runsAny {
+		set.Isolate()
 		set.Replace(o, "spec.paused", nil, judge.DecidesNothing("the scenario tests the Deployment after it is resumed"))
 		set.Replace(o, "spec.ordinals", nil, judge.DecidesNothing("the scenario counts ordinals from 0"))
 	}
@@ -115,6 +116,7 @@ func collectObjects(manifests *manifest.Set, w manifest.Object, params any) *use
 	}
 	replicas := scenario.ParamValue(params, "replicas").(int)
 	set.AllowReplicas(replicas, replicas)
+	set.LeaveOutExceededQuotas()
 	if adapter, ok := params.(ObjectAdapter); ok {
 		adapter.AdaptObjects(set)
 	}

@@ -30,7 +30,10 @@ func (t *Target) Install(ctx context.Context, script Script, create func(*driver
 	}
 	t.applied = map[objectKey]*object{}
 	tracked := *t.Driver
-	tracked.Client = trackingClient{t.Driver.Client, t, script.CreatesWorkload()}
+	tracked.Client = trackingClient{t.Driver.Client, t, script.CreatesWorkload(), len(script) > 0 && !script.CreatesWorkload()}
+	if err := t.Initial.LabelNamespace(ctx, t.Driver); err != nil {
+		return err
+	}
 	if err := create(&tracked); err != nil {
 		return err
 	}
@@ -94,6 +97,8 @@ type trackingClient struct {
 	client.Client
 	target           *Target
 	withholdWorkload bool
+	// reportsRefusals makes it a result of the run if the API server refuses an object of the user.
+	reportsRefusals bool
 }
 
 func (c trackingClient) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
@@ -114,7 +119,24 @@ func (c trackingClient) Create(ctx context.Context, o client.Object, options ...
 		o = declared.DeepCopy()
 		unstructured.RemoveNestedField(o.(*object).Object, "spec", "paused")
 	}
-	return c.Client.Create(ctx, o, options...)
+	if !c.reportsRefusals || c.target.Initial == nil {
+		return c.Client.Create(ctx, o, options...)
+	}
+	if keyOf(declared) == c.target.workloadKey() {
+		if err := c.target.Initial.AdmitPods(ctx, c.target.Driver); err != nil {
+			return c.target.setUpError(declared, err)
+		}
+	}
+	return c.target.setUpError(declared, c.Client.Create(ctx, o, options...))
+}
+
+// setUpError marks the API server's refusal of o as a result of the run, unless a substitution may have
+// caused it. It returns any other err unchanged.
+func (t *Target) setUpError(o *object, err error) error {
+	if t.Initial.IsUsersFault(o, err) {
+		return fmt.Errorf("%w, because the API server refuses %s (%v)", driver.ErrNeverReady, keyOf(o), err)
+	}
+	return err
 }
 
 func isPaused(w *object) bool { return tree.MapAt(w.Object, "spec")["paused"] == true }

@@ -56,6 +56,20 @@ func refusedWrites(w recording.Workload) series.Definition {
 		}}}
 }
 
+// findObstacle returns the first obstacle that the script reported.
+func (t *timeline) findObstacle() (finding, bool) {
+	for _, step := range t.set.Steps { // any object, at any move
+		for _, obstacle := range []string{RefusedChange, BlockedDrain, recording.NeverReady} {
+			if _, why, found := strings.Cut(step.Error, obstacle); found {
+				f := stuckFinding(obstacle + why)
+				f.since = step.End
+				return f, true
+			}
+		}
+	}
+	return finding{}, false
+}
+
 func (t *timeline) findStuck() finding {
 	if writes := pointsOf(t.set, seriesRefusedWrites); len(writes) > 0 && writes[len(writes)-1].Value.Text != "" {
 		refused := writes[len(writes)-1]
@@ -63,14 +77,8 @@ func (t *timeline) findStuck() finding {
 		f.since, f.source = refused.Time, refused.SourceRef
 		return f
 	}
-	for _, step := range t.set.Steps { // any object, at any move
-		for _, obstacle := range []string{RefusedChange, BlockedDrain, recording.NeverReady} {
-			if _, why, found := strings.Cut(step.Error, obstacle); found {
-				f := stuckFinding(obstacle + why)
-				f.since = step.End
-				return f
-			}
-		}
+	if f, found := t.findObstacle(); found {
+		return f
 	}
 	if f, isStuck := t.findStuckCheckpoint(); isStuck {
 		return f

@@ -146,8 +146,12 @@ func (t *timeline) moves() []series.ScriptStep {
 func (t *timeline) findings() map[string]finding {
 	if len(t.moments) == 0 {
 		skipped := finding{skipReason: fmt.Sprintf("the %s was not recorded", t.Workload.Kind)}
+		stuck, isRefused := t.findObstacle()
+		if !isRefused {
+			stuck = skipped
+		}
 		return map[string]finding{
-			GuardStuck: skipped, GuardAborted: skipped, GuardAbortedPods: skipped, GuardReconverge: skipped, GuardIgnoredAnalysis: skipped,
+			GuardStuck: stuck, GuardAborted: skipped, GuardAbortedPods: skipped, GuardReconverge: skipped, GuardIgnoredAnalysis: skipped,
 			GuardSurplusPods: skipped, GuardWrongVersion: skipped, GuardNoEndpoints: skipped, GuardMissedDeadline: skipped,
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // EndpointSlices trail pod and selector changes, so they disagree with them briefly after every change.
@@ -97,7 +98,7 @@ func (h *history) add(c series.ObjectChange) {
 
 // owns reports whether pods count as the workload's. Those of its Experiments match its selector.
 func (h *history) owns(g *podGroup) bool {
-	return h.owners[g.owner] || h.selector.Matches(labels.Set(g.labels))
+	return h.owners[g.owner] || h.selector.Matches(labels.Set(g.labels)) && g.labels[driver.HelperPodLabel] == ""
 }
 
 // findLastingDisagreements replays the changes to fill h.lasting, h.selectsPods and h.selectsWorkload.

@@ -17,6 +17,9 @@ import (
 	"reckon.dev/reckon/harness/util/routelayout"
 )
 
+// createdLast orders the policies after the objects that may be older than them, and before all pods.
+var createdLast = []string{kindLimitRange, kindQuota, kindPeer, "Deployment"}
+
 // Resolve returns copies of the objects as they are sent to the run's cluster, in creation order.
 func (s *Set) Resolve(ctx context.Context, st *driver.Driver) ([]*unstructured.Unstructured, error) {
 	node := ""
@@ -43,6 +46,9 @@ func (s *Set) Resolve(ctx context.Context, st *driver.Driver) ([]*unstructured.U
 		}
 		out[i].SetNamespace(st.Namespace)
 	}
+	slices.SortStableFunc(out[:len(out)-1], func(a, b *unstructured.Unstructured) int {
+		return slices.Index(createdLast, a.GetKind()) - slices.Index(createdLast, b.GetKind())
+	})
 	return out, nil
 }
 
@@ -61,6 +67,9 @@ func CreateAll(ctx context.Context, st *driver.Driver, objects []*unstructured.U
 		err := st.Client.Create(ctx, o)
 		if o.GetKind() == "ConfigMap" { // controllers publish their root certificates in every namespace
 			err = client.IgnoreAlreadyExists(err)
+		}
+		if err == nil && o.GetKind() == kindQuota {
+			err = awaitQuota(ctx, st, o.GetName())
 		}
 		if err != nil {
 			return fmt.Errorf("creating %s: %w", Title(o), err)

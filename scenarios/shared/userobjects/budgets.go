@@ -3,8 +3,10 @@ package userobjects
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
@@ -22,6 +24,11 @@ func (s *Set) DisruptionBudgets() (out []disruption.Budget, err error) {
 	}
 	labels := s.LabelsByStage()
 	for _, o := range s.OfKind("PodDisruptionBudget") {
+		if slices.ContainsFunc(s.OfKind(kindPeer), func(peer *unstructured.Unstructured) bool {
+			return manifest.PDBSelects(o.Object, tree.MapAt(peer.Object, "spec", "template", "metadata", "labels"))
+		}) {
+			return nil, fmt.Errorf("the model does not cover %s, which also selects the pods of another workload", Title(o))
+		}
 		for _, stage := range []map[string]any{labels.First, labels.Canary, labels.Promoted} {
 			if !manifest.PDBSelects(o.Object, stage) {
 				return nil, fmt.Errorf("the model does not cover %s, which selects the pods only at some stages of an update", Title(o))

@@ -29,7 +29,8 @@ const (
 // The analysis arguments named in keptArgs keep their literal values.
 func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set {
 	s, namespaces := &Set{origin: origin{f, workload}}, []string{cmp.Or(workload.GetNamespace(), "default")}
-	for _, o := range append(f.ObjectsDeployedWith(workload), workload) {
+	deployed := f.ObjectsDeployedWith(workload)
+	for _, o := range append(deployed, workload) {
 		if s.Find(o.GetKind(), o.GetName()) != nil {
 			continue // a route with the same name in another namespace
 		}
@@ -60,6 +61,7 @@ func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set
 	s.generateNeeds(f.PodNeeds(workload))
 	s.adaptClaims(f.ContestedDisks(workload))
 	s.confineAntiAffinity(namespaces[0])
+	s.addSurroundings(f, workload, deployed)
 	s.adaptPods(f.AutoscalerFor(workload))
 	return s
 }
@@ -131,12 +133,19 @@ func (s *Set) replaceUnrenderedLabels(o *unstructured.Unstructured) {
 		{"spec", "selector", "matchLabels"}, {"spec", "selector"}} {
 		labels := tree.MapAt(o.Object, at...)
 		for _, key := range slices.Sorted(maps.Keys(labels)) {
-			if value, _ := labels[key].(string); manifest.HasPlaceholder(value) && len(validation.IsValidLabelValue(value)) > 0 {
+			if value, _ := labels[key].(string); validLabelValue(value) != value {
 				s.Replace(o, yamlpos.JoinPath(append(at, key)), Placeholder(value),
 					judge.DecidesNothing("the value is a placeholder, and not a valid label value"))
 			}
 		}
 	}
+}
+
+func validLabelValue(value string) string {
+	if manifest.HasPlaceholder(value) && len(validation.IsValidLabelValue(value)) > 0 {
+		return Placeholder(value)
+	}
+	return value
 }
 
 // hostFields returns the paths of the host names in a VirtualService or a DestinationRule.

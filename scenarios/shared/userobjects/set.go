@@ -33,6 +33,10 @@ type Set struct {
 	MayBlockPods bool `json:"mayBlockPods,omitempty"`
 	// Sync holds what PrepareSyncs has found, by object title.
 	Sync map[string]SyncRule `json:"sync,omitempty"`
+	// NamespaceLabels are the Pod Security labels of the workload's namespace.
+	NamespaceLabels map[string]string `json:"namespaceLabels,omitempty"`
+	// QuotaRoom holds the room in each ResourceQuota, by its name.
+	QuotaRoom map[string]QuotaRoom `json:"quotaRoom,omitempty"`
 
 	// scaledObject is the ScaledObject that was left out, as written. It may hold credentials, so it is not stored.
 	scaledObject *unstructured.Unstructured
@@ -60,7 +64,8 @@ func (s *Set) OmitsReplicas() bool {
 // Clone returns a deep copy.
 func (s *Set) Clone() *Set {
 	return &Set{Objects: lists.Map(s.Objects, (*unstructured.Unstructured).DeepCopy), Substitutions: slices.Clone(s.Substitutions),
-		Ignored: maps.Clone(s.Ignored), MayBlockPods: s.MayBlockPods, Sync: maps.Clone(s.Sync), origin: s.origin, scaledObject: s.scaledObject}
+		Ignored: maps.Clone(s.Ignored), MayBlockPods: s.MayBlockPods, Sync: maps.Clone(s.Sync), origin: s.origin,
+		NamespaceLabels: s.NamespaceLabels, QuotaRoom: s.QuotaRoom, scaledObject: s.scaledObject}
 }
 
 // Workload returns the Rollout, Deployment or StatefulSet.
@@ -113,8 +118,12 @@ func (s *Set) Remove(o *unstructured.Unstructured, reason judge.Reason) {
 	s.Objects = slices.DeleteFunc(s.Objects, func(other *unstructured.Unstructured) bool { return other == o })
 	s.forgetSubstitutions(o)
 	if !wasGenerated {
-		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: Title(o), Applied: "left out", Reason: reason})
+		s.listAsLeftOut(Title(o), reason)
 	}
+}
+
+func (s *Set) listAsLeftOut(title string, reason judge.Reason) {
+	s.Substitutions = append(s.Substitutions, judge.Substitution{Object: title, Applied: "left out", Reason: reason})
 }
 
 func (s *Set) forgetSubstitutions(o *unstructured.Unstructured) {
