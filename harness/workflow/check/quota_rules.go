@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/yamlpos"
@@ -17,8 +18,10 @@ import (
 const surgeQuotaRuleID, quotaResourcesRuleID findings.RuleID = "surge-quota", "quota-resources"
 
 func init() {
-	register(Rule{ID: surgeQuotaRuleID, Kinds: surgingKinds, checkWorkload: (*reportBuilder).checkSurgeQuota},
-		Rule{ID: quotaResourcesRuleID, checkWorkload: (*reportBuilder).checkQuotaResources})
+	register(Rule{ID: surgeQuotaRuleID, Kinds: surgingKinds, Explains: releaseQuestions, WarnsOnAssumption: true,
+		checkWorkload: (*reportBuilder).checkSurgeQuota},
+		Rule{ID: quotaResourcesRuleID, Explains: append([]scorecard.Question{scorecard.QuestionDrain}, releaseQuestions...),
+			WarnsOnAssumption: true, checkWorkload: (*reportBuilder).checkQuotaResources})
 }
 
 // maxQuotaObjects limits the objects that the trial of a fix checks because they share a quota.

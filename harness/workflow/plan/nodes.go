@@ -62,7 +62,9 @@ func prepareNodeFaults(cell *Cell, s scenario.Scenario, params any, realTime boo
 			return scenario.NewFieldError("script", "%v", err)
 		}
 		if holder.UserObjects().HasRequiredAntiAffinity() || holder.UserObjects().HasHostPorts() { // two versions must fit into two zones
-			nodes = max(nodes, cluster.Zones*scenario.ParamValue(params, "replicas").(int)+holder.UserObjects().PeerPods())
+			replicas := scenario.ParamValue(params, "replicas").(int)
+			placement, _ := holder.UserObjects().Placement(replicas)
+			nodes = max(nodes, cluster.Zones*max(replicas, placement.MinNodes))
 		}
 	}
 	if !cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet) {

@@ -24,6 +24,7 @@ func manyRollouts(t testing.TB, n int, name string) Request {
 		text.WriteString(strings.Replace(rollout, "namespace: shop", fmt.Sprintf("namespace: shop, labels: {team: t%d}", i), 1))
 		text.WriteString(serviceYAML(app, app) + strings.Replace(pdbYAML("maxUnavailable: 1, selector: {matchLabels: {app: "+app+"}}"), "web", app, 1))
 	}
+	text.WriteString("---\n{apiVersion: v1, kind: ResourceQuota, metadata: {name: all, namespace: shop}, spec: {hard: {pods: 100k}}}\n")
 	return inRepository(t, map[string]string{name: text.String()})
 }
 

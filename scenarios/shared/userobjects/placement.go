@@ -33,8 +33,8 @@ func (s *Set) Placement(replicas int) (out Placement, ok bool) {
 	if s.HasHostPorts() || avoids(o, o) {
 		out.MinNodes = replicas
 	}
-	for _, other := range s.OfKind("Deployment", "StatefulSet", "Rollout") {
-		if other != o && other != s.Workload() && (avoids(o, other) || avoids(other, o)) {
+	for _, other := range s.OfKind(kindPeer) {
+		if avoids(o, other) || avoids(other, o) {
 			n, _ := Get(other, "spec.replicas").(int64)
 			out.MinNodes, out.NeedsFreeNodes = out.MinNodes+max(1, int(n)), true
 		}

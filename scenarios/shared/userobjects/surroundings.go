@@ -131,15 +131,6 @@ func (s *Set) standInFor(peer manifest.Peer, template fields) *unstructured.Unst
 		"template": fields{"metadata": fields{"labels": labels}, "spec": pod}})
 }
 
-// PeerPods returns the number of pods of other workloads in the run.
-func (s *Set) PeerPods() (out int) {
-	for _, o := range s.OfKind(kindPeer) {
-		replicas, _ := Get(o, "spec.replicas").(int64)
-		out += int(replicas)
-	}
-	return out
-}
-
 // Isolate leaves out the policies and the peers, for a scenario whose prediction does not cover them.
 func (s *Set) Isolate() { s.leaveOutSurroundings(reasonIsolated) }
 
