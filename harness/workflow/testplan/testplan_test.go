@@ -156,9 +156,13 @@ func TestQuestions(t *testing.T) {
 		"the drain reproduces a blocking PDB": {workloadYAML("Deployment", "web", 2, "paused: false") + pdbYAML("minAvailable: 2, selector: {matchLabels: {app: web}}"), wants{
 			"findings": {"shop/web drain"},
 		}},
-		"a shared PDB counts all of its pods": {workloadYAML("Deployment", "web", 1, "paused: false") + workloadYAML("Deployment", "api", 2, "paused: false") +
+		"the pods that share a PDB run": {workloadYAML("Deployment", "web", 1, "paused: false") + workloadYAML("Deployment", "api", 2, "paused: false") +
 			pdbYAML("minAvailable: 1, selector: {}"), wants{
-			"drain": {"eviction", "replicas=3"},
+			"drain": {"drain node", "replicas=1"},
+		}},
+		"one Deployment stands for many pods of a PDB": {workloadYAML("Deployment", "web", 1, "paused: false") +
+			workloadYAML("Deployment", "api", 50, "paused: false") + pdbYAML("minAvailable: 1, selector: {}"), wants{
+			"drain": {"eviction", "replicas=51"},
 		}},
 		"a template is not tested": {workloadYAML("Deployment", "SERVICE_NAME", 2, "paused: false"), wants{"update": {"not a valid name"}}},
 		"no replicas":              {workloadYAML("Deployment", "web", 0, "paused: false"), wants{"update": {"it has 0 replicas"}}},
