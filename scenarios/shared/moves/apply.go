@@ -38,6 +38,9 @@ func (t *Target) resolveManifest(ctx context.Context, m Move) ([]*object, error)
 	if set == nil {
 		return nil, fmt.Errorf("the manifest %s was not read when the run was planned", m.Operand)
 	}
+	if err := set.LabelNamespace(ctx, t.Driver); err != nil {
+		return nil, err
+	}
 	objects, err := set.Resolve(ctx, t.Driver)
 	if err != nil {
 		return nil, err
@@ -136,10 +139,11 @@ func (t *Target) apply(ctx context.Context, declared *object, holdsTemplate bool
 	case err == nil:
 		err = t.merge(ctx, cmp.Or(t.applied[keyOf(o)], o), o, live)
 	}
-	if err == nil {
-		t.applied[keyOf(o)] = o
+	if err != nil {
+		return err
 	}
-	return err
+	t.applied[keyOf(o)] = o
+	return userobjects.AwaitQuota(ctx, t.Driver, o)
 }
 
 // merge writes the three-way merge of the previous manifest, the next one and the live object.

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -34,7 +36,7 @@ func (s *Set) LabelNamespace(ctx context.Context, st *driver.Driver) error {
 		labels[name] = value
 	}
 	patch := client.RawPatch(types.MergePatchType, []byte(encode(fields{"metadata": fields{"labels": labels}})))
-	if err := st.Client.Patch(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: st.Namespace}}, patch); err != nil {
+	if err := st.Client.Patch(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: st.Namespace}}, patch); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("setting the Pod Security level of the namespace: %w", err)
 	}
 	return nil
@@ -50,12 +52,16 @@ func await(ctx context.Context, st *driver.Driver, what string, done func(contex
 	return nil
 }
 
-// awaitQuota waits until the quota controller has computed the usage. Until then, admission ignores the quota.
-func awaitQuota(ctx context.Context, st *driver.Driver, name string) error {
+// AwaitQuota waits until the quota controller has updated the status of o, which is what admission reads. It
+// does nothing for other kinds.
+func AwaitQuota(ctx context.Context, st *driver.Driver, o *unstructured.Unstructured) error {
+	if o.GetKind() != kindQuota {
+		return nil
+	}
 	return await(ctx, st, "the quota controller", func(ctx context.Context) (bool, error) {
 		var quota corev1.ResourceQuota
-		err := st.Client.Get(ctx, client.ObjectKey{Namespace: st.Namespace, Name: name}, &quota)
-		return len(quota.Status.Hard) == len(quota.Spec.Hard), err
+		err := st.Client.Get(ctx, client.ObjectKey{Namespace: st.Namespace, Name: o.GetName()}, &quota)
+		return maps.EqualFunc(quota.Status.Hard, quota.Spec.Hard, resource.Quantity.Equal), err
 	})
 }
 

@@ -68,8 +68,8 @@ func CreateAll(ctx context.Context, st *driver.Driver, objects []*unstructured.U
 		if o.GetKind() == "ConfigMap" { // controllers publish their root certificates in every namespace
 			err = client.IgnoreAlreadyExists(err)
 		}
-		if err == nil && o.GetKind() == kindQuota {
-			err = awaitQuota(ctx, st, o.GetName())
+		if err == nil {
+			err = AwaitQuota(ctx, st, o)
 		}
 		if err != nil {
 			return fmt.Errorf("creating %s: %w", Title(o), err)
