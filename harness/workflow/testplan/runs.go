@@ -162,10 +162,12 @@ func (w *testedWorkload) badRelease() draftRun {
 		Findings: w.explanations(scorecard.QuestionBadRelease), Caveat: w.analysisCaveat(scorecard.QuestionBadRelease)}}
 }
 
-// analysisCaveat quotes the worst finding about an analysis that concerns a question, or returns "". A run can
-// hide it, because it supplies the series of every pod and the results of other providers.
+// analysisCaveat quotes the worst finding about an analysis that concerns a question without deciding it, or
+// returns "". A run can hide it, because it supplies the series of every pod and the results of other providers.
 func (w *testedWorkload) analysisCaveat(q scorecard.Question) string {
-	f, ok := lists.Find(w.explanations(q), func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo && f.AcceptReason == "" })
+	f, ok := lists.Find(w.explanations(q), func(f findings.Finding) bool {
+		return f.Severity != findings.SeverityInfo && f.AcceptReason == "" && !slices.Contains(check.RuleOf(f).Decides, q)
+	})
 	if !ok {
 		return ""
 	}
