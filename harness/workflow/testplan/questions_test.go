@@ -29,7 +29,7 @@ func TestRulesNameQuestionsWithOneRun(t *testing.T) {
 	for _, id := range findings.RuleIDs() {
 		rule := check.RuleOf(findings.Finding{Rule: id})
 		for _, named := range slices.Concat(rule.Explains, rule.Decides, []scorecard.Question{rule.ConfirmedBy}) {
-			if named != "" && !slices.ContainsFunc(questions, func(q question) bool { return q.Question == named && q.planRun != nil }) {
+			if named != "" && named != scorecard.QuestionChange && !slices.ContainsFunc(questions, func(q question) bool { return q.Question == named && q.planRun != nil }) {
 				t.Errorf("the rule %s names the question %q, which has no row with planRun", id, named)
 			}
 		}

@@ -247,7 +247,7 @@ func TestTheTextAloneGivesTheSamePlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(p.Cells) != 5 || len(g.Plan.Cells) != 4 {
+	if len(p.Cells) != 5 || len(g.Plan.Cells) != 5 {
 		t.Fatalf("got %d and %d cells, want 5", len(p.Cells), len(g.Plan.Cells))
 	}
 	for i, cell := range p.Cells {
