@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
 )
@@ -45,7 +46,8 @@ func (t judgedRun) describe(h harm) string {
 		out += "; " + describeRequests(t.Verdict.Requests)
 	}
 	out = capitalize(strings.TrimSuffix(out, ".")) + "."
-	if t.column.Question == QuestionChange && h.finding != nil { // a reviewer needs to know which edit does that
+	namesGuard := func(v findings.Violation) bool { return v.Guard != "" }
+	if t.column.Question == QuestionChange && h.finding != nil && !slices.ContainsFunc(h.finding.Violations, namesGuard) { // it has the cause
 		out += " " + h.finding.Sentence()
 	}
 	return out
