@@ -247,8 +247,8 @@ func (p timerPolicy) rule(t timescale.Timer) timescale.Rule {
 			out.Min = max(out.Min, timescale.Background)
 		}
 	}
-	if p.SkipsPauses && t.Kind != timescale.Pause && t.Kind != timescale.ProgressDeadline {
-		out.Passive = false
+	if p.SkipsPauses && t.Kind != timescale.ProgressDeadline {
+		out.Passive, out.Ignore = false, out.Ignore || t.Kind == timescale.Pause
 		return out
 	}
 	if !p.hasGap || t.Kind == timescale.Wait || t.Kind == timescale.Scaling {

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"reckon.dev/reckon/harness/recording/series"
 )
 
 func TestFindLoop(t *testing.T) {
@@ -42,5 +44,25 @@ func TestPanicLoopDetector(t *testing.T) {
 	}
 	if err := d.Observe(8*time.Second, line); err == nil || err.Error() != "the controller keeps panicking: boom" {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestFindStuckCheckpoint(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		state State
+		lasts time.Duration
+		want  string
+	}{
+		"a stall that the next move ends": {Stuck, StallLimit, "stuck after the abort: a pod cannot start"},
+		"a move that is interrupted":      {Progressing, StallLimit / 2, ""},
+		"a pause":                         {WaitingForUser, StallLimit, ""},
+	} {
+		line := &timeline{set: &series.Set{Steps: []series.ScriptStep{{Name: "2: abort", End: c.lasts}}},
+			moments: []moment{{Status: Status{State: c.state, Detail: "a pod cannot start"}}, {at: time.Minute, Status: Status{State: Converged}}}}
+		line.Intent.Checkpoints = []Checkpoint{{Step: "2: abort", Move: "abort"}}
+		if f, _ := line.findStuckCheckpoint(); f.impact != c.want {
+			t.Errorf("%s: got %q, want %q", name, f.impact, c.want)
+		}
 	}
 }
