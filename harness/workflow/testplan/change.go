@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // apply drafts the answer to the question change: a run that goes from the old state to the new one and back.
@@ -73,6 +74,7 @@ func (c change) syncRun() draftRun {
 	if c.now.MaxReplicas == 0 {
 		t.Caveat = joinPhrases(t.Caveat, "not reverted, because the change scales it to 0")
 	}
+	t.Premises = append(t.Premises, c.removedServicePremises()...)
 	switch {
 	case c.changesOnlyImages():
 		t.oldRun = t.run
@@ -81,6 +83,18 @@ func (c change) syncRun() draftRun {
 		c.old.placePods(&draftRun{run: t.oldRun}, c.old.MinReplicas, true)
 	}
 	return t
+}
+
+// removedServicePremises makes the lost traffic of a removed Service a caution, because its clients may move too.
+func (c change) removedServicePremises() (out []scorecard.Premise) {
+	for _, o := range c.old.services() {
+		ref := manifest.Reference{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName()}
+		if _, exists := c.now.manifests.Neighbor(c.now.Object, ref); !exists {
+			out = append(out, scorecard.Premise{Text: fmt.Sprintf("This assumes that clients still use %s, which the change removes or renames.", o),
+				Guards: []string{routing.GuardOverload, routing.GuardNoReadyPodTraffic, routing.GuardMissingPods, outcome.GuardNoEndpoints}})
+		}
+	}
+	return out
 }
 
 // commitScript returns the script that deploys the workload with a move, aborts and retries an update of a

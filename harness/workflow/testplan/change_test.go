@@ -22,6 +22,7 @@ func describeChanges(g *Generated) string {
 		for _, t := range e.Runs {
 			script := t.Args[slices.IndexFunc(t.Args, func(arg string) bool { return strings.HasPrefix(arg, "script=") })]
 			text += " " + strings.TrimPrefix(script, "script=")
+			text += strings.Repeat(" assuming", len(t.Premises))
 			if t.OldCell == t.Cell {
 				text += " all known"
 			} else if t.OldCell != "" {
@@ -52,9 +53,11 @@ func TestChange(t *testing.T) {
 		"a variable": {deployment, strings.Replace(deployment, "name: app,", "name: app, env: [{name: A}],", 1),
 			"Deployment shop/web change: [" + sync + ", revert] paired and more"},
 		"no update":         {canary, canary + service, "shop/web change: [" + sync + ", revert] and more"},
-		"a removed Service": {blueGreen + service, blueGreen, "shop/web change: error/object-removed [" + sync + ", revert] and more"},
-		"an edited claim":   {canary + claim, canary + strings.Replace(claim, "slow", "fast", 1), "PersistentVolumeClaim shop/data change: error/immutable-field"},
-		"another kind":      {deployment, stepless, "shop/web change: [create] and more; Deployment shop/web change: warning/"},
+		"a removed Service": {blueGreen + service, blueGreen, "shop/web change: error/object-removed [" + sync + ", revert] assuming and more"},
+		"a renamed Service": {deployment + service, deployment + serviceYAML("www", "web"),
+			"Deployment shop/web change: [" + sync + ", revert] assuming and more"},
+		"an edited claim": {canary + claim, canary + strings.Replace(claim, "slow", "fast", 1), "PersistentVolumeClaim shop/data change: error/immutable-field"},
+		"another kind":    {deployment, stepless, "shop/web change: [create] and more; Deployment shop/web change: warning/"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			q, before := inRepository(t, map[string]string{"app.yaml": c.now}), t.TempDir()
