@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -99,6 +100,7 @@ func (r *run) clientPod(name, container, image string, args []string) *corev1.Po
 		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: name, Labels: map[string]string{driver.HelperPodLabel: "traffic"}},
 		Spec: corev1.PodSpec{
 			RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
+			ActiveDeadlineSeconds:         new(int64(math.MaxInt32)), // puts the pod outside the scope of the user's quotas
 			TerminationGracePeriodSeconds: new(int64(endTime / time.Second)),
 			Containers: []corev1.Container{{
 				// Reserve CPU, because a starved client cannot measure accurately.

@@ -38,7 +38,7 @@ func (t *Target) resolveManifest(ctx context.Context, m Move) ([]*object, error)
 	if set == nil {
 		return nil, fmt.Errorf("the manifest %s was not read when the run was planned", m.Operand)
 	}
-	if err := set.LabelNamespace(ctx, t.Driver); err != nil {
+	if err := t.labelNamespace(ctx, set); err != nil {
 		return nil, err
 	}
 	objects, err := set.Resolve(ctx, t.Driver)

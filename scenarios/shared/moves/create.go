@@ -31,7 +31,7 @@ func (t *Target) Install(ctx context.Context, script Script, create func(*driver
 	t.applied = map[objectKey]*object{}
 	tracked := *t.Driver
 	tracked.Client = trackingClient{t.Driver.Client, t, script.CreatesWorkload(), len(script) > 0 && !script.CreatesWorkload()}
-	if err := t.Initial.LabelNamespace(ctx, t.Driver); err != nil {
+	if err := t.labelNamespace(ctx, t.Initial); err != nil {
 		return err
 	}
 	if err := create(&tracked); err != nil {
@@ -52,6 +52,15 @@ func (t *Target) Install(ctx context.Context, script Script, create func(*driver
 		return t.startPredecessor(ctx, w)
 	}
 	return nil
+}
+
+// labelNamespace sets the Pod Security level of a manifest, which may be nil, unless the namespace has it.
+func (t *Target) labelNamespace(ctx context.Context, set *userobjects.Set) error {
+	if set == nil || maps.Equal(set.NamespaceLabels, t.namespaceLabels) {
+		return nil
+	}
+	t.namespaceLabels = set.NamespaceLabels
+	return set.LabelNamespace(ctx, t.Driver)
 }
 
 // Predecessor returns the Deployment that runs before a "create beside deployment" move. Call it

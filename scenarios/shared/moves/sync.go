@@ -82,7 +82,7 @@ func (t *Target) revertCommit(ctx context.Context, _ Move) error {
 	for _, key := range append(keys, t.workloadKey()) {
 		objects = append(objects, t.installed[key].DeepCopy())
 	}
-	if err := t.Initial.LabelNamespace(ctx, t.Driver); err != nil {
+	if err := t.labelNamespace(ctx, t.Initial); err != nil {
 		return err
 	}
 	return t.sync(ctx, t.Initial, objects)

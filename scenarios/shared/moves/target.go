@@ -49,6 +49,8 @@ type Target struct {
 	// synced holds the manifests of the last sync, if any, and prunedLast the objects that it has yet to prune.
 	synced     *userobjects.Set
 	prunedLast []*object
+	// namespaceLabels are the Pod Security labels that the namespace has.
+	namespaceLabels map[string]string
 	// patchedVersions lists the versions that stand for a patch of the pod template.
 	patchedVersions []string
 	// cordoned and lostNodes hold the nodes that moves have drained or switched off.

@@ -26,9 +26,9 @@ import (
 )
 
 // LabelNamespace gives the run's namespace the Pod Security labels of the user's, and removes others. Real
-// pods include Reckon's own, to which no level applies. s may be nil.
+// pods include Reckon's own, to which no level applies.
 func (s *Set) LabelNamespace(ctx context.Context, st *driver.Driver) error {
-	if s == nil || st.Capabilities.Has(cluster.CapabilityKubelet) {
+	if st.Capabilities.Has(cluster.CapabilityKubelet) {
 		return nil
 	}
 	labels := fields{manifest.PodSecurityLabel: nil, manifest.PodSecurityLabel + "-version": nil}
@@ -36,7 +36,7 @@ func (s *Set) LabelNamespace(ctx context.Context, st *driver.Driver) error {
 		labels[name] = value
 	}
 	patch := client.RawPatch(types.MergePatchType, []byte(encode(fields{"metadata": fields{"labels": labels}})))
-	if err := st.Client.Patch(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: st.Namespace}}, patch); client.IgnoreNotFound(err) != nil {
+	if err := st.Client.Patch(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: st.Namespace}}, patch); err != nil {
 		return fmt.Errorf("setting the Pod Security level of the namespace: %w", err)
 	}
 	return nil

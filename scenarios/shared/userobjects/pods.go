@@ -185,7 +185,7 @@ func (s *Set) WithDeclaredBounds(autoscaler *unstructured.Unstructured) *unstruc
 // UseTestApp replaces the pod spec and the ports of the Services with those of the test application, for
 // a cluster with kubelets. The user's containers never run.
 func (s *Set) UseTestApp(app driver.TestAppConfig) {
-	s.leaveOutSurroundings(reasonOtherPods)
+	s.adaptToRealPods()
 	reason := judge.DecidesNothing("real pods run Reckon's test application")
 	o := s.TemplateSource()
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app"}}}}

@@ -3,6 +3,7 @@ package userobjects
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,6 +27,7 @@ const kindPeer, kindQuota, kindLimitRange = "ReplicationController", "ResourceQu
 var (
 	reasonQuotaShare = judge.DecidesNothing("the run gets what the other workloads of the namespace leave of the quota")
 	reasonQuotaScope = judge.DecidesNothing("the quota's scopes were evaluated for the workload as it is written")
+	reasonClientPods = judge.DecidesNothing("the quota must not count the pods that send Reckon's requests")
 	reasonIsolated   = judge.DecidesNothing("the scenario tests the workload alone; a script also gets its namespace's policies and peers")
 	reasonOverfull   = scenario.Deciding(judge.AspectStartup, "together they exceed the quota, so they are probably not all deployed",
 		"{object} were not counted, so an update may have less room")()
@@ -132,10 +134,29 @@ func (s *Set) standInFor(peer manifest.Peer, template fields) *unstructured.Unst
 }
 
 // Isolate leaves out the policies and the peers, for a scenario whose prediction does not cover them.
-func (s *Set) Isolate() { s.leaveOutSurroundings(reasonIsolated) }
+func (s *Set) Isolate() { s.leaveOutSurroundings(reasonIsolated, kindQuota, kindLimitRange, kindPeer) }
 
-func (s *Set) leaveOutSurroundings(reason judge.Reason) {
-	for _, o := range s.OfKind(kindQuota, kindLimitRange, kindPeer) {
+// adaptToRealPods keeps only the quotas, and makes them skip Reckon's client pods, which have a deadline. A
+// LimitRange cannot skip pods, and a quota may depend on its defaults.
+func (s *Set) adaptToRealPods() {
+	if len(s.OfKind(kindLimitRange)) > 0 {
+		s.leaveOutSurroundings(reasonOtherPods, kindQuota, kindLimitRange)
+	}
+	s.leaveOutSurroundings(reasonOtherPods, kindPeer)
+	for _, o := range s.OfKind(kindQuota) {
+		hard := maps.Clone(tree.MapAt(o.Object, "spec", "hard"))
+		maps.DeleteFunc(hard, func(name string, _ any) bool { return !scopedResource.MatchString(name) })
+		s.Replace(o, "spec.hard", hard, reasonClientPods)
+		s.Replace(o, "spec.scopes", []corev1.ResourceQuotaScope{corev1.ResourceQuotaScopeNotTerminating}, reasonClientPods)
+	}
+}
+
+// scopedResource matches the resources that a quota with a scope may limit.
+var scopedResource = regexp.MustCompile(`^((count/)?pods|(requests\.|limits\.)?(cpu|memory))$`)
+
+// leaveOutSurroundings leaves out the Pod Security level, and the objects of the given kinds.
+func (s *Set) leaveOutSurroundings(reason judge.Reason, kinds ...string) {
+	for _, o := range s.OfKind(kinds...) {
 		s.Remove(o, reason)
 		if o.GetKind() == kindPeer {
 			s.listAsLeftOut(strings.Replace(o.GetName(), "-", " ", 1), reason)
@@ -144,7 +165,7 @@ func (s *Set) leaveOutSurroundings(reason judge.Reason) {
 	if s.NamespaceLabels != nil {
 		s.listAsLeftOut("the namespace's Pod Security level", reason)
 	}
-	s.NamespaceLabels, s.QuotaRoom = nil, nil
+	s.NamespaceLabels = nil
 }
 
 // initialPods returns the number of pods that the workload and the Deployment of its workloadRef start with.
