@@ -55,8 +55,8 @@ func TestPlanningGrowsLinearly(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		g := mustGenerate(t, q)
 		runtime.ReadMemStats(&after)
-		if len(g.Plan.Cells) != 9*n {
-			t.Fatalf("%d runs for %d Rollouts, want nine each", len(g.Plan.Cells), n)
+		if len(g.Plan.Cells) != 11*n {
+			t.Fatalf("%d runs for %d Rollouts, want eleven each", len(g.Plan.Cells), n)
 		}
 		return float64(after.TotalAlloc-before.TotalAlloc) / float64(n)
 	}
