@@ -62,6 +62,18 @@ func (f *Set) PodNeeds(w Object) (out []Need) {
 	return lists.Unique(out)
 }
 
+// EnvironmentNeeds returns the ConfigMaps, Secrets and keys from which a workload's containers get variables.
+func (f *Set) EnvironmentNeeds(w Object) (out []Need) {
+	containers := map[string]any{"containers": tree.ListAt(f.PodTemplate(w), "spec", "containers")}
+	for _, r := range podReferences {
+		for _, node := range tree.SelectInLists(containers, r.pattern) {
+			ref := Reference{Kind: r.kind, Namespace: w.GetNamespace(), Name: tree.StringAt(node.Map(), r.nameField)}
+			out = append(out, Need{ref, tree.StringAt(node.Map(), "key")})
+		}
+	}
+	return out
+}
+
 // ServiceAccountOf returns the ServiceAccount that a pod spec names, also in the deprecated field, or "".
 func ServiceAccountOf(spec map[string]any) string {
 	return cmp.Or(tree.StringAt(spec, "serviceAccountName"), tree.StringAt(spec, "serviceAccount"))

@@ -228,7 +228,8 @@ func (t judgedRun) complete(h harm) harm {
 	if len(h.guards) > 0 && h.guards[0].Worst != nil {
 		h.magnitude = *h.guards[0].Worst / max(h.guards[0].Limit, 1)
 	}
-	if len(h.guards) > 0 && hasDuration(h.guards[0]) {
+	isPermanent := slices.Contains(harmKinds[noService].rules, h.rule()) // the time would be that of the run
+	if len(h.guards) > 0 && hasDuration(h.guards[0]) && !isPermanent {
 		h.Seconds = h.guards[0].SecondsAboveLimit
 	}
 	if slices.ContainsFunc(h.guards, stopsHealthyVersion) { // it explains any other harm of the analysis

@@ -30,7 +30,7 @@ var harmKinds = [otherHarm]struct {
 	noService: {
 		[]string{outageGuard, "to-nobody", "no-endpoints", "no-healthy-upstream", "lost-route"},
 		[]findings.RuleID{"service-selector", "port-name", "lost-label", "zero-weight", "unweighted-route", "target-registration",
-			"object-removed", "stale-hash", "dropped-containers"},
+			"object-removed", "missing-config", "stale-hash", "dropped-containers"},
 	},
 	noRelease: {
 		[]string{stuckGuard, healthyStoppedGuard, judge.ControllerPanicGuard, "aborted-by-controller", "refused-pods"},

@@ -150,6 +150,21 @@ func TestPrunedConfiguration(t *testing.T) {
 	}
 }
 
+func TestMissingConfiguration(t *testing.T) {
+	t.Parallel()
+	const config = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: shop}, data: {a: b}}\n"
+	for reference, want := range map[string]findings.Severity{
+		"name: settings, key: a": "", "name: settings, key: b": isWarning, "name: settings, key: b, optional: true": "",
+		"name: setting, key: a": isWarning, "name: settings2, key: a": "", "name: elsewhere, key: a": "",
+	} {
+		t.Run(reference, func(t *testing.T) {
+			t.Parallel()
+			user := withContainerFields(cartWorkload("Deployment", "replicas: 2"), "env: [{name: A, valueFrom: {configMapKeyRef: {"+reference+"}}}]")
+			expectRule(t, fileTree{"a.yaml": user + config}, "missing-config", want, 0)
+		})
+	}
+}
+
 func TestChangesOfOtherObjects(t *testing.T) {
 	t.Parallel()
 	secret := func(fields string) string {
@@ -200,6 +215,10 @@ func TestChangesOfOtherObjects(t *testing.T) {
 		"Job with Replace":      {job("a"), job("b"), argoDeployer("syncPolicy: {syncOptions: [Replace=true]}"), immutable, isError},
 		"hook":                  {hook.Replace(job("a")), hook.Replace(job("b")), argoDeployer(), immutable, ""},
 		"immutable Secret":      {plain + db + "immutable: true", plain + secret("stringData: {password: hunter3}\nimmutable: true"), "", immutable, isError},
+		"an edited variable":    {user + db, user + secret("stringData: {password: hunter3}"), "", "stale-config", isWarning},
+		"an edited unused key":  {user + db, user + secret("stringData: {password: hunter2, other: a}"), "", "stale-config", ""},
+		"edited, with an update": {user + db, strings.Replace(user, "cart:1", "cart:2", 1) + secret("stringData: {password: hunter3}"),
+			"", "stale-config", ""},
 		"back to a Deployment":  {handOver("0", "4"), handOver("4", "0"), "", "stale-hash", isError},
 		"both are switched off": {handOver("0", "4"), handOver("0", "0"), "", "stale-hash", ""},
 	} {

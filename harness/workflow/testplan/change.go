@@ -48,6 +48,8 @@ func (c change) apply() (e draftQuestion) {
 	}
 	if errs := lists.Filter(w.findings, func(f findings.Finding) bool { return isError(f) && check.RuleOf(f).IsAboutChange() }); len(errs) > 0 {
 		e.CertainProblems, e.HasKnownProblems = errs, false
+	} else if len(e.runs) > 0 {
+		e.CertainProblems = w.unobservable(scorecard.QuestionChange)
 	}
 	return e
 }
@@ -77,7 +79,7 @@ func (c change) syncRun() draftRun {
 	t.Premises = append(t.Premises, c.removedServicePremises()...)
 	switch {
 	case c.changesOnlyImages():
-		t.oldRun = t.run
+		t.oldRun, t.Caveat = t.run, "the new image did not run, and may not exist or start; "+t.Caveat
 	case c.startsUpdate():
 		t.oldRun = c.old.commitRun(c.old, c.old.commitScript(rolloutscript.ScriptMove{Keyword: moves.Update}, true))
 		c.old.placePods(&draftRun{run: t.oldRun}, c.old.MinReplicas, true)
@@ -221,14 +223,14 @@ func (r Request) asksChange() bool {
 // addsObjectRows reports whether the question change is also asked of what cannot be selected by name.
 func (r Request) addsObjectRows() bool { return r.asksChange() && len(r.Workloads) == 0 }
 
-// addObjectRows adds a row for each object that is not a workload and has new errors, and for each removed workload.
+// addObjectRows adds a row for each object that is not a workload and has new findings, and for each removed workload.
 func (d *draft) addObjectRows(in *check.Inspection) {
 	add := func(kind string, problems ...findings.Finding) {
 		e := draftQuestion{PlannedQuestion: scorecard.PlannedQuestion{Question: scorecard.QuestionChange, CertainProblems: problems}}
 		d.rows = append(d.rows, draftRow{Workload: scorecard.Workload{WorkloadRef: problems[0].Workload(), Kind: kind}, questions: []draftQuestion{e}})
 	}
-	for _, errs := range lists.GroupBy(newObjectErrors(in), findings.Finding.Workload) {
-		add(check.KindOf(errs[0].Workload()), errs...)
+	for _, same := range lists.GroupBy(newObjectFindings(in), findings.Finding.Workload) {
+		add(check.KindOf(same[0].Workload()), same...)
 	}
 	for _, w := range removedWorkloads(in) {
 		add(w.GetKind(), removal(w))

@@ -44,6 +44,7 @@ func TestChange(t *testing.T) {
 	stepless, deployment := workloadYAML("Rollout", "web", 2, "strategy: {canary: {}}"), workloadYAML("Deployment", "web", 2, "paused: false")
 	service := serviceYAML("web", "web")
 	claim := "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: shop}, spec: {storageClassName: slow}}\n"
+	job := "---\n{apiVersion: batch/v1, kind: Job, metadata: {name: migrate, namespace: shop}, spec: {template: {spec: {containers: [{name: a, image: a}]}}}}\n"
 	bump := strings.NewReplacer(":1'", ":2'").Replace
 	for name, c := range map[string]struct{ old, now, want string }{
 		"an image":             {canary, bump(canary), "shop/web change: [" + sync + ", until 25, abort, retry, revert] all known"},
@@ -57,6 +58,7 @@ func TestChange(t *testing.T) {
 		"a renamed Service": {deployment + service, deployment + serviceYAML("www", "web"),
 			"Deployment shop/web change: [" + sync + ", revert] assuming and more"},
 		"an edited claim": {canary + claim, canary + strings.Replace(claim, "slow", "fast", 1), "PersistentVolumeClaim shop/data change: error/immutable-field"},
+		"an edited Job":   {canary + job, canary + strings.Replace(job, "image: a", "image: b", 1), "Job shop/migrate change: warning/immutable-field"},
 		"another kind":    {deployment, stepless, "shop/web change: [create] and more; Deployment shop/web change: warning/"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -81,5 +83,28 @@ func TestChangeNeedsAnOlderState(t *testing.T) {
 	q.Questions = []scorecard.Question{scorecard.QuestionChange}
 	if _, err := Generate(t.Context(), q); err == nil || !strings.Contains(err.Error(), "add --against") {
 		t.Errorf("error %v", err)
+	}
+}
+
+func TestPlansSayWhatARunCannotShow(t *testing.T) {
+	deployment := workloadYAML("Deployment", "web", 2, "paused: false")
+	blueGreen := workloadYAML("Rollout", "web", 2, "strategy: {blueGreen: {activeService: web}}") + serviceYAML("web", "web")
+	for name, c := range map[string]struct {
+		objects  string
+		question scorecard.Question
+		want     string
+	}{
+		"a moving tag": {strings.Replace(deployment, ":1'", ":latest'", 1), scorecard.QuestionRollback, "has the tag latest"},
+		"pods that never start": {strings.Replace(deployment, "name: app,", "name: app, startupProbe: {tcpSocket: {port: none}},", 1),
+			scorecard.QuestionDrain, "never become ready"},
+		"a blue-green pod without a hook": {blueGreen, scorecard.QuestionDrain, "shutdown-delay"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := inRepository(t, map[string]string{"app.yaml": c.objects})
+			q.Questions = []scorecard.Question{c.question}
+			if got := fmt.Sprint(mustGenerate(t, q).Scorecard.Rows[0].Questions); !strings.Contains(got, c.want) {
+				t.Errorf("got %s, want %q", got, c.want)
+			}
+		})
 	}
 }

@@ -61,7 +61,10 @@ func (w *testedWorkload) assumeDrainedNodes(t *draftRun) {
 
 // hasRefusedPods reports whether a kubelet would keep the workload's pods from ever becoming ready.
 func (w *testedWorkload) hasRefusedPods() bool {
-	set := userobjects.Collect(w.manifests, w.Object)
-	set.CheckPodStarts()
-	return set.MayBlockPods
+	if w.isRefused == nil {
+		set := userobjects.Collect(w.manifests, w.Object)
+		set.CheckPodStarts()
+		w.isRefused = new(set.MayBlockPods)
+	}
+	return *w.isRefused
 }

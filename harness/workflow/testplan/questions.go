@@ -114,10 +114,15 @@ func (w *testedWorkload) ask(id scorecard.Question) (e draftQuestion) {
 		e.NotTested = w.Problem
 	case w.MaxReplicas == 0:
 		e.NotTested = w.noReplicasReason()
+	case id != scorecard.QuestionUpdate && w.hasRefusedPods():
+		e.NotTested = "its pods never become ready, which the question update shows"
 	case q.whyNotTested != nil && q.whyNotTested(w) != "":
 		e.NotTested = q.whyNotTested(w)
 	default:
 		t := q.planRun(w)
+		if id == scorecard.QuestionRollback {
+			t.Caveat = joinPhrases(t.Caveat, w.movingImageCaveat())
+		}
 		w.applyLimits(t.run)
 		t.run = w.add(t.run)
 		e.runs = append([]draftRun{t}, w.reproduceWarnings(q.reproduces)...)

@@ -111,8 +111,8 @@ func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, ch
 	if q.addsObjectRows() {
 		return out
 	}
-	for _, f := range newObjectErrors(in) {
-		out.Notes = append(out.Notes, fmt.Sprintf("not tested, but check reports a new error for %s: %s", f.WorkloadName, f.Sentence()))
+	for _, f := range newObjectFindings(in) {
+		out.Notes = append(out.Notes, fmt.Sprintf("not tested, but check has a new finding for %s: %s", f.WorkloadName, f.Sentence()))
 	}
 	if gone := lists.Unique(lists.Map(removedWorkloads(in), func(w check.Workload) string { return w.Ref.Name })); len(gone) > 0 {
 		out.Notes = append(out.Notes, fmt.Sprintf("not tested, because only %s has them: %s", q.Against, suggest.List(gone, 8)))
@@ -120,10 +120,16 @@ func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, ch
 	return out
 }
 
-// newObjectErrors returns the new errors about objects that are not workloads, such as Jobs and routes.
-func newObjectErrors(in *check.Inspection) []findings.Finding {
+// newObjectFindings returns the new errors and warnings about objects that are not workloads, such as Jobs and routes.
+func newObjectFindings(in *check.Inspection) (out []findings.Finding) {
 	workloads := sets.New(slices.Concat(in.Report.Rollouts, in.Report.Workloads)...)
-	return lists.Filter(in.Report.Diff.Added, func(f findings.Finding) bool { return !isAboutInput(f) && !workloads.Has(f.Workload()) })
+	for _, f := range slices.Concat(in.Report.Diff.Added, in.Report.Diff.AddedAdvisories) {
+		f.IsCaution = f.Severity == findings.SeverityWarning
+		if (f.IsCaution || isError(f)) && !isAboutInput(f) && !workloads.Has(f.Workload()) {
+			out = append(out, f)
+		}
+	}
+	return out
 }
 
 // removedWorkloads returns the old workloads that have no counterpart. A Deployment that has become the

@@ -30,6 +30,8 @@ type testedWorkload struct {
 	findings []findings.Finding
 	// rejections are the errors that keep the workload from being deployed.
 	rejections []findings.Finding
+	// isRefused caches hasRefusedPods.
+	isRefused *bool
 	// hasNamesake is set if another workload has the same namespace and name.
 	hasNamesake bool
 	runs        []*run
@@ -121,11 +123,20 @@ func (w *testedWorkload) explanations(q scorecard.Question, unrelated ...finding
 func (w *testedWorkload) unobservable(q scorecard.Question) (out []findings.Finding) {
 	for _, f := range w.findings {
 		f.IsCaution = f.Severity == findings.SeverityWarning
-		if (f.IsCaution || isError(f)) && slices.Contains(check.RuleOf(f).Decides, q) {
+		decides := check.RuleOf(f).Decides
+		if f.Rule == findings.RuleIDShutdownDelay && w.shiftsTrafficFirst() { // only an eviction deletes a pod that has traffic
+			decides = []scorecard.Question{scorecard.QuestionDrain}
+		}
+		if (f.IsCaution || isError(f)) && slices.Contains(decides, q) {
 			out = append(out, f)
 		}
 	}
 	return out
+}
+
+// shiftsTrafficFirst reports whether an update takes the traffic from the old pods before it deletes them.
+func (w *testedWorkload) shiftsTrafficFirst() bool {
+	return w.spec("strategy", "blueGreen") != nil || len(manifest.TrafficRouters(w.Object)) > 0
 }
 
 func isError(f findings.Finding) bool { return f.Severity == findings.SeverityError }
