@@ -95,7 +95,7 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.workloads, "workload", nil, "test only this workload, as NAME or NAMESPACE/NAME; * matches any text (repeatable)")
 	flags.BoolVar(&f.all, "all", false, "also test the Deployments and StatefulSets that have no finding")
-	flags.StringSliceVar(&f.questions, "question", nil, "ask only these questions, separated by commas (default: all but zone)")
+	flags.StringSliceVar(&f.questions, "question", nil, "ask only these questions, separated by commas (default: all but zone and load)")
 	complete(cmd, "question", questionIDs())
 	flags.StringVar(&f.failOn, "fail-on", string(scorecard.Unsafe), "mildest answer that fails the test: unsafe or caution")
 	restrictFlag(cmd, "fail-on", "--fail-on value", []string{string(scorecard.Unsafe), string(scorecard.Caution)})
@@ -116,7 +116,7 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 // questionsHelp lists the questions with their IDs.
 func questionsHelp() (text string) {
 	for _, q := range testplan.SelectableColumns() {
-		text += fmt.Sprintf("  %-13s %s\n", q.Question, q.Text)
+		text += fmt.Sprintf("  %-14s %s\n", q.Question, q.Text)
 	}
 	return text
 }

@@ -186,10 +186,11 @@ func (b blueprint) apiServer() []string {
 		"--etcd-cafile=" + b.layout.cert(certEtcdCA),
 		"--etcd-certfile=" + b.layout.cert(certEtcdClient),
 		"--etcd-keyfile=" + b.layout.key(certEtcdClient),
-		// Use the same authorization modes and admission plugins as kubeadm. All default plugins
-		// stay enabled.
+		// Use the same authorization modes and admission plugins as kubeadm. Simulated volumes have no
+		// StorageClass, without which one default plugin would refuse to enlarge any claim.
 		"--authorization-mode=Node,RBAC",
 		"--enable-admission-plugins=NodeRestriction",
+		"--disable-admission-plugins=PersistentVolumeClaimResize",
 		"--allow-privileged=true",
 		"--service-cluster-ip-range=" + serviceCIDR,
 		"--service-account-issuer=https://kubernetes.default.svc." + serviceDomain,
