@@ -36,6 +36,7 @@ func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set
 		}
 		own := o.DeepCopy()
 		own.SetNamespace("")
+		dropManifestCopies(own.Object)
 		s.Objects = append(s.Objects, own)
 		if ignored := manifest.IgnoredFieldsOf(o); ignored.Paths != nil {
 			if s.Ignored == nil {

@@ -3,6 +3,7 @@ package userobjects
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -22,6 +23,8 @@ var literalLists = []string{"env", "command", "args", "httpHeaders"}
 
 var (
 	digestPattern = regexp.MustCompile(`^redacted-[0-9a-f]{4}$`)
+	// manifestCopy matches the annotations in which kubectl, kapp, Fleet and some operators store a whole object.
+	manifestCopy = regexp.MustCompile(`/last-applied(-configuration)?$|^kapp\.k14s\.io/original|^objectset\.rio\.cattle\.io/applied$`)
 	// An analysis argument may set a metric's count, limit or interval, which the controller validates.
 	countOrDuration = regexp.MustCompile(`^([0-9]{0,4}|([0-9.]{1,5}(ms|s|m|h))+)$`)
 )
@@ -29,6 +32,7 @@ var (
 // RedactLiterals replaces the literal values that may be credentials in an object or a patch, in
 // place. A short digest takes their place, so that a changed value still changes the pod template.
 func RedactLiterals(o map[string]any) {
+	dropManifestCopies(o)
 	if value := preStopAnnotation(o); value != "" {
 		setValue(o, preStopPath, value)
 	}
@@ -45,6 +49,14 @@ func (s *Set) redactLiterals(o *unstructured.Unstructured, keptArgs []string) {
 		redactItems(path[len(path)-1], items, keptArgs)
 		s.Redact(o, yamlpos.JoinPath(path), items, judge.ReasonRedacted)
 	})
+}
+
+// dropManifestCopies removes the annotations that repeat an object with its literal values, at any depth.
+func dropManifestCopies(o map[string]any) {
+	for node := range tree.All(o) {
+		parent, _ := node.(fields)
+		maps.DeleteFunc(tree.MapAt(parent, "annotations"), func(name string, _ any) bool { return manifestCopy.MatchString(name) })
+	}
 }
 
 var preStopPath = []string{"spec", "template", "metadata", "annotations", podstop.PreStopAnnotation}

@@ -35,3 +35,20 @@ func TestThePreStopTimeSurvivesRedaction(t *testing.T) {
 		}
 	}
 }
+
+func TestCopiesOfAManifestAreDropped(t *testing.T) {
+	t.Parallel()
+	for name, isKept := range map[string]bool{"kapp.k14s.io/original": false, "kapp.k14s.io/original-diff": false,
+		"kubectl.kubernetes.io/last-applied-configuration": false, "checksum/config": true} {
+		annotations := "annotations: {" + name + ": hunter2}"
+		s := collectFirst(t, strings.ReplaceAll(deployment("web", "", "", ""), "metadata: {", "metadata: {"+annotations+", ")+
+			coreObject("Service", "web", "  "+annotations+"\nspec: {selector: {app: web}}"))
+		patch := fields{"spec": fields{"template": fields{"metadata": fields{"annotations": fields{name: "hunter2"}}}}}
+		RedactLiterals(patch)
+		for _, stored := range []string{encode(s), encode(patch)} {
+			if strings.Contains(stored, "hunter2") != isKept {
+				t.Errorf("%s: want kept: %t in %s", name, isKept, stored)
+			}
+		}
+	}
+}
