@@ -73,6 +73,9 @@ func (e *TypeError) Mismatch() string {
 // ConvertUnstructured converts an unstructured object to its API type. Unlike the standard converter, it names
 // the field that has the wrong type, in a TypeError.
 func ConvertUnstructured(object map[string]any, into any) error {
+	if err := checkExponents(object); err != nil {
+		return err
+	}
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(object, into)
 	if err == nil {
 		return nil
@@ -86,6 +89,28 @@ func ConvertUnstructured(object map[string]any, into any) error {
 		return &TypeError{Field: wrong.Field, Got: wrong.Value, Want: want}
 	}
 	return err
+}
+
+var (
+	// quantityLists are the fields that map resources to quantities. Elsewhere, 1e2345 may be a commit hash.
+	quantityLists = []string{"hard", "requests", "limits", "overhead", "min", "max", "default", "defaultRequest", "maxLimitRequestRatio"}
+	hugeExponent  = regexp.MustCompile(`^\s*[+-]?[0-9.]*[eE][+-]?0*[1-9][0-9]{3,}\s*$`)
+)
+
+// checkExponents refuses a quantity such as 1e999999999, because parsing or comparing it computes every digit.
+func checkExponents(object map[string]any) error {
+	for node := range tree.All(object) {
+		parent, _ := node.(map[string]any)
+		for _, list := range quantityLists {
+			quantities, _ := parent[list].(map[string]any)
+			for name, value := range quantities {
+				if text, _ := value.(string); hugeExponent.MatchString(text) {
+					return &TypeError{Field: list + "." + name, Got: text, Want: "a quantity with an exponent below 1000"}
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // isHelmTemplate reports whether an object is an unrendered template. Outside a directory of templates,

@@ -63,6 +63,7 @@ func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set
 	s.adaptClaims(f.ContestedDisks(workload))
 	s.confineAntiAffinity(namespaces[0])
 	s.addSurroundings(f, workload, deployed)
+	s.sizeClaims()
 	s.adaptPods(f.AutoscalerFor(workload))
 	return s
 }

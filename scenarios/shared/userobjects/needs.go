@@ -38,6 +38,9 @@ func (s *Set) redactConfig(o *unstructured.Unstructured) {
 		if o.GetKind() == "ConfigMap" || o.Object["immutable"] == true {
 			value = Placeholder([]string{values[key], tree.StringAt(o.Object, "binaryData", key)})
 		}
+		if manifest.HasPlaceholder(key) && len(validation.IsConfigMapKey(key)) > 0 {
+			key = Placeholder(key)
+		}
 		data[key] = encodeValue(o, value)
 	}
 	maps.DeleteFunc(tree.MapAt(o.Object, "metadata", "annotations"), func(name string, _ any) bool {
@@ -72,7 +75,7 @@ func (s *Set) generateNeeds(needs []manifest.Need) {
 		}
 		stub := New("v1", need.Kind, need.Name, nil)
 		if need.Kind == "PersistentVolumeClaim" { // the access mode that restricts the pods least
-			stub.Object["spec"] = fields{"accessModes": []any{string(corev1.ReadWriteMany)}, "resources": fields{"requests": fields{"storage": "1Mi"}}}
+			stub.Object["spec"] = fields{"accessModes": []any{string(corev1.ReadWriteMany)}}
 		}
 		s.Add(stub, ReasonMissing)
 		o := s.Find(need.Kind, need.Name)

@@ -86,3 +86,25 @@ func TestValuesAreComparedButNotStored(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownValuesBecomeOnesThatTheClusterAccepts(t *testing.T) {
+	t.Parallel()
+	web := deployment("web", "", "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]", "envFrom: [{configMapRef: {name: c}}]")
+	limits := coreObject(kindLimitRange, "c", "spec: {limits: [{type: PersistentVolumeClaim, min: {storage: 2Gi}}]}")
+	quota := coreObject(kindQuota, "c", "spec: {hard: {persistentvolumeclaims: 0, requests.storage: 1Gi}}")
+	const size = "spec.resources.requests.storage"
+	for name, tt := range map[string]struct{ others, kind, field, want string }{
+		"generated": {"", kindClaim, size, "1Mi"},
+		"minimum":   {limits, kindClaim, size, "2Gi"},
+		"quota":     {limits + quota, kindQuota, "spec.hard", "{persistentvolumeclaims:1,requests.storage:3Gi}"},
+		"size":      {limits + coreObject(kindClaim, "c", "spec: {resources: {requests: {storage: '${SIZE}'}}}"), kindClaim, size, "2Gi"},
+		"written":   {limits + coreObject(kindClaim, "c", "spec: {resources: {requests: {storage: 1Gi}}}"), kindClaim, size, "1Gi"},
+		"class":     {coreObject(kindClaim, "c", "spec: {storageClassName: '${C}'}"), kindClaim, "spec.storageClassName", Placeholder("${C}")},
+		"key":       {coreObject("ConfigMap", "c", "data: {'${K}': x}"), "ConfigMap", "data", "{" + Placeholder("${K}") + ":"},
+		"real key":  {coreObject("ConfigMap", "c", "data: {DB_HOST: x}"), "ConfigMap", "data", "{DB_HOST:"},
+	} {
+		if got := summarize(Get(collectFirst(t, web+tt.others).Find(tt.kind, "c"), tt.field)); !strings.HasPrefix(got, tt.want) {
+			t.Errorf("%s: got %s, want %s", name, got, tt.want)
+		}
+	}
+}

@@ -35,6 +35,8 @@ var (
 		"{object} was left out, because it has no room for the tested number of pods")()
 	reasonOtherPods = scenario.Deciding(judge.AspectStartup, "the real pods differ from those in the manifests",
 		"{object} was left out, so it could not affect new pods")()
+	reasonUnreadable = scenario.Deciding(judge.AspectStartup, "one of its values is a placeholder or is not valid",
+		"{object} was left out, because one of its values is a placeholder or is not valid")()
 	reasonPolicyEngine = scenario.Deciding(judge.AspectStartup, "the test cluster applies no admission policy of this kind",
 		"{object} and other policies of its kind could not refuse or change the pods")()
 	reasonManyPeers = scenario.Deciding(judge.AspectPlacement, "they are too many or too large for a run, or may be in another cluster",
@@ -49,6 +51,12 @@ func (s *Set) addSurroundings(f *manifest.Set, w manifest.Object, deployed []man
 	}
 	for _, ref := range f.ForeignPolicies(w) {
 		s.listAsLeftOut(ref.Kind+" "+ref.Name, reasonPolicyEngine)
+	}
+	for _, o := range s.OfKind(kindQuota, kindLimitRange) {
+		spec := tree.MapAt(o.Object, "spec")
+		if manifest.ConvertUnstructured(spec, &corev1.ResourceQuotaSpec{}) != nil || manifest.ConvertUnstructured(spec, &corev1.LimitRangeSpec{}) != nil {
+			s.Remove(o, reasonUnreadable)
+		}
 	}
 	peers, isComplete := f.PeersOf(w, deployed)
 	for _, peer := range peers {

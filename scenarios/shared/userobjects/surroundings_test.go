@@ -121,3 +121,19 @@ func TestARefusalOfASubstitutionIsNotTheUsersFault(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnreadablePolicyIsLeftOutWithACaveat(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ kind, spec string }{
+		{kindQuota, "hard: {pods: '${X}'}"},
+		{kindQuota, "hard: {cpu: 1e999999999}"},
+		{kindQuota, "hard: {cpu: '1e-999999999'}"},
+		{kindLimitRange, "limits: [{type: Container, max: {cpu: '${X}'}}]"},
+		{kindLimitRange, "limits: [{type: Container, max: {cpu: 1E999999999}}]"},
+	} {
+		s := collectFirst(t, deployment("web", "", "", "")+coreObject(tt.kind, "p", "spec: {"+tt.spec+"}"))
+		if s.Find(tt.kind, "p") != nil || !isListed(s, reasonUnreadable) {
+			t.Errorf("%s: got %s", tt.spec, encode(s))
+		}
+	}
+}

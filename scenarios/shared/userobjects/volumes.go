@@ -1,11 +1,15 @@
 package userobjects
 
 import (
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -16,25 +20,81 @@ import (
 const kindClaim = "PersistentVolumeClaim"
 
 var (
-	reasonVolumes   = scenario.RoutineReason("the run binds each claim to a simulated volume")
-	reasonOtherNode = judge.DecidesNothing("a new version may land on another node than its ReadWriteOnce disk, so the run always puts it there")
+	reasonVolumes         = scenario.RoutineReason("the run binds each claim to a simulated volume")
+	reasonClaimRoom       = judge.DecidesNothing("the quota must not count a claim whose size Reckon chose")
+	reasonUnrenderedClaim = judge.DecidesNothing("the value is a placeholder, and the volume is simulated")
+	reasonOtherNode       = judge.DecidesNothing("a new version may land on another node than its ReadWriteOnce disk, so the run always puts it there")
 )
 
 // adaptClaims lets the run bind every claim, and marks the named ones as disks.
 func (s *Set) adaptClaims(disks []string) {
 	for _, o := range s.Objects {
-		claims := Items(o, "spec.volumeClaimTemplates")
-		for i := range claims {
-			claims[i] += "."
-		}
-		if o.GetKind() == kindClaim {
-			claims = []string{""}
-		}
-		for _, claim := range claims {
+		for _, claim := range claimPrefixes(o) {
+			if class := Get(o, claim+"spec.storageClassName"); manifest.HasPlaceholder(class) {
+				s.Replace(o, claim+"spec.storageClassName", Placeholder(class), reasonUnrenderedClaim)
+			}
 			s.Replace(o, claim+"spec.volumeName", nil, reasonVolumes)
 		}
 		if o.GetKind() == kindClaim && slices.Contains(disks, o.GetName()) {
 			s.Replace(o, yamlpos.JoinPath([]string{"metadata", "annotations", driver.DiskAnnotation}), "true", reasonVolumes)
+		}
+	}
+}
+
+// claimPrefixes returns what precedes "spec" in the paths of the claims that o is or contains.
+func claimPrefixes(o *unstructured.Unstructured) []string {
+	if o.GetKind() == kindClaim {
+		return []string{""}
+	}
+	claims := Items(o, "spec.volumeClaimTemplates")
+	for i := range claims {
+		claims[i] += "."
+	}
+	return claims
+}
+
+// sizeClaims gives the claims of unknown size one that the namespace's policies accept.
+func (s *Set) sizeClaims() {
+	size := s.smallestClaim()
+	for _, o := range s.Objects {
+		for _, claim := range claimPrefixes(o) {
+			field := claim + "spec.resources.requests.storage"
+			if s.isGenerated(o) || manifest.HasPlaceholder(Get(o, field)) {
+				s.Replace(o, field, size.String(), reasonUnrenderedClaim)
+				if o.GetKind() == kindClaim {
+					s.addRoomForClaim(size)
+				}
+			}
+		}
+	}
+}
+
+// smallestClaim returns a size that meets the minimum of every LimitRange.
+func (s *Set) smallestClaim() resource.Quantity {
+	size := resource.MustParse("1Mi")
+	for _, o := range s.OfKind(kindLimitRange) {
+		var spec corev1.LimitRangeSpec
+		_ = manifest.ConvertUnstructured(tree.MapAt(o.Object, "spec"), &spec) // an unreadable one was left out
+		for _, item := range spec.Limits {
+			if item.Type == corev1.LimitTypePersistentVolumeClaim && item.Min.Storage().Cmp(size) > 0 {
+				size = *item.Min.Storage()
+			}
+		}
+	}
+	return size
+}
+
+// addRoomForClaim raises every quota by what one claim uses.
+func (s *Set) addRoomForClaim(size resource.Quantity) {
+	one := resource.MustParse("1")
+	charge := corev1.ResourceList{corev1.ResourceRequestsStorage: size, "persistentvolumeclaims": one, "count/persistentvolumeclaims": one}
+	for _, o := range s.OfKind(kindQuota) {
+		var hard corev1.ResourceList
+		_ = manifest.ConvertUnstructured(tree.MapAt(o.Object, "spec", "hard"), &hard) // an unreadable one was left out
+		for _, name := range slices.Sorted(maps.Keys(charge)) {
+			if limit, isSet := hard[name]; isSet {
+				s.Replace(o, yamlpos.JoinPath([]string{"spec", "hard", string(name)}), new(manifest.PlusTimes(limit, charge[name], 1)), reasonClaimRoom)
+			}
 		}
 	}
 }
