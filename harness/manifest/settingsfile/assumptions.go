@@ -17,6 +17,9 @@ const (
 	Exit Shutdown = "exit"
 )
 
+// maxNodes is the largest number of nodes that a run can simulate.
+const maxNodes = 10000
+
 // Assumptions holds what Reckon cannot read from a workload's manifests. An unset field is unknown, and
 // a result that depends on it names the default that it assumes.
 type Assumptions struct {

@@ -187,8 +187,8 @@ func (a *Assumption) parse(at strictyaml.Node) error {
 	if field := at.Find("shutdown"); !field.IsZero() {
 		errs = append(errs, checkOneOf(field, "value", a.Shutdown, shutdowns))
 	}
-	if a.Nodes != nil && *a.Nodes < 1 {
-		errs = append(errs, at.Find("nodes").Errorf("expected at least 1, got %d", *a.Nodes))
+	if a.Nodes != nil && (*a.Nodes < 1 || *a.Nodes > maxNodes) {
+		errs = append(errs, at.Find("nodes").Errorf("expected at least 1 and at most %d, got %d", maxNodes, *a.Nodes))
 	} else if a.Nodes != nil {
 		a.parsed.Nodes = *a.Nodes
 	}

@@ -28,6 +28,7 @@ func Schema(rules []string) (*jsonschema.Schema, error) {
 	setKeys(top["rules"], adjustable, func(string) *jsonschema.Schema { return &jsonschema.Schema{Enum: enumOf(levels)} })
 	assume, accept := top["assume"].Items.Properties, top["accept"].Items.Properties
 	assume["shutdown"].Enum, assume["nodes"].Minimum = enumOf(shutdowns), new(1.0)
+	assume["nodes"].Maximum = new(float64(maxNodes))
 	for _, field := range []string{"shutdownDelay", "startupTime", "proxyDelay"} {
 		assume[field].Pattern = `^([0-9.]+(ns|us|µs|ms|s|m|h))+$`
 	}

@@ -51,6 +51,7 @@ var mistakes = []struct {
 	{"versions: {argo: v1.9.2}", `:1: versions.argo: unknown component "argo", did you mean "argo-rollouts"?`, true},
 	{"assume: [{proxyDelay: 5}]", ":1: assume[0].proxyDelay: expected a duration", true},
 	{"assume: [{nodes: 0}]", ":1: assume[0].nodes: expected at least 1", true},
+	{"assume:\n  - nodes: 10001", ":2: assume[0].nodes: expected at least 1 and at most 10000, got 10001", true},
 	{"assume: [{shutdown: graceful}]", ":1: assume[0].shutdown: unknown value", true},
 	{"accept: [{rule: drain}]", ":1: accept[0].reason: the reason is missing", true},
 	{"accept: [{reason: x}]", ":1: accept[0].rule: the rule is missing", true},
