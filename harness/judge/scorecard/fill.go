@@ -94,7 +94,7 @@ func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, col
 		}
 	}
 	for _, d := range e.CertainProblems {
-		if d.IsCaution && !hasRun { // it would make the question look tested
+		if d.IsCaution && !hasRun && (len(e.Runs) > 0 || e.NotTested != "") { // it would make the question look tested
 			continue
 		}
 		h := harm{finding: &d, cause: causeOf(d), magnitude: d.Magnitude(), AffectedAnswer: AffectedAnswer{Sentence: d.Sentence(), Args: d.ReproduceArgs}}

@@ -108,3 +108,15 @@ func TestPlansSayWhatARunCannotShow(t *testing.T) {
 		})
 	}
 }
+
+func TestARemovedWorkloadIsACaution(t *testing.T) {
+	kept, removed := workloadYAML("Deployment", "web", 2, "paused: false"), workloadYAML("Deployment", "mail", 2, "paused: false")
+	q, before := inRepository(t, map[string]string{"app.yaml": kept}), t.TempDir()
+	if err := os.WriteFile(before+"/app.yaml", []byte(kept+removed), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	q.Against = before
+	if card := scorecard.Fill(mustGenerate(t, q).Scorecard, Columns(), nil); card.Count(scorecard.Caution) != 1 {
+		t.Errorf("got %+v, want one caution", card.Rows)
+	}
+}

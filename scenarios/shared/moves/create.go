@@ -28,7 +28,7 @@ func (t *Target) Install(ctx context.Context, script Script, create func(*driver
 			return err
 		}
 	}
-	t.applied = map[objectKey]*object{}
+	t.applied, t.syncs = map[objectKey]*object{}, slices.ContainsFunc(script, Move.isSync)
 	tracked := *t.Driver
 	tracked.Client = trackingClient{t.Driver.Client, t, script.CreatesWorkload(), len(script) > 0 && !script.CreatesWorkload()}
 	if err := t.labelNamespace(ctx, t.Initial); err != nil {

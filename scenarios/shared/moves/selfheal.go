@@ -39,6 +39,9 @@ var selfHealMoves = []*Definition{
 			if t.selfHeal == nil {
 				t.selfHeal = t.Driver.Recorder.RecordInjection(SelfHeal)
 			}
+			if t.syncs { // it is then part of the deployment, and finding no drift does not make the run inconclusive
+				t.selfHeal.RecordEffect("watches the objects that the script syncs")
+			}
 			return nil
 		},
 	},

@@ -62,6 +62,8 @@ type Target struct {
 	movesUntilRelease int
 	// selfHeal is nil unless self-heal is on.
 	selfHeal *recorder.InjectedFault
+	// syncs is set if the script has the move sync or revert.
+	syncs bool
 	// committedReplicas is the count of the last "update and scale" move since the last apply, if any.
 	committedReplicas *int
 	// hasMesh reports whether istiod and its proxies are running.
