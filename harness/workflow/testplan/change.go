@@ -67,7 +67,11 @@ func (w *testedWorkload) creation() draftRun {
 func (c change) syncRun() draftRun {
 	sync := rolloutscript.MoveWith(moves.Arguments{Operand: c.now.Reference.String()})
 	sync.Keyword = moves.Sync
-	t := draftRun{run: c.old.commitRun(c.now, c.now.commitScript(sync, c.startsUpdate()))}
+	script, resizesClaim := c.now.commitScript(sync, c.startsUpdate()), c.resizesClaim()
+	if resizesClaim {
+		script = slices.DeleteFunc(script, func(m rolloutscript.ScriptMove) bool { return m.Keyword == moves.Revert })
+	}
+	t := draftRun{run: c.old.commitRun(c.now, script)}
 	t.IgnoredGuards, t.Caveat = unrelatedGuards, "no real requests; traffic was computed from the recorded routes and pods"
 	for _, q := range []scorecard.Question{scorecard.QuestionChange, scorecard.QuestionUpdate, scorecard.QuestionAbort, scorecard.QuestionRollback} {
 		t.Findings = append(t.Findings, c.now.explanations(q)...)
@@ -75,6 +79,8 @@ func (c change) syncRun() draftRun {
 	c.now.placePods(&t, max(c.old.MinReplicas, c.now.MinReplicas), true)
 	if c.now.MaxReplicas == 0 {
 		t.Caveat = joinPhrases(t.Caveat, "not reverted, because the change scales it to 0")
+	} else if resizesClaim {
+		t.Caveat = joinPhrases(t.Caveat, "not reverted, because a claim cannot shrink again; its storage class must allow it to grow")
 	}
 	t.Premises = append(t.Premises, c.removedServicePremises()...)
 	switch {
@@ -85,6 +91,20 @@ func (c change) syncRun() draftRun {
 		c.old.placePods(&draftRun{run: t.oldRun}, c.old.MinReplicas, true)
 	}
 	return t
+}
+
+// resizesClaim reports whether the change edits the size of one of the workload's claims.
+func (c change) resizesClaim() bool {
+	size := func(claim map[string]any) string {
+		return tree.StringAt(claim, "spec", "resources", "requests", "storage")
+	}
+	old := c.old.renderedObjects()
+	for name, o := range c.now.renderedObjects() {
+		if o["kind"] == "PersistentVolumeClaim" && old[name] != nil && size(old[name]) != size(o) {
+			return true
+		}
+	}
+	return false
 }
 
 // removedServicePremises makes the lost traffic of a removed Service a caution, because its clients may move too.

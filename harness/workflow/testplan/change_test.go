@@ -45,6 +45,10 @@ func TestChange(t *testing.T) {
 	service := serviceYAML("web", "web")
 	claim := "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: shop}, spec: {storageClassName: slow}}\n"
 	job := "---\n{apiVersion: batch/v1, kind: Job, metadata: {name: migrate, namespace: shop}, spec: {template: {spec: {containers: [{name: a, image: a}]}}}}\n"
+	withClaim := func(size string) string {
+		return strings.Replace(deployment, "containers:", "volumes: [{name: d, persistentVolumeClaim: {claimName: data}}], containers:", 1) +
+			strings.Replace(claim, "storageClassName: slow", "accessModes: [ReadWriteMany], resources: {requests: {storage: "+size+"}}", 1)
+	}
 	bump := strings.NewReplacer(":1'", ":2'").Replace
 	for name, c := range map[string]struct{ old, now, want string }{
 		"an image":             {canary, bump(canary), "shop/web change: [" + sync + ", until 25, abort, retry, revert] all known"},
@@ -59,6 +63,7 @@ func TestChange(t *testing.T) {
 			"Deployment shop/web change: [" + sync + ", revert] assuming and more"},
 		"an edited claim": {canary + claim, canary + strings.Replace(claim, "slow", "fast", 1), "PersistentVolumeClaim shop/data change: error/immutable-field"},
 		"an edited Job":   {canary + job, canary + strings.Replace(job, "image: a", "image: b", 1), "Job shop/migrate change: warning/immutable-field"},
+		"a larger claim":  {withClaim("1Gi"), withClaim("2Gi"), "Deployment shop/web change: [" + sync + "] and more"},
 		"another kind":    {deployment, stepless, "shop/web change: [create] and more; Deployment shop/web change: warning/"},
 	} {
 		t.Run(name, func(t *testing.T) {
