@@ -99,7 +99,7 @@ func ignoredField(s scenarioParams) error {
 		return uncovered(scenario.FastReason)
 	}
 	if tight := s.origin().UserObjects().QuotasBelow(2 * slices.Max(scaledSizes(s))); len(tight) > 0 {
-		return uncovered("the model does not cover " + tight[0])
+		return uncovered("the model does not cover %s", tight[0])
 	}
 	if isPaused(s) {
 		return uncovered("the model does not cover spec.paused")
