@@ -36,10 +36,10 @@ func TestAHookOfUnknownTimeGetsANote(t *testing.T) {
 	t.Parallel()
 	const assumed = "The preStop hook is assumed to keep a pod serving for 4 s"
 	for _, c := range []struct{ command, params, want string }{
-		{"nginx -s quit", "script: [update]", assumed},
-		{"nginx -s quit", "{script: [update], requests: true}", "run only the sleep of the preStop hook"},
-		{"nginx -s quit", "{script: [update], preStop: 5s}", ""},
-		{"sleep 5; nginx -s quit", "script: [update]", ""},
+		{"/app/drain", "script: [update]", assumed},
+		{"/app/drain", "{script: [update], requests: true}", "run only the sleep of the preStop hook"},
+		{"/app/drain", "{script: [update], preStop: 5s}", ""},
+		{"sleep 5; /app/drain", "script: [update]", ""},
 	} {
 		text := strings.Replace(fmt.Sprintf(routedRollout, "nginx: {stableIngress: web}", "{setWeight: 50}"), "image: web",
 			"image: web, lifecycle: {preStop: {exec: {command: [sh, -c, "+c.command+"]}}}", 1)

@@ -248,9 +248,14 @@ func (p *RolloutPlan) UncoveredFields() []string {
 			out = append(out, "spec of "+userobjects.Title(budget))
 		}
 	}
-	replicas := spec.Replicas
+	return append(out, s.QuotasBelow(p.mostPods())...)
+}
+
+// mostPods returns the number of pods if all versions, and at least two, run at the largest size.
+func (p *RolloutPlan) mostPods() int {
+	replicas := p.Spec.Replicas
 	for i := range p.Rows {
 		replicas = max(replicas, p.Rows[i].Replicas)
 	}
-	return append(out, s.QuotasBelow(replicas*max(2, len(p.Versions)))...)
+	return replicas * max(2, len(p.Versions))
 }
