@@ -27,7 +27,7 @@ func TestIgnoredAnalysisDependsOnWhoEndsThePause(t *testing.T) {
 		"running paused forced promoted":         0,
 		"running paused resumed paused promoted": 0,
 	} {
-		line := &timeline{}
+		line := &timeline{set: &series.Set{}}
 		for i, state := range strings.Fields(states) {
 			s := snapshot{kind: recording.KindRollout, workload: series.DecodeView([]byte(`{"status": {"currentPodHash": "b", ` + statuses[state] + `}}`))}
 			if i > 0 {
