@@ -134,6 +134,8 @@ type Record struct {
 	UnknownSelector *UnknownSelector `json:"unknownSelector,omitempty"`
 	// XDS describes the configuration that istiod sends to simulated proxies.
 	XDS *XDS `json:"xds,omitempty"`
+	// Application is an observation about the user's own application.
+	Application *ApplicationEvent `json:"application,omitempty"`
 }
 
 // ReceivedAt returns the receipt time as an offset from Header.StartTime.

@@ -40,6 +40,8 @@ type Options struct {
 	MinimalControllers bool
 	// Detached keeps the cluster running after this program exits.
 	Detached bool
+	// IsIsolated cuts a cluster with real pods off from everything outside it, so that it can run a user's code.
+	IsIsolated bool
 	// Labels are stored in the cluster's state file, for example to name the run that uses it.
 	Labels map[string]string
 	// EnableAuditLog makes the API server log every mutating request to audit.log in the log directory.

@@ -30,6 +30,9 @@ type TrafficConfig struct {
 	// the last call. It must return quickly.
 	OnRequests func([]recording.PodRequests)
 
+	// Application is set if the requests go to the user's own application.
+	Application *ApplicationRequest
+
 	// The remaining fields apply to simulated pods, for which Reckon answers. Real pods have a TestAppConfig.
 
 	// Workload is the owner of the pods that the requests must reach.
@@ -51,4 +54,17 @@ type Traffic interface {
 	Start(ctx context.Context, load TrafficConfig) error
 	// Stop returns once the last request has ended and is recorded.
 	Stop(ctx context.Context) error
+}
+
+// ApplicationRequest describes the request that is sent to the user's own application.
+type ApplicationRequest struct {
+	// Protocol is empty if the client has to find out.
+	Protocol     recording.Protocol
+	Method, Path string
+	// Headers may hold credentials, so they must not be recorded.
+	Headers map[string]string
+	// PodsService is a headless Service that lists the address of every pod, ready or not. The client also
+	// sends requests to PodPort of each.
+	PodsService string
+	PodPort     int
 }

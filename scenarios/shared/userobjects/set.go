@@ -37,6 +37,8 @@ type Set struct {
 	NamespaceLabels map[string]string `json:"namespaceLabels,omitempty"`
 	// QuotaRoom holds the room in each ResourceQuota, by its name.
 	QuotaRoom map[string]QuotaRoom `json:"quotaRoom,omitempty"`
+	// Application is set if the pods run the user's own images.
+	Application *Application `json:"application,omitempty"`
 
 	// scaledObject is the ScaledObject that was left out, as written. It may hold credentials, so it is not stored.
 	scaledObject *unstructured.Unstructured
@@ -65,7 +67,7 @@ func (s *Set) OmitsReplicas() bool {
 func (s *Set) Clone() *Set {
 	return &Set{Objects: lists.Map(s.Objects, (*unstructured.Unstructured).DeepCopy), Substitutions: slices.Clone(s.Substitutions),
 		Ignored: maps.Clone(s.Ignored), MayBlockPods: s.MayBlockPods, Sync: maps.Clone(s.Sync), origin: s.origin,
-		NamespaceLabels: s.NamespaceLabels, QuotaRoom: s.QuotaRoom, scaledObject: s.scaledObject}
+		NamespaceLabels: s.NamespaceLabels, QuotaRoom: s.QuotaRoom, scaledObject: s.scaledObject, Application: s.Application}
 }
 
 // Workload returns the Rollout, Deployment or StatefulSet.

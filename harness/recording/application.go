@@ -1,0 +1,54 @@
+package recording
+
+// CauseStatus means that a user's application responded with another status than in its steady state.
+const CauseStatus Cause = "status"
+
+// An ApplicationEvent is what the client of a user's application observed, beside the counts in Traffic.
+// Exactly one pointer is set.
+type ApplicationEvent struct {
+	// AtNS is when the request was sent, in nanoseconds since the start of the recording.
+	AtNS int64 `json:"atNS"`
+	// Steady is written once, before the first counted request.
+	Steady *SteadyResponse `json:"steady,omitempty"`
+	// Pod is written whenever one pod's response to direct requests changes.
+	Pod *PodResponse `json:"pod,omitempty"`
+	// Resent is a request whose kept-alive connection the server closed before it began to respond. The client
+	// sent it again, as HTTP clients do.
+	Resent *ResentRequest `json:"resent,omitempty"`
+}
+
+// A Protocol is how a client talks to a user's application.
+type Protocol string
+
+// The protocols. With ProtocolTCP, a request is a connection.
+const (
+	ProtocolHTTP  Protocol = "http"
+	ProtocolHTTPS Protocol = "https"
+	ProtocolTCP   Protocol = "tcp"
+)
+
+// SteadyResponse describes a good response.
+type SteadyResponse struct {
+	Protocol Protocol `json:"protocol"`
+	// Statuses is empty for ProtocolTCP.
+	Statuses []int `json:"statuses,omitempty"`
+}
+
+// PodResponse is the result of a request to a pod's own address.
+type PodResponse struct {
+	IP string `json:"ip"`
+	// Failure is empty for a good response. Status is set with CauseStatus.
+	Failure Cause `json:"failure,omitempty"`
+	Status  int   `json:"status,omitempty"`
+}
+
+// ResentRequest says how the first attempt of a request failed.
+type ResentRequest struct {
+	Failure Cause `json:"failure"`
+}
+
+// The values of Failure.Target for requests to a user's application.
+const (
+	NewConnection       = "new connection"
+	KeptAliveConnection = "kept-alive connection"
+)
