@@ -1,5 +1,7 @@
 package recording
 
+import "time"
+
 // CauseStatus means that a user's application responded with another status than in its steady state.
 const CauseStatus Cause = "status"
 
@@ -16,6 +18,9 @@ type ApplicationEvent struct {
 	// sent it again, as HTTP clients do.
 	Resent *ResentRequest `json:"resent,omitempty"`
 }
+
+// At returns AtNS as an offset from Header.StartTime.
+func (e ApplicationEvent) At() time.Duration { return time.Duration(e.AtNS) }
 
 // A Protocol is how a client talks to a user's application.
 type Protocol string

@@ -269,6 +269,8 @@ func (b *builder) add(f *recording.Record) error {
 		b.sample(f.ReceivedAt(), f.Sample)
 	case f.Traffic != nil:
 		b.traffic(f.ReceivedAt(), f.Traffic)
+	case f.Application != nil:
+		b.set.ApplicationEvents = append(b.set.ApplicationEvents, *f.Application)
 	case f.Connection != nil:
 		b.meshEvents = append(b.meshEvents, meshEvent{t: time.Duration(f.Connection.AtNS), connection: f.Connection})
 	case f.Replica != nil:

@@ -165,6 +165,8 @@ type Set struct {
 	clock            []clockReading
 	// Traffic holds each load client's request results, in the order of its reporting intervals.
 	Traffic map[string][]TrafficBin
+	// ApplicationEvents holds what the client of a user's application observed, in the order of AtNS.
+	ApplicationEvents []recording.ApplicationEvent
 	// ConnectionHistory is the history of proxy connections and istiod replicas, or nil if none were recorded.
 	ConnectionHistory *ConnectionHistory
 	// XDS is the configuration that istiod sent to simulated proxies, or nil if none was recorded.

@@ -204,8 +204,9 @@ func (b *builder) traffic(t time.Duration, tr *recording.Traffic) {
 	b.set.Traffic[tr.Client] = append(b.set.Traffic[tr.Client], TrafficBin{Traffic: *tr, ReceivedAt: t})
 }
 
-// finishTraffic sorts the bins, adds gaps for missing data, and computes the traffic series.
+// finishTraffic sorts the events and bins, adds gaps for missing data, and computes the traffic series.
 func (b *builder) finishTraffic() {
+	slices.SortStableFunc(b.set.ApplicationEvents, func(x, y recording.ApplicationEvent) int { return cmp.Compare(x.AtNS, y.AtNS) })
 	for _, client := range slices.Sorted(maps.Keys(b.set.Traffic)) {
 		bins := b.set.Traffic[client]
 		slices.SortStableFunc(bins, func(x, y TrafficBin) int { return cmp.Compare(x.Seq, y.Seq) })

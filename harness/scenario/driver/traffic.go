@@ -68,3 +68,14 @@ type ApplicationRequest struct {
 	PodsService string
 	PodPort     int
 }
+
+// NoSteadyStateError is returned by Traffic.Start if the user's application never responded well for long
+// enough. The client has been stopped, and the run can go on.
+type NoSteadyStateError struct {
+	// Reason is a clause such as "port 8080 refuses connections". It quotes nothing from the application.
+	Reason string
+}
+
+func (e *NoSteadyStateError) Error() string {
+	return "the application has no steady state: " + e.Reason
+}
