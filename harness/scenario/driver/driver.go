@@ -67,7 +67,9 @@ type Driver struct {
 	ReservePorts func(n int) ([]int, error)
 	// TestAppImage is the test application's container image, on clusters with real pods.
 	TestAppImage string
-	Clock        clock.Clock
+	// Images maps each image in the user's manifests to its name on the cluster, if the pods run those images.
+	Images map[string]string
+	Clock  clock.Clock
 	// CPUWait reads recording.CPUWaitMetric, by which waits are extended. It may be nil.
 	CPUWait func() time.Duration
 	// ReportProgress shows the name of the current step to the user.

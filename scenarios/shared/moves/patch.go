@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -130,6 +131,10 @@ func (a Arguments) PatchTarget() (kind, name string) {
 
 // patch changes one object as `kubectl patch` does. A changed pod template gets the next version.
 func (t *Target) patch(ctx context.Context, m Move) error {
+	if t.Initial.RunsRealImages() && userobjects.HasRedactedValues(m.Patch) {
+		return errors.New("with real images, a patch cannot set variables, commands, arguments or headers, " +
+			"because their values are not stored; use an apply move")
+	}
 	o, holder, err := t.observeVersions(ctx)
 	if err != nil {
 		return err

@@ -11,6 +11,8 @@ type Application struct {
 	// Dependencies are the workloads that start before the one under test, and the objects that they need, in
 	// creation order. They are not among the Set's Objects.
 	Dependencies []*unstructured.Unstructured `json:"dependencies,omitempty"`
+	// Hosts are the Services that the run creates, each with the namespace that it has in the manifests, as in "db.shop".
+	Hosts []string `json:"hosts,omitempty"`
 	// Endpoint is nil if no Service leads to the pods.
 	Endpoint *Endpoint `json:"endpoint,omitempty"`
 }

@@ -20,8 +20,28 @@ import (
 // createdLast orders the policies after the objects that may be older than them, and before all pods.
 var createdLast = []string{kindLimitRange, kindQuota, kindPeer, "Deployment"}
 
-// Resolve returns copies of the objects as they are sent to the run's cluster, in creation order.
+// Resolve returns copies of the objects as they are sent to the run's cluster, in creation order. If the pods
+// run real images, the copies hold the real values, and must not be stored.
 func (s *Set) Resolve(ctx context.Context, st *driver.Driver) ([]*unstructured.Unstructured, error) {
+	out, err := s.resolve(ctx, st, s.Objects)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(out[:len(out)-1], func(a, b *unstructured.Unstructured) int {
+		return slices.Index(createdLast, a.GetKind()) - slices.Index(createdLast, b.GetKind())
+	})
+	return out, nil
+}
+
+// ResolveDependencies is like Resolve for Application.Dependencies. s may be nil.
+func (s *Set) ResolveDependencies(ctx context.Context, st *driver.Driver) ([]*unstructured.Unstructured, error) {
+	if !s.RunsRealImages() {
+		return nil, nil
+	}
+	return s.resolve(ctx, st, s.Application.Dependencies)
+}
+
+func (s *Set) resolve(ctx context.Context, st *driver.Driver, objects []*unstructured.Unstructured) ([]*unstructured.Unstructured, error) {
 	node := ""
 	if Get(s.TemplateSource(), podSpec+".nodeName") == nodePlaceholder {
 		var nodes corev1.NodeList
@@ -38,17 +58,18 @@ func (s *Set) Resolve(ctx context.Context, st *driver.Driver) ([]*unstructured.U
 	}
 	values := strings.NewReplacer(namespacePlaceholder, st.Namespace, nodePlaceholder, node, imagePlaceholder, st.TestAppImage,
 		prometheusPlaceholder, prometheus)
-	out := make([]*unstructured.Unstructured, len(s.Objects))
-	for i, o := range s.Objects {
+	out := make([]*unstructured.Unstructured, len(objects))
+	for i, o := range objects {
 		out[i] = &unstructured.Unstructured{}
-		if err := out[i].UnmarshalJSON([]byte(values.Replace(encode(o)))); err != nil {
+		err := out[i].UnmarshalJSON([]byte(values.Replace(encode(o))))
+		if err == nil && s.RunsRealImages() {
+			err = s.restore(out[i], st.Namespace, st.Images)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("preparing %s: %w", Title(o), err)
 		}
 		out[i].SetNamespace(st.Namespace)
 	}
-	slices.SortStableFunc(out[:len(out)-1], func(a, b *unstructured.Unstructured) int {
-		return slices.Index(createdLast, a.GetKind()) - slices.Index(createdLast, b.GetKind())
-	})
 	return out, nil
 }
 

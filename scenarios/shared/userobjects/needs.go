@@ -29,6 +29,8 @@ var (
 // changed value changes the object. A Secret gets digests only if it is immutable, because nothing else in
 // Kubernetes reacts to such a change.
 func (s *Set) redactConfig(o *unstructured.Unstructured) {
+	s.withhold(Title(o), fields{"kind": o.GetKind(), "type": o.Object["type"],
+		"data": o.Object["data"], "binaryData": o.Object["binaryData"], "stringData": o.Object["stringData"]})
 	written := manifest.Object{Unstructured: o}
 	values, _ := written.Data() // encrypted values are not compared
 	keys, _ := written.Keys()

@@ -41,6 +41,9 @@ func RedactLiterals(o map[string]any) {
 
 // redactLiterals is like RedactLiterals, and lists the changes.
 func (s *Set) redactLiterals(o *unstructured.Unstructured, keptArgs []string) {
+	written := fields{}
+	findContainerLists(o, func(key string, items []any) { written[key] = items })
+	s.withhold(Title(o), written)
 	if value := preStopAnnotation(o.Object); value != "" {
 		s.Replace(o, yamlpos.JoinPath(preStopPath), value, judge.ReasonPreStop)
 	}
@@ -49,6 +52,14 @@ func (s *Set) redactLiterals(o *unstructured.Unstructured, keptArgs []string) {
 		redactItems(path[len(path)-1], items, keptArgs)
 		s.Redact(o, yamlpos.JoinPath(path), items, judge.ReasonRedacted)
 	})
+}
+
+// HasRedactedValues reports whether RedactLiterals has replaced a value of a container in an object or a patch.
+func HasRedactedValues(o map[string]any) (found bool) {
+	findLiteralLists(tree.Node{Value: tree.Field(o, "spec", "template")}, func(_ []string, items []any) {
+		found = found || !restoreItems(items, nil, nil)
+	})
+	return found
 }
 
 // dropManifestCopies removes the annotations that repeat an object with its literal values, at any depth.

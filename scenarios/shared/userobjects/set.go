@@ -42,6 +42,8 @@ type Set struct {
 
 	// scaledObject is the ScaledObject that was left out, as written. It may hold credentials, so it is not stored.
 	scaledObject *unstructured.Unstructured
+	// withheld is unset in a Set that was decoded, until Restore.
+	withheld Withheld
 	// origin is unset in a Set that was decoded.
 	origin origin
 }
@@ -66,7 +68,7 @@ func (s *Set) OmitsReplicas() bool {
 // Clone returns a deep copy.
 func (s *Set) Clone() *Set {
 	return &Set{Objects: lists.Map(s.Objects, (*unstructured.Unstructured).DeepCopy), Substitutions: slices.Clone(s.Substitutions),
-		Ignored: maps.Clone(s.Ignored), MayBlockPods: s.MayBlockPods, Sync: maps.Clone(s.Sync), origin: s.origin,
+		Ignored: maps.Clone(s.Ignored), MayBlockPods: s.MayBlockPods, Sync: maps.Clone(s.Sync), origin: s.origin, withheld: s.Withheld(),
 		NamespaceLabels: s.NamespaceLabels, QuotaRoom: s.QuotaRoom, scaledObject: s.scaledObject, Application: s.Application}
 }
 
