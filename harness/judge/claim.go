@@ -156,6 +156,8 @@ type Prediction struct {
 	Chart Chart
 	// CountRequests optionally counts the real requests that failed. It returns nil if none was sent.
 	CountRequests func(*series.Set) *RequestCount
+	// MeasureApplication is set if the pods run the user's own images.
+	MeasureApplication func(*series.Set) *ApplicationResult
 	// TrafficMeasures are traffic statistics that are reported but do not affect the outcome.
 	TrafficMeasures []TrafficMeasure
 	// Services lists the Services that a guard such as "overload/SERVICE" may name, in addition to

@@ -51,6 +51,8 @@ type Verdict struct {
 	KeyFigures    KeyFigures     `json:"keyFigures,omitzero"`
 	// Requests is set if the run sent real requests through Traefik.
 	Requests *RequestCount `json:"requests,omitempty"`
+	// Application is set if the pods ran the user's own images.
+	Application *ApplicationResult `json:"application,omitempty"`
 	// Routing holds the load of each Service and subset.
 	Routing *RoutingResult `json:"routing,omitempty"`
 	// WeightDelays lists how long each weight took to reach the proxies, if the script evicts istiod.
@@ -197,6 +199,9 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 	}
 	if p.CountRequests != nil {
 		v.Requests = p.CountRequests(set)
+	}
+	if p.MeasureApplication != nil {
+		v.Application = p.MeasureApplication(set)
 	}
 	if p.MeasureRouting != nil {
 		v.Routing = p.MeasureRouting(set, p.RoutingWindow)

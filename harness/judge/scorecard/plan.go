@@ -143,7 +143,30 @@ type PlannedRun struct {
 	Assumption string `json:"assumption,omitempty"`
 	// Premises make some harm of the run a caution, unless an error of check explains it.
 	Premises []Premise `json:"premises,omitempty"`
+	// Application is set if the run's pods run the user's own images.
+	Application *PlannedApplication `json:"application,omitempty"`
 }
+
+// A PlannedApplication holds what the repository says about a workload whose own images run.
+type PlannedApplication struct {
+	// Name selects the workload in the settings file. Path is set if that takes a file too.
+	Name string `json:"name"`
+	Path string `json:"path,omitempty"`
+	// Containers is keyed by name. Strategy is the line of the workload's update strategy.
+	Containers map[string]PlannedContainer `json:"containers,omitempty"`
+	Strategy   findings.Location           `json:"strategy,omitzero"`
+	// Proxy names the last proxy to notice that a pod is deleted, which takes it ProxyDelaySec.
+	Proxy              string  `json:"proxy"`
+	ProxyDelaySec      float64 `json:"proxyDelaySeconds"`
+	IsProxyDelayStated bool    `json:"proxyDelayStated,omitempty"`
+	// ShiftGapSec is the shortest time for which a release keeps pods after it has taken their traffic.
+	ShiftGapSec float64 `json:"shiftGapSeconds,omitempty"`
+	// Findings holds those that assume what the run measures, including accepted ones.
+	Findings []findings.Finding `json:"findings,omitempty"`
+}
+
+// A PlannedContainer holds the lines of a container's fields. That of an absent field is the line of its parent.
+type PlannedContainer map[judge.ContainerField]findings.Location
 
 // A Premise is a reason why harm is only a caution: the run assumes something that neither the manifests nor
 // the settings state, or every workload with default settings has the harm.
