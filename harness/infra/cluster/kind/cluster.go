@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	kindcluster "sigs.k8s.io/kind/pkg/cluster"
@@ -18,7 +19,10 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-var _ cluster.Cluster = (*Cluster)(nil)
+var (
+	_ cluster.Cluster         = (*Cluster)(nil)
+	_ cluster.ApplicationHost = (*Cluster)(nil)
+)
 
 // Cluster is a running kind cluster.
 type Cluster struct {
@@ -37,6 +41,9 @@ type Cluster struct {
 
 	interrupted bool // kind failed or was canceled while creating nodes
 	stopWatch   context.CancelFunc
+
+	loading    *semaphore.Weighted // protects userImages; unlike a mutex, it can be interrupted
+	userImages map[string]bool     // IDs of the user's images that all nodes have
 }
 
 // Name returns the cluster's name.

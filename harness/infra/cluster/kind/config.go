@@ -44,6 +44,9 @@ type ImageArchive struct{ Ref, ID, Path string }
 
 // reach returns what the pods can connect to. Only a user's own cluster outlives the program.
 func (c Config) reach() reach {
+	if c.IsIsolated {
+		return reachIsolated
+	}
 	if c.Detached {
 		return reachOutside
 	}

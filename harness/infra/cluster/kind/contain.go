@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/harness/infra/poll"
 )
 
-// reach specifies what a cluster's pods can connect to. The nodes themselves can always reach the
-// outside, because they pull the images of a user's sidecars.
+// reach specifies what a cluster's pods can connect to. Unless the cluster is isolated, the nodes
+// themselves can reach the outside, because they pull the images of a user's sidecars.
 type reach int
 
 const (
@@ -24,6 +24,9 @@ const (
 	reachCluster reach = iota
 	// reachOutside adds other addresses and DNS names, for a user's own experiments.
 	reachOutside
+	// reachIsolated is for a user's own images. It also confines the nodes, which connect to what a
+	// manifest names, such as a probe's host, and it closes their ports to pods.
+	reachIsolated
 )
 
 // egressChain is the iptables chain that checks every packet that a node sends or forwards. It is
@@ -64,22 +67,42 @@ func contain(ctx context.Context, client clientset.Interface, all []nodes.Node, 
 // before kube-proxy's rules translate their address.
 func containmentScript(known map[string]corev1.Node, r reach) string {
 	rules := []string{"-d " + serviceSubnet + " -j DROP"}
-	if r == reachCluster {
-		for _, name := range slices.Sorted(maps.Keys(known)) {
-			rules = append(rules, "-d "+internalIP(known[name])+" -j RETURN")
-		}
+	switch r {
+	case reachCluster:
+		rules = append(rules, allowNodes(known, "")...)
 		rules = append(rules, "-s "+podSubnet+" ! -d "+podSubnet+" -j DROP")
+	case reachIsolated:
+		rules = append(rules, isolatedEgressRules(known)...)
 	}
-	var b strings.Builder
-	b.WriteString("set -e\n")
 	// The routes to running pods and to other nodes are more specific.
-	fmt.Fprintf(&b, "ip route replace blackhole %s\n", podSubnet)
-	fmt.Fprintf(&b, "iptables-restore -w --noflush <<EOF\n*mangle\n:%s - [0:0]\n", egressChain)
+	script := "set -e\nip route replace blackhole " + podSubnet + "\n" + chainScript(egressChain, rules, "POSTROUTING")
+	if r == reachIsolated {
+		script += isolationScript(known)
+	}
+	return script
+}
+
+// allowNodes returns rules that let packets for the nodes pass if they also satisfy match.
+func allowNodes(known map[string]corev1.Node, match string) []string {
+	var rules []string
+	for _, name := range slices.Sorted(maps.Keys(known)) {
+		rules = append(rules, "-d "+internalIP(known[name])+match+" -j RETURN")
+	}
+	return rules
+}
+
+// chainScript returns commands that replace a chain of the mangle table, and call it from the given
+// built-in chains.
+func chainScript(chain string, rules []string, callers ...string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "iptables-restore -w --noflush <<EOF\n*mangle\n:%s - [0:0]\n", chain)
 	for _, rule := range rules {
-		fmt.Fprintf(&b, "-A %s %s\n", egressChain, rule)
+		fmt.Fprintf(&b, "-A %s %s\n", chain, rule)
 	}
 	b.WriteString("COMMIT\nEOF\n")
-	fmt.Fprintf(&b, "iptables -w -t mangle -C POSTROUTING -j %[1]s 2>/dev/null || iptables -w -t mangle -A POSTROUTING -j %[1]s\n", egressChain)
+	for _, caller := range callers {
+		fmt.Fprintf(&b, "iptables -w -t mangle -C %[1]s -j %[2]s 2>/dev/null || iptables -w -t mangle -A %[1]s -j %[2]s\n", caller, chain)
+	}
 	return b.String()
 }
 

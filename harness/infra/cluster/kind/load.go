@@ -18,7 +18,11 @@ func loadImage(ctx context.Context, node nodes.Node, archive string) error {
 		return err
 	}
 	defer f.Close()
-	err = nodeutils.LoadImageArchive(contextNode{node, ctx}, f)
+	return explainNodeError(ctx, nodeutils.LoadImageArchive(contextNode{node, ctx}, f))
+}
+
+// explainNodeError replaces the error of a command on a node with the end of its output.
+func explainNodeError(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"k8s.io/client-go/tools/clientcmd"
 	kindcluster "sigs.k8s.io/kind/pkg/cluster"
 	"sigs.k8s.io/kind/pkg/cluster/nodes"
@@ -88,7 +89,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h ho
 	}
 	c := &Cluster{
 		Lifetime: cluster.NewLifetime(), cfg: cfg, engine: e, image: image, host: h, layout: lay,
-		state: &state{State: base, Image: image.ref},
+		state: &state{State: base, Image: image.ref}, loading: semaphore.NewWeighted(1), userImages: map[string]bool{},
 	}
 	if err := c.state.createDir(cfg.ClustersDir); err != nil {
 		return nil, explainDiskError(err)
