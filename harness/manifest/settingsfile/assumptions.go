@@ -33,6 +33,8 @@ type Assumptions struct {
 	ProxyDelay *time.Duration
 	// Nodes is the number of nodes on which the workload's pods can run.
 	Nodes int
+	// Request is what a run with real images sends to the application.
+	Request *Request `json:",omitempty"`
 }
 
 // DescribesShutdown reports whether the settings state when the application stops accepting requests.
@@ -46,6 +48,6 @@ func (a Assumptions) over(earlier Assumptions) Assumptions {
 	return Assumptions{
 		Shutdown: cmp.Or(a.Shutdown, earlier.Shutdown), ShutdownDelay: cmp.Or(a.ShutdownDelay, earlier.ShutdownDelay),
 		StartupTime: cmp.Or(a.StartupTime, earlier.StartupTime), ProxyDelay: cmp.Or(a.ProxyDelay, earlier.ProxyDelay),
-		Nodes: cmp.Or(a.Nodes, earlier.Nodes),
+		Nodes: cmp.Or(a.Nodes, earlier.Nodes), Request: cmp.Or(a.Request, earlier.Request),
 	}
 }

@@ -53,6 +53,7 @@ type Assumption struct {
 	StartupTime   duration `json:"startupTime,omitempty" jsonschema:"time from a container's start until it answers requests"`
 	ProxyDelay    duration `json:"proxyDelay,omitempty" jsonschema:"time that the proxy or load balancer needs to see a change"`
 	Nodes         *int     `json:"nodes,omitempty" jsonschema:"number of nodes on which the pods can run"`
+	Request       *Request `json:"request,omitempty" jsonschema:"the request that --real-images sends, in place of that of the readiness probe"`
 
 	parsed Assumptions
 }

@@ -183,7 +183,10 @@ func (d duration) value() *time.Duration {
 func (a *Assumption) parse(at strictyaml.Node) error {
 	errs := []error{a.Selector.parse(at)}
 	a.parsed = Assumptions{Shutdown: Shutdown(a.Shutdown), ShutdownDelay: a.ShutdownDelay.value(), StartupTime: a.StartupTime.value(),
-		ProxyDelay: a.ProxyDelay.value()}
+		ProxyDelay: a.ProxyDelay.value(), Request: a.Request}
+	if a.Request != nil {
+		errs = append(errs, a.Request.check(at.Find("request")))
+	}
 	if field := at.Find("shutdown"); !field.IsZero() {
 		errs = append(errs, checkOneOf(field, "value", a.Shutdown, shutdowns))
 	}

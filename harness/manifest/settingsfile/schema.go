@@ -2,6 +2,7 @@ package settingsfile
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/google/jsonschema-go/jsonschema"
@@ -32,6 +33,9 @@ func Schema(rules []string) (*jsonschema.Schema, error) {
 	for _, field := range []string{"shutdownDelay", "startupTime", "proxyDelay"} {
 		assume[field].Pattern = `^([0-9.]+(ns|us|µs|ms|s|m|h))+$`
 	}
+	request := assume["request"].Properties
+	request["method"].Enum, request["path"].Pattern = enumOf(methods), requestPath.String()
+	request["port"].Minimum, request["port"].Maximum = new(1.0), new(float64(math.MaxUint16))
 	accept["rule"].Enum, accept["reason"].Pattern, accept["expires"].Pattern = enumOf(rules), `\S`, `^\d{4}-\d\d-\d\d$`
 	return schema, nil
 }

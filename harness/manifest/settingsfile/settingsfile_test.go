@@ -25,6 +25,7 @@ assume:
   - workloads: ["shop/*", pay]
     shutdown: exit
     shutdownDelay: 10s
+    request: {path: "/api/ping?a=%20", port: 8080, method: HEAD, headers: {Host: shop.example.com}}
   - {paths: [overlays/prod], nodes: 9, startupTime: 1m}
 accept:
   - rule: rollback
@@ -50,6 +51,14 @@ var mistakes = []struct {
 	{"versions: {argo-rollouts: ./fork@v1.9.2}", ":1: versions.argo-rollouts: expected a release", true},
 	{"versions: {argo: v1.9.2}", `:1: versions.argo: unknown component "argo", did you mean "argo-rollouts"?`, true},
 	{"assume: [{proxyDelay: 5}]", ":1: assume[0].proxyDelay: expected a duration", true},
+	{"assume:\n  - request:\n      path: ping", ":3: assume[0].request.path: expected a URL-encoded path", true},
+	{"assume: [{request: {path: 'http://a/'}}]", ":1: assume[0].request.path: expected a URL-encoded path", true},
+	{"assume: [{request: {path: /a b}}]", ":1: assume[0].request.path: expected a URL-encoded path", true},
+	{"assume: [{request: {port: 0}}]", ":1: assume[0].request.port: expected a port from 1 to 65535", true},
+	{"assume: [{request: {method: get}}]", `:1: assume[0].request.method: unknown method "get"`, true},
+	{"assume: [{request: {headers: {a b: c}}}]", `:1: assume[0].request.headers`, false},
+	{"assume: [{request: {host: a}}]", ":1: assume[0].request.host: unknown field", true},
+	{"realImages: true", ":1: realImages: unknown field", true},
 	{"assume: [{nodes: 0}]", ":1: assume[0].nodes: expected at least 1", true},
 	{"assume:\n  - nodes: 10001", ":2: assume[0].nodes: expected at least 1 and at most 10000, got 10001", true},
 	{"assume: [{shutdown: graceful}]", ":1: assume[0].shutdown: unknown value", true},

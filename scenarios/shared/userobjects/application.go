@@ -9,7 +9,7 @@ import (
 // An Application holds what a run needs in addition if the pods run the user's own images.
 type Application struct {
 	// Dependencies are the workloads that start before the one under test, and the objects that they need, in
-	// creation order. They are not among the Set's Objects.
+	// creation order. Those that the tested workload also needs are among the Set's Objects too.
 	Dependencies []*unstructured.Unstructured `json:"dependencies,omitempty"`
 	// Hosts are the Services that the run creates, each with the namespace that it has in the manifests, as in "db.shop".
 	Hosts []string `json:"hosts,omitempty"`
@@ -26,6 +26,8 @@ type Endpoint struct {
 	Container string `json:"container"`
 	// Protocol is empty if only trying can tell.
 	Protocol recording.Protocol `json:"protocol,omitempty"`
+	Method   string             `json:"method"`
+	Path     string             `json:"path"`
 }
 
 // RunsRealImages reports whether the pods run the user's own images. s may be nil.

@@ -179,11 +179,7 @@ func (s *Set) leaveOutSurroundings(reason judge.Reason, kinds ...string) {
 // initialPods returns the number of pods that the workload and the Deployment of its workloadRef start with.
 func (s *Set) initialPods() (out int) {
 	for _, o := range lists.Unique([]*unstructured.Unstructured{s.Workload(), s.TemplateSource()}) {
-		replicas, isSet := Get(o, "spec.replicas").(int64)
-		if !isSet {
-			replicas = 1
-		}
-		out += int(replicas)
+		out += replicasOf(o)
 	}
 	return out
 }
