@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"math"
 	"time"
-
-	"reckon.dev/reckon/harness/model/podstop"
 )
 
 // ApplicationLogDir is the directory within a run's own that holds the logs of the user's containers.
@@ -31,8 +29,8 @@ type ApplicationResult struct {
 	// ExitCode is that of Container in a deleted pod. WasKilled reports that its grace period ended first.
 	ExitCode  *int32 `json:"exitCode,omitempty"`
 	WasKilled bool   `json:"killed,omitempty"`
-	// Shutdown is what became of requests in flight, or empty if the run does not show it.
-	Shutdown podstop.Shutdown `json:"shutdown,omitempty"`
+	// Shutdown is what became of requests in flight, as the settings name it. It is empty if the run does not show it.
+	Shutdown string `json:"shutdown,omitempty"`
 	// Causes has the largest loss first.
 	Causes []ApplicationCause `json:"causes,omitempty"`
 	// Caveats are phrases that say what the count of failed requests does not cover.
