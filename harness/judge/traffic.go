@@ -182,5 +182,8 @@ func RequestPanels(client string, versions []string, weights ...Line) []Panel {
 	latency := Panel{Title: "Latency", Unit: "ms since the scheduled send time, per second", Lines: []Line{
 		{Series: series.P99LatencySeriesName(client), Label: "p99"}, {Series: series.MedianLatencySeriesName(client), Label: "median"},
 	}}
+	if len(shares.Lines) == 0 {
+		return []Panel{failures, latency}
+	}
 	return []Panel{shares, failures, latency}
 }

@@ -300,3 +300,35 @@ func TestPredictionsOfTrafficReadWell(t *testing.T) {
 		}
 	}
 }
+
+// A user's application names neither versions nor pods in its responses.
+func TestRequestsWithoutVersions(t *testing.T) {
+	t.Parallel()
+	facts := []recording.Record{
+		{Step: &recording.StepEvent{Name: "all", Phase: "begin"}},
+		{ReceivedNS: 2e9, Step: &recording.StepEvent{Name: "all", Phase: "end"}},
+	}
+	for i := range int64(20) {
+		facts = append(facts, recording.Record{ReceivedNS: (i + 1) * 1e8, Traffic: &recording.Traffic{
+			Client: "http", Seq: i, FromNS: i * 1e8, ToNS: (i + 1) * 1e8, ScheduledRequests: 5, Responses: []recording.PodResponses{{Count: 4}},
+			Failures: []recording.Failure{{Cause: recording.CauseStatus, Target: recording.NewConnection, Count: 1}},
+		}})
+	}
+	set, all := readFacts(t, facts, 2*time.Second, series.RequestDefinitions("http")...), series.Window{FirstStep: "all", LastStep: "all"}
+	guard, _ := judge.RequestGuards("http", nil, nil, 0, all)
+	for name, want := range map[string]float64{guard.Series: 20, series.FailureRateSeriesName("http", recording.CauseStatus): 10} {
+		if s, err := set.Get(name); err != nil || s.Points[len(s.Points)-1].Value.Num != want {
+			t.Errorf("%s: %+v, %v; want %v", name, s, err, want)
+		}
+	}
+	if got := trafficcheck.CountRequests(set, "http", all); got.Sent != 100 || got.Failed != 20 {
+		t.Errorf("count %+v", got)
+	}
+	table, err := trafficcheck.Measure{Client: "http", BusiestPodCount: 3, Periods: []trafficcheck.Period{{Window: all}}}.Eval(set)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p := table.Periods[0]; p.Served != 80 || p.Failed != 20 || len(p.Versions)+len(p.Pods) > 0 {
+		t.Errorf("period %+v", p)
+	}
+}

@@ -52,7 +52,8 @@ type ResentRequest struct {
 	Failure Cause `json:"failure"`
 }
 
-// The values of Failure.Target for requests to a user's application.
+// The values of Failure.Target for requests to a user's application. They describe the connection
+// on which the last attempt failed, so a connection counts as kept alive only from its second request.
 const (
 	NewConnection       = "new connection"
 	KeptAliveConnection = "kept-alive connection"

@@ -216,7 +216,8 @@ type PodRequests struct {
 	Latency []Bucket `json:"latency"`
 }
 
-// PodResponses counts the requests that one pod served successfully.
+// PodResponses counts the requests that one pod served successfully. A user's application does not identify
+// its pods, so only Count is set for it.
 type PodResponses struct {
 	// Version is the value of the pod's reckon.dev/version label.
 	Version string `json:"version"`
@@ -231,7 +232,8 @@ type Failure struct {
 	Cause Cause `json:"cause"`
 	// Version is the version of the pod that rejected the request, if a pod did.
 	Version string `json:"version,omitempty"`
-	// Target is the subset or Service that the client had picked, if the error names it.
+	// Target is the subset or Service that the client had picked, if the error names it. For a user's
+	// application, it is NewConnection or KeptAliveConnection.
 	Target string `json:"target,omitempty"`
 	// FirstError is the first error message of this kind in the interval.
 	FirstError string `json:"text"`

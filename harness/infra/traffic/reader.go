@@ -90,6 +90,9 @@ func (t *OutputReader) Started() <-chan struct{} { return t.started }
 // Ended reports whether the client's final summary line has been read.
 func (t *OutputReader) Ended() bool { return t.ended != nil }
 
+// UnsteadyReason returns Summary.UnsteadyReason. Call it only if Ended is true.
+func (t *OutputReader) UnsteadyReason() string { return t.ended.UnsteadyReason }
+
 // StartMessage returns the client's startup message, or nil if it has not been read yet.
 func (t *OutputReader) StartMessage() *StartMessage { return t.hello }
 
@@ -192,6 +195,10 @@ func (t *OutputReader) handleLine(l OutputLine) error {
 		return t.stream(l.Stream)
 	case l.Connections != nil:
 		return t.connections(l.Connections)
+	case l.Application != nil:
+		l.Application.AtNS = t.offset(l.Application.AtNS)
+		t.send(recording.Record{Application: l.Application})
+		return nil
 	}
 	return t.end(l.Summary)
 }
@@ -354,7 +361,7 @@ func (t *OutputReader) gap(toNS int64, how string, lossless bool) {
 
 func (t *OutputReader) end(e *Summary) error {
 	want := t.totals
-	want.AtNS, want.ProxyTotals = e.AtNS, t.ProxyEventCounts()
+	want.AtNS, want.ProxyTotals, want.UnsteadyReason = e.AtNS, t.ProxyEventCounts(), e.UnsteadyReason
 	if *e != want {
 		return invalidOutput("the client's totals %+v differ from the sum of its lines %+v", *e, want)
 	}

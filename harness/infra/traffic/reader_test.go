@@ -319,6 +319,8 @@ func FuzzOutputReader(f *testing.F) {
 		stream(StreamEvent{AtNS: at(1100)}).stream(StreamEvent{AtNS: at(1150), Connected: true}).bin(1).end(2)
 	f.Add(s.log(0), s.log(3))
 	f.Add(fullLifecycle().log(0), fullLifecycle().log(2))
+	f.Add(new(outputBuilder).add(OutputLine{Application: &recording.ApplicationEvent{Pod: &recording.PodResponse{IP: "a"}}}).log(0),
+		`{"n":1,"application":{}}`+"\n")
 	f.Add("x\n{\n", "{}\n")
 	f.Add(`{"n":0,"hello":{"client":"grpc","startNS":9223372036854775807}}`+"\n", `{"n":1,"bin":{"toNS":-9223372036854775808}}`+"\n")
 	f.Fuzz(func(t *testing.T, first, second string) {

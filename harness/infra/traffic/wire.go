@@ -8,6 +8,7 @@ package traffic
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -27,11 +28,13 @@ type OutputLine struct {
 	Stream     *StreamEvent     `json:"stream,omitempty"`
 	// Connections holds a batch of connection events. Only simulated proxies write it.
 	Connections *ConnectionBatch `json:"connections,omitempty"`
-	Summary     *Summary         `json:"end,omitempty"`
+	// Application is an observation about a user's application.
+	Application *recording.ApplicationEvent `json:"application,omitempty"`
+	Summary     *Summary                    `json:"end,omitempty"`
 }
 
 // StartMessage is the message that a traffic client writes once, when it has its routes and connections
-// and starts sending. Stream and Weights lines may precede it.
+// and starts sending. Stream, Weights and Application lines may precede it.
 type StartMessage struct {
 	// Client is the client's name, such as "grpc" or "http".
 	Client string `json:"client"`
@@ -46,7 +49,7 @@ type StartMessage struct {
 
 // LoadSettings is the configuration of a load client.
 type LoadSettings struct {
-	// Transport is "grpc" or "http".
+	// Transport is "grpc", "http" or "application".
 	Transport string `json:"transport"`
 	// Target is a host and port, or a URL.
 	Target string `json:"target"`
@@ -120,6 +123,8 @@ type Summary struct {
 	Succeeded         int64            `json:"answered"`
 	Failed            int64            `json:"failed"`
 	ProxyTotals       ProxyEventCounts `json:"fleet,omitzero"`
+	// UnsteadyReason is set if the client was stopped before an application reached a steady state.
+	UnsteadyReason string `json:"unsteady,omitempty"`
 }
 
 // AddInterval adds the requests of one reporting interval to the totals.
@@ -160,8 +165,9 @@ func decode(raw []byte) (OutputLine, error) {
 	if err := UnmarshalStrict(raw, &l); err != nil {
 		return OutputLine{}, err
 	}
-	set := 0
-	for _, is := range []bool{l.Hello != nil, l.Bin != nil, l.Weights != nil, l.Stream != nil, l.Connections != nil, l.Summary != nil} {
+	set, e := 0, cmp.Or(l.Application, &recording.ApplicationEvent{})
+	for _, is := range []bool{l.Hello != nil, l.Bin != nil, l.Weights != nil, l.Stream != nil, l.Connections != nil,
+		e.Steady != nil, e.Pod != nil, e.Resent != nil, l.Summary != nil} {
 		if is {
 			set++
 		}

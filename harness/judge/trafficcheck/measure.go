@@ -63,6 +63,7 @@ func (m Measure) Eval(set *series.Set) (judge.TrafficMeasureResult, error) {
 	out := judge.TrafficMeasureResult{Title: m.Title, Client: m.Client}
 	if len(m.Versions) == 0 {
 		m.Versions = slices.Sorted(maps.Keys(series.SumBins(reliableBins(set.Traffic[m.Client])).SuccessesByVersion))
+		m.Versions = judge.NonEmpty(m.Versions...) // a user's application names no version
 	}
 	for _, p := range m.Periods {
 		r, err := m.period(set, p)
@@ -193,6 +194,9 @@ func latencies(h *series.Histogram) *judge.LatencyResult {
 func busiestPods(t *series.RequestTally, n int) []judge.PodResult {
 	var out []judge.PodResult
 	for pod, count := range t.SuccessesByPod {
+		if pod == (series.Pod{}) {
+			continue
+		}
 		out = append(out, judge.PodResult{Pod: pod.Name, Version: pod.Version, RequestsServed: count,
 			PerSecond: judge.Hundredths(float64(count) / t.Duration.Seconds())})
 	}

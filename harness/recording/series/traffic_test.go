@@ -351,3 +351,13 @@ func TestSampleSeriesInheritsSourceGaps(t *testing.T) {
 		}
 	}
 }
+
+func TestApplicationEventsAreInOrderOfSending(t *testing.T) {
+	t.Parallel()
+	slow := recording.ApplicationEvent{AtNS: at(100), Pod: &recording.PodResponse{IP: "a", Failure: recording.CauseTimedOut}}
+	fast := recording.ApplicationEvent{AtNS: at(200), Resent: &recording.ResentRequest{Failure: recording.CauseReset}}
+	set := read(t, 400, nil, recording.Record{ReceivedNS: at(210), Application: &fast}, recording.Record{ReceivedNS: at(300), Application: &slow})
+	if diff := gocmp.Diff([]recording.ApplicationEvent{slow, fast}, set.ApplicationEvents); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -42,6 +42,11 @@ func (s *Driver) newDeadline(limit time.Duration) deadline {
 	return d
 }
 
+// WithLimit returns a context that ends with the cause ErrNotReached after limit, which starvation extends.
+func (s *Driver) WithLimit(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return s.newDeadline(limit).bind(ctx)
+}
+
 func (d deadline) lost() time.Duration {
 	if d.driver.CPUWait == nil || d.limit < minExtendedLimit {
 		return 0

@@ -50,7 +50,7 @@ type TrafficConfig struct {
 
 // Traffic sends requests to the workload from a pod and records the outcome of each.
 type Traffic interface {
-	// Start returns once requests are being sent.
+	// Start returns once requests are being sent. For a user's application, it may return a *NoSteadyStateError.
 	Start(ctx context.Context, load TrafficConfig) error
 	// Stop returns once the last request has ended and is recorded.
 	Stop(ctx context.Context) error

@@ -167,7 +167,7 @@ func (s *podRuntime) end() {
 func (s *podRuntime) configureDriver(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, st *driver.Driver) {
 	st.TestAppImage = s.images[trafficProgram].Ref
 	s.started.configureDriver(st)
-	st.Traffic = &trafficSender{run: s.run, client: s.client, image: st.TestAppImage, rec: rec, ctx: ctx, fail: fail}
+	st.Traffic = &trafficSender{run: s.run, driver: st, client: s.client, image: st.TestAppImage, rec: rec, ctx: ctx, fail: fail}
 }
 
 // cleanUp deletes the run's namespaces and waits until they are gone, so that terminating pods do

@@ -2,9 +2,11 @@ package engine
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -14,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/infra/component/istio"
 	"reckon.dev/reckon/harness/infra/poll"
+	trafficload "reckon.dev/reckon/harness/infra/traffic/load"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -22,6 +25,7 @@ import (
 // trafficSender sends requests from a load generator pod and records the results.
 type trafficSender struct {
 	run    *run
+	driver *driver.Driver
 	client *incluster.Client
 	image  string
 	rec    *recorder.Recorder
@@ -37,6 +41,8 @@ var _ driver.Traffic = (*trafficSender)(nil)
 const (
 	// sendingTimeout is how long to wait for the load generator pod to send its first request.
 	sendingTimeout = 90 * time.Second
+	// steadyTimeout is how long to wait for the steady state of a user's application.
+	steadyTimeout = 60 * time.Second
 	// logDelay is how late a line of the load generator's log may arrive. It leaves time for the log
 	// stream to reconnect and catch up.
 	logDelay = 20 * time.Second
@@ -55,9 +61,28 @@ func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) er
 	if s.pod, err = startPod(ctx, s.client, s.podOf(load), w); err != nil {
 		return err
 	}
+	if load.Application != nil {
+		return s.awaitSteadyState(ctx)
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, sendingTimeout, poll.TimeoutErrorf("no request was sent within %s", sendingTimeout))
 	defer cancel()
 	return s.pod.await(ctx, s.pod.tap.Started())
+}
+
+// awaitSteadyState waits for the first counted request. At the limit it stops the client, whose last line
+// has the reason.
+func (s *trafficSender) awaitSteadyState(ctx context.Context) error {
+	limited, cancel := s.driver.WithLimit(ctx, steadyTimeout)
+	defer cancel()
+	pod := s.pod
+	if err := pod.await(limited, pod.tap.Started()); !errors.Is(err, driver.ErrNotReached) {
+		return err
+	}
+	s.pod = nil
+	if err := pod.end(ctx); err != nil || pod.tap.UnsteadyReason() == "" {
+		return errors.Join(poll.TimeoutErrorf("no request was sent within %s", steadyTimeout), err)
+	}
+	return &driver.NoSteadyStateError{Reason: pod.tap.UnsteadyReason()}
 }
 
 // newLoadReader returns a reader that records a load generator's output and passes it to load.OnRequests.
@@ -81,8 +106,11 @@ func (s *trafficSender) Stop(ctx context.Context) error {
 // podOf returns the load generator pod for load.
 func (s *trafficSender) podOf(load driver.TrafficConfig) *corev1.Pod {
 	host := fmt.Sprintf("%s.%s.svc.cluster.local:%d", load.Service, s.run.namespace, load.Port)
-	args := []string{"load", "--client=" + load.Client, "--transport=" + load.Client, fmt.Sprintf("--rate=%d", load.RequestsPerSecond),
-		"--timeout=" + load.Timeout.String()}
+	args := []string{"load", "--client=" + load.Client, fmt.Sprintf("--rate=%d", load.RequestsPerSecond), "--timeout=" + load.Timeout.String()}
+	if load.Application != nil {
+		return s.applicationClientPod(load, args)
+	}
+	args = append(args, "--transport="+load.Client)
 	if load.OnRequests != nil {
 		args = append(args, "--by-pod")
 	}
@@ -92,6 +120,20 @@ func (s *trafficSender) podOf(load driver.TrafficConfig) *corev1.Pod {
 		args = append(args, "--target=http://"+host+"/")
 	}
 	return s.run.clientPod("traffic-"+load.Client, load.Client, s.image, args)
+}
+
+// applicationClientPod returns the load generator pod for a user's application.
+func (s *trafficSender) applicationClientPod(load driver.TrafficConfig, args []string) *corev1.Pod {
+	app, domain := load.Application, "."+s.run.namespace+".svc.cluster.local." // the last dot skips the search domains
+	args = append(args, "--transport="+trafficload.TransportApplication, fmt.Sprintf("--target=%s%s:%d", load.Service, domain, load.Port))
+	request, _ := json.Marshal(trafficload.ApplicationRequest{Protocol: app.Protocol, Method: app.Method, Path: app.Path,
+		Headers: app.Headers, PodsHost: app.PodsService + domain, PodPort: fmt.Sprint(app.PodPort)}) // strings cannot fail
+	pod := s.run.clientPod("traffic-"+load.Client, load.Client, s.image, args)
+	c := &pod.Spec.Containers[0]
+	// The kubelet would expand $(NAME) and $$.
+	c.Env = append(c.Env, corev1.EnvVar{Name: trafficload.RequestVariable, Value: strings.ReplaceAll(string(request), "$", `\u0024`)})
+	c.Resources.Requests[corev1.ResourceCPU] = resource.MustParse("50m") // several runs share one node
+	return pod
 }
 
 // clientPod returns a pod that runs the traffic program and is not part of the workload.

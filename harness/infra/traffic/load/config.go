@@ -2,10 +2,13 @@ package load
 
 import (
 	"cmp"
+	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
 	"math"
+	"net"
 	"net/netip"
 	"net/url"
 	"time"
@@ -13,13 +16,29 @@ import (
 	"google.golang.org/grpc/resolver"
 
 	"reckon.dev/reckon/harness/infra/traffic"
+	"reckon.dev/reckon/harness/recording"
 )
 
 // Protocols that the load generator can send requests with.
 const (
 	TransportGRPC = "grpc" // proxyless gRPC, routed by istiod
 	TransportHTTP = "http" // plain HTTP to a Service address
+	// TransportApplication is HTTP, HTTPS or TCP to the Service of a user's own application.
+	TransportApplication = "application"
 )
+
+// RequestVariable is the environment variable that holds an ApplicationRequest as JSON. It is not a flag,
+// because the path and the headers may hold credentials.
+const RequestVariable = "APPLICATION_REQUEST"
+
+// ApplicationRequest configures TransportApplication. An empty Protocol is detected.
+type ApplicationRequest struct {
+	Protocol     recording.Protocol
+	Method, Path string
+	Headers      map[string]string
+	// PodsHost is a DNS name that lists the address of every pod.
+	PodsHost, PodPort string
+}
 
 // Defaults of the command line.
 const (
@@ -32,8 +51,9 @@ type Config struct {
 	// ClientName is the client's name in the recording. It defaults to the transport.
 	ClientName string
 	Transport  string
-	// Target is host:port of a Service for gRPC, a URL for HTTP.
-	Target string
+	// Target is host:port of a Service for gRPC and applications, a URL for HTTP.
+	Target      string
+	Application ApplicationRequest
 	// RequestsPerSecond is the constant rate at which requests are sent.
 	RequestsPerSecond float64
 	// Duration is how long to send requests. 0 means until the context ends.
@@ -56,6 +76,8 @@ type Config struct {
 	// NewXDSResolver creates gRPC's xDS resolver from a bootstrap file. Only TransportGRPC needs it. The
 	// caller supplies it, so that a program that sends only HTTP does not link gRPC's xDS packages.
 	NewXDSResolver func(bootstrap []byte) (resolver.Builder, error)
+	// lookupHost resolves names for TransportApplication. ParseFlags sets it.
+	lookupHost func(ctx context.Context, host string) ([]string, error)
 }
 
 // ParseFlags parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
@@ -65,8 +87,8 @@ func ParseFlags(args []string, getenv func(string) string, usage io.Writer) (Con
 	f.SetOutput(usage)
 	var c Config
 	f.StringVar(&c.ClientName, "client", "", "client name in the recording (default: the transport)")
-	f.StringVar(&c.Transport, "transport", TransportGRPC, "grpc (proxyless, routed by istiod) or http (through a Service)")
-	f.StringVar(&c.Target, "target", "", "grpc: HOST:PORT of a Service, e.g. app.demo.svc.cluster.local:8080; http: URL")
+	f.StringVar(&c.Transport, "transport", TransportGRPC, "grpc (proxyless, routed by istiod), http (through a Service) or application (env "+RequestVariable+")")
+	f.StringVar(&c.Target, "target", "", "grpc, application: HOST:PORT of a Service, e.g. app.demo.svc.cluster.local:8080; http: URL")
 	f.Float64Var(&c.RequestsPerSecond, "rate", 50, "requests per second")
 	f.DurationVar(&c.Duration, "duration", 0, "how long to send requests; 0 means until SIGTERM")
 	f.DurationVar(&c.Timeout, "timeout", time.Second, "timeout for each request")
@@ -83,6 +105,12 @@ func ParseFlags(args []string, getenv func(string) string, usage io.Writer) (Con
 	}
 	if f.NArg() > 0 {
 		return Config{}, fmt.Errorf("unexpected argument %q", f.Arg(0))
+	}
+	if c.Transport == TransportApplication {
+		c.lookupHost = net.DefaultResolver.LookupHost
+		if err := json.Unmarshal([]byte(getenv(RequestVariable)), &c.Application); err != nil { // it may quote the value
+			return Config{}, fmt.Errorf("%s does not hold a request as JSON", RequestVariable)
+		}
 	}
 	c.ClientName = cmp.Or(c.ClientName, c.Transport)
 	return c, c.check()
@@ -109,8 +137,10 @@ func (c Config) check() error {
 	case TransportHTTP:
 		u, err := url.Parse(c.Target)
 		need(err == nil && u.Scheme == "http" && u.Host != "", "-target is %q, expected a URL such as http://app.demo.svc:80/", c.Target)
+	case TransportApplication:
+		need(traffic.IsHostPort(c.Target), "-target is %q, expected HOST:PORT", c.Target)
 	default:
-		need(false, "-transport is %q, expected grpc or http", c.Transport)
+		need(false, "-transport is %q, expected grpc, http or application", c.Transport)
 	}
 	return wrong.Err()
 }

@@ -31,7 +31,8 @@ func TestParseFlags(t *testing.T) {
 		"-target a:1 -rate 0 -timeout 0s":    "-rate is 0, expected more than 0 and at most 100000 requests per second; -timeout is 0s",
 		"-target a:1 -ip x -istiod y":        `-istiod is "y", expected HOST:PORT; -ip is "x"`,
 		"-transport http -target https://a/": "expected a URL such as http",
-		"-transport tcp -target a:1":         `-transport is "tcp", expected grpc or http`,
+		"-transport tcp -target a:1":         `-transport is "tcp", expected grpc, http or application`,
+		"-transport application":             "APPLICATION_REQUEST does not hold a request",
 		"-target a:1 -max-in-flight 0":       "-max-in-flight is 0",
 		"-target a:1 -bin 1us -duration -1s": "-duration is -1s, expected 0 or more; -bin is 1µs",
 	} {

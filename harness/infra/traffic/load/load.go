@@ -1,7 +1,7 @@
 // Package load is an open-loop load generator for the workload under test. It sends requests at a
 // constant rate regardless of earlier results, and never resends one that a server may have
-// processed. It reports all results, and the route weights that istiod delivered, in the format of
-// package traffic.
+// processed, except as application.exchange does. It reports all results, and the route weights
+// that istiod delivered, in the format of package traffic.
 package load
 
 import (
@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic"
 )
 
-// transport sends requests to the workload over one protocol, gRPC or HTTP.
+// transport sends requests to the workload.
 type transport interface {
 	// ready waits until requests can be sent. If ctx ends first, it returns the reason.
 	ready(ctx context.Context) error
@@ -24,9 +24,12 @@ type transport interface {
 	close()
 }
 
-func (c Config) transport() (transport, error) {
-	if c.Transport == TransportHTTP {
+func (c Config) transport(emit func(traffic.OutputLine)) (transport, error) {
+	switch c.Transport {
+	case TransportHTTP:
 		return newHTTP(c), nil
+	case TransportApplication:
+		return newApplication(c, emit)
 	}
 	return newGRPC(c)
 }
@@ -54,7 +57,7 @@ func Run(ctx context.Context, cfg Config, out io.Writer) error {
 }
 
 func run(ctx context.Context, cfg Config, record *traffic.AsyncLineWriter) error {
-	t, err := cfg.transport()
+	t, err := cfg.transport(record.Enqueue)
 	if err != nil {
 		return err
 	}
@@ -72,6 +75,9 @@ func run(ctx context.Context, cfg Config, record *traffic.AsyncLineWriter) error
 	}
 	if err := t.ready(ctx); err != nil {
 		return err
+	}
+	if a, ok := t.(*application); ok {
+		watch.Go(func() { a.observePods(watching) })
 	}
 
 	start := time.Now()

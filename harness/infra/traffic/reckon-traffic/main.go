@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"os"
 	"os/signal"
@@ -99,6 +100,7 @@ func send(ctx context.Context, args []string, getenv func(string) string, stdout
 		return usageError{err}
 	}
 	cfg.NewXDSResolver = xds.NewXDSResolverWithConfigForTesting
+	log.SetOutput(io.Discard) // net/http logs what a server sends on an idle connection
 	return load.Run(ctx, cfg, stdout)
 }
 
