@@ -56,6 +56,8 @@ type Config struct {
 	// OnFault is called once, from a goroutine of the recorder, when the
 	// recording can no longer be written. It must not call Stop.
 	OnFault func(error)
+	// Redact, if set, changes what a record points to before it is written, or an object is cached.
+	Redact func(recording.Record)
 }
 
 // Resource is one watched resource.
@@ -108,6 +110,9 @@ func New(cfg Config) (*Recorder, error) {
 	}
 	if cfg.Clock == nil {
 		cfg.Clock = clock.RealClock{}
+	}
+	if cfg.Redact == nil {
+		cfg.Redact = func(recording.Record) {}
 	}
 	cfg.StartTimeout = cmp.Or(cfg.StartTimeout, defaultStartTimeout)
 	r := &Recorder{cfg: cfg, clock: cfg.Clock, stopped: make(chan struct{}), heartbeats: map[string][]time.Duration{}}
@@ -241,9 +246,15 @@ func (r *Recorder) LogLineRecorder(component string) func(line string) {
 // Processes are numbered as in recording.Log.
 func (r *Recorder) ProcessLogLineRecorder(component string, process int) func(line string) {
 	return func(line string) {
-		line = line[:min(len(line), maxLogLine)]
 		r.emit(recording.Record{Log: &recording.Log{Component: component, ProcessNumber: process, Line: line}})
 	}
+}
+
+// RedactLine returns a log line as Config.Redact leaves it.
+func (r *Recorder) RedactLine(line string) string {
+	log := recording.Log{Line: line}
+	r.cfg.Redact(recording.Record{Log: &log})
+	return log.Line
 }
 
 // emit enqueues records with a shared timestamp.
@@ -252,6 +263,10 @@ func (r *Recorder) emit(facts ...recording.Record) {
 	for _, f := range facts {
 		if f.Sample != nil && !finite(f.Sample.Value) {
 			continue // JSON cannot encode NaN or infinity
+		}
+		r.cfg.Redact(f)
+		if f.Log != nil { // after redaction, which would not recognize a part of a value
+			f.Log.Line = f.Log.Line[:min(len(f.Log.Line), maxLogLine)]
 		}
 		tickets = append(tickets, &ticket{record: f})
 	}

@@ -213,6 +213,7 @@ func (w *watch) state(change recording.WatchEventType, object []byte, at time.Du
 	}
 	state.Body = bytes.Clone(w.scratch)
 	state.Namespace, state.Name = w.cache.names(id)
+	w.r.cfg.Redact(recording.Record{Object: &state.Object})
 	return state, nil
 }
 

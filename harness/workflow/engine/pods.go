@@ -144,7 +144,7 @@ func (s *podRuntime) follow(fail context.CancelCauseFunc, rec *recorder.Recorder
 			if worth(text) {
 				line(text)
 			}
-			_, _ = fmt.Fprintln(file, text)
+			_, _ = fmt.Fprintln(file, rec.RedactLine(text))
 		})
 		if err != nil && s.watching.Err() == nil {
 			fail(&componentFault{"log of " + component, err})

@@ -133,6 +133,7 @@ func (r *run) record(ctx context.Context) error {
 		Writer: w, REST: r.cluster.RESTConfig(), Resources: r.resources(), Clock: r.engine.Clock, StartTime: r.base,
 		StartTimeout: startTimeout, // a new controller manager can be slow to respond
 		OnFault:      func(err error) { fail(err) },
+		Redact:       newRedaction(userobjects.SetsOf(r.params), r.namespace),
 	})
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package userobjects
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -37,14 +38,7 @@ func (s *Set) Withheld() Withheld { return Withheld{maps.Clone(s.withheld.byTitl
 // Restore gives a decoded Set the values of the Set that it was encoded from. Its objects stay redacted.
 func (s *Set) Restore(w Withheld) { s.withheld = Withheld{maps.Clone(w.byTitle)} }
 
-// AdoptWithheld takes over the values of other's objects. They replace those of objects with the same title.
-func (s *Set) AdoptWithheld(other *Set) {
-	for title, values := range other.withheld.byTitle {
-		s.withhold(title, *values)
-	}
-}
-
-// withhold keeps values without copying them. They must not change afterwards.
+// withhold keeps values without copying them, in place of any that an object with this title had.
 func (s *Set) withhold(title string, values fields) {
 	if s.withheld.byTitle == nil {
 		s.withheld.byTitle = map[string]*fields{}
@@ -52,12 +46,7 @@ func (s *Set) withhold(title string, values fields) {
 	s.withheld.byTitle[title] = &values
 }
 
-func (w Withheld) of(title string) fields {
-	if values := w.byTitle[title]; values != nil {
-		return *values
-	}
-	return nil
-}
+func (w Withheld) of(title string) fields { return *cmp.Or(w.byTitle[title], new(fields)) }
 
 // findContainerLists visits the literal lists of o's containers. A list's key has the container's name in place
 // of its index, which changes if another container is left out.
@@ -74,13 +63,14 @@ func containersOf(o *unstructured.Unstructured) []fields {
 	return slices.Concat(tree.MapsAt(pod, "initContainers"), tree.MapsAt(pod, "containers"))
 }
 
-func isConfig(kind string) bool { return kind == "ConfigMap" || kind == "Secret" }
+// dataFields hold the values of a ConfigMap or Secret. A later one overrides an earlier one.
+var dataFields = []string{"binaryData", "data", "stringData"}
 
 // configValues returns the decoded values of a ConfigMap or Secret. It leaves out those that are encrypted or
 // malformed, and then reports that the result is not complete.
 func configValues(written fields) (values map[string]string, isComplete bool) {
 	values, isComplete = map[string]string{}, true
-	for _, field := range []string{"binaryData", "data", "stringData"} {
+	for _, field := range dataFields {
 		for key, value := range tree.MapAt(written, field) {
 			text, isText := value.(string)
 			isValid := (isText || value == nil) && !strings.HasPrefix(text, "ENC[") && len(validation.IsConfigMapKey(key)) == 0
@@ -97,22 +87,13 @@ func configValues(written fields) (values map[string]string, isComplete bool) {
 	return values, isComplete
 }
 
-var reasonUnreadableValue = judge.DecidesNothing("some values are encrypted or not valid; the others are as written")
-
-// ListRestoredValues corrects the substitutions of a Set that runs real images, whose pods get the values that
-// Collect listed as replaced. Call it after the last AdoptWithheld.
+// ListRestoredValues drops the substitutions of values that real images get after all. A ConfigMap or Secret stays
+// listed if any of its values is unreadable. Call it once the Set has all its objects.
 func (s *Set) ListRestoredValues() {
-	var kept []judge.Substitution
-	for _, sub := range s.Substitutions {
-		if sub.Reason == judge.ReasonRedacted && (sub.Field == "data" || strings.HasPrefix(sub.Field, podSpec)) {
-			if _, isComplete := configValues(s.withheld.of(sub.Object)); isComplete {
-				continue
-			}
-			sub.Reason = reasonUnreadableValue
-		}
-		kept = append(kept, sub)
-	}
-	s.Substitutions = kept
+	s.Substitutions = slices.DeleteFunc(s.Substitutions, func(sub judge.Substitution) bool {
+		_, isComplete := configValues(s.withheld.of(sub.Object))
+		return sub.Reason == judge.ReasonRedacted && (sub.Field == "data" && isComplete || strings.HasPrefix(sub.Field, podSpec))
+	})
 }
 
 var errNotRestored = errors.New("the values of its variables, ConfigMaps and Secrets are not stored; run the command again with the manifests")
@@ -123,8 +104,8 @@ func (s *Set) restore(o *unstructured.Unstructured, namespace string, images map
 		return errNotRestored
 	}
 	written := s.withheld.of(Title(o))
-	move := func(text string) string { return moveHosts(text, s.Application.Hosts, namespace) }
-	if isConfig(o.GetKind()) {
+	move := func(text string) string { return s.moveHosts(text, namespace) }
+	if o.GetKind() == "ConfigMap" || o.GetKind() == "Secret" {
 		restoreConfig(o, written, move)
 	}
 	findContainerLists(o, func(key string, items []any) {
@@ -201,12 +182,13 @@ func restoreConfig(o *unstructured.Unstructured, written fields, move func(strin
 
 var dottedName = regexp.MustCompile(`\w[\w-]*(\.[\w-]+)+`)
 
-// moveHosts points the cluster DNS names of hosts, such as "db.shop", to another namespace.
-func moveHosts(text string, hosts []string, namespace string) string {
+// moveHosts points the cluster DNS names of Application.Hosts to another namespace.
+func (s *Set) moveHosts(text, namespace string) string {
 	return dottedName.ReplaceAllStringFunc(text, func(name string) string {
 		labels := strings.Split(name, ".")
 		for i := 1; i < len(labels); i++ {
-			if slices.Contains(hosts, labels[i-1]+"."+labels[i]) && (i == len(labels)-1 || labels[i+1] == "svc") {
+			isClusterName := i == len(labels)-1 || labels[i+1] == "svc"
+			if isClusterName && s.RunsRealImages() && slices.Contains(s.Application.Hosts, labels[i-1]+"."+labels[i]) {
 				labels[i] = namespace
 			}
 		}

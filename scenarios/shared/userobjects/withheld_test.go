@@ -80,19 +80,23 @@ func TestValuesReachTheClusterButAreNotStored(t *testing.T) {
 
 func TestDependenciesGetTheirValues(t *testing.T) {
 	t.Parallel()
-	s, db := markedSet(t, "web", "first"), markedSet(t, "db", "second")
-	s.Application.Dependencies = []*unstructured.Unstructured{db.Workload()}
-	if _, err := s.ResolveDependencies(t.Context(), testRun); !errors.Is(err, errNotRestored) {
-		t.Errorf("without AdoptWithheld: %v", err)
-	}
+	s := markedSet(t, "web", "first")
 	before := s.Clone()
-	s.AdoptWithheld(db)
-	objects, err := s.ResolveDependencies(t.Context(), testRun)
-	if err != nil || !strings.Contains(encode(objects), "second-env") {
-		t.Errorf("got %s, %v", encode(objects), err)
+	db, config := markedSet(t, "db", "second").origin.workload.DeepCopy(), New("v1", "ConfigMap", "c", nil)
+	config.Object["data"] = fields{"file": "second-file"}
+	s.Application.Dependencies = []*unstructured.Unstructured{config, db}
+	for _, o := range s.Application.Dependencies {
+		s.adapt(o, "shop", nil)
 	}
-	if !strings.Contains(encode(resolved(t, s)), "second-file") || !strings.Contains(encode(resolved(t, before)), "first-file") {
-		t.Error("the adopted ConfigMap must replace the Set's own, but not that of an earlier clone")
+	objects, err := s.ResolveDependencies(t.Context(), testRun)
+	if got := encode(objects); err != nil || !strings.Contains(got, "second-env") || !strings.Contains(got, "second-file") {
+		t.Errorf("got %s, %v", got, err)
+	}
+	if _, err := before.ResolveDependencies(t.Context(), testRun); !errors.Is(err, errNotRestored) {
+		t.Errorf("a Set without these values: %v", err)
+	}
+	if !strings.Contains(encode(resolved(t, before)), "first-file") {
+		t.Error("the ConfigMap of an earlier clone has changed")
 	}
 }
 
@@ -163,7 +167,7 @@ func TestOnlyHostsOfTheRunMove(t *testing.T) {
 		"db.shop.example.com my-db.shop":     "db.shop.example.com my-db.shop",
 		"cache.shop.svc db.shop-eu db":       "cache.shop.svc db.shop-eu db",
 	} {
-		if got := moveHosts(text, []string{"db.shop"}, "run"); got != want {
+		if got := (&Set{Application: &Application{Hosts: []string{"db.shop"}}}).moveHosts(text, "run"); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
