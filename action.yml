@@ -16,6 +16,11 @@ inputs:
   fail-on:
     description: The mildest result that fails the step. "warning" for the mode "check" and "caution" for "test" are stricter than the default.
     default: ''
+  real-images:
+    description: >-
+      "true" also runs your own images on kind, in the mode "test". That runs the repository's code, so never set it
+      for pull requests that you do not trust.
+    default: 'false'
   args:
     description: Further arguments of reckon check or reckon test, one per line, such as --version=v1.9.2. They override .reckon.yaml.
     default: ''
@@ -68,6 +73,7 @@ runs:
       INPUT_PATHS: ${{ inputs.paths }}
       INPUT_AGAINST: ${{ inputs.against }}
       INPUT_FAIL_ON: ${{ inputs.fail-on }}
+      INPUT_REAL_IMAGES: ${{ inputs.real-images }}
       INPUT_ARGS: ${{ inputs.args }}
       INPUT_SARIF_FILE: ${{ inputs.sarif-file }}
       PULL_REQUEST_BASE: ${{ github.event.pull_request.base.sha }}

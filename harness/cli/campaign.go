@@ -54,8 +54,8 @@ type resumeFlags struct {
 }
 
 func (f *resumeFlags) add(cmd *cobra.Command, usage string, planFlags []string) {
-	// A resumed campaign ignores --requests, and scripts may pass it.
-	f.planFlags = lists.Filter(planFlags, func(name string) bool { return name != "requests" })
+	// A resumed campaign ignores --requests, and scripts may pass it. It needs --real-images again.
+	f.planFlags = lists.Filter(planFlags, func(name string) bool { return name != "requests" && name != realImagesFlag })
 	cmd.Flags().StringVar(&f.value, resumeFlag, "", usage)
 	cmd.Flag(resumeFlag).NoOptDefVal = campaign.LatestAlias
 }
@@ -94,7 +94,7 @@ func (a *app) newExecutor(f *campaignFlags) (*campaignrun.Executor, error) {
 		return nil, err
 	}
 	o := campaignrun.Options{
-		ResultsDir: f.results, KeepAfterRun: f.keep, Parallel: f.Parallel, FailOn: f.FailOn,
+		ResultsDir: f.results, KeepAfterRun: f.keep, Parallel: f.Parallel, FailOn: f.FailOn, RealImages: f.RealImages,
 		JUnitPath: f.junit, PrintGinkgoOutput: f.ginkgo,
 		LabelFilter: f.label, SemVerFilter: f.versions, Shard: f.shard,
 		Job: f.pods.JobSpec, JobNamespaceFlag: f.pods.namespaceFlag, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,

@@ -18,6 +18,7 @@ type flagGroup string
 
 const (
 	workloadFlags  flagGroup = "Workload"
+	imageFlags     flagGroup = "Real image"
 	renderingFlags flagGroup = "Rendering"
 	versionFlags   flagGroup = "Version"
 	decisionFlags  flagGroup = "Pass or fail"
@@ -42,6 +43,7 @@ var flagGroups = []struct {
 }{
 	{workloadFlags, false, []string{"workload", "all", "question", "manifests", "rollout", "deployment", "statefulset", "drill", "set",
 		"requests", "plugin"}},
+	{imageFlags, false, []string{realImagesFlag, "map-image", "with"}},
 	{renderingFlags, false, []string{"settings-file", "exclude", "values", "release", "repo", "allow-dir", "render-timeout"}},
 	{versionFlags, false, []string{"version", "kubernetes", "from", "to", "component", "good", "bad", "source", "baselines", "recorded"}},
 	{decisionFlags, false, []string{"fail-on", "guard", "against", "known-findings", "strict", requireCompleteFlag,

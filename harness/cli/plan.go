@@ -71,6 +71,7 @@ This needs only read access. -o role prints the RBAC objects for the run.
 	cmd.AddCommand(interruptible(newGatePlan(a)))
 	addOverrideFlags(cmd, &o)
 	addRealTimeFlag(cmd, &o.RealTime)
+	addRealImageFlags(cmd, &o.RealImageOverrides)
 	addParallelFlag(cmd, &o.Parallel)
 	addFailOnFlag(cmd, &o.FailOn, failOnUsage)
 	live.add(cmd)

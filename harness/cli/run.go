@@ -90,6 +90,7 @@ changes with "reckon plan" and the same flags, then pass its hash to --plan.
 func (f *runFlags) addPlanFlags(cmd *cobra.Command) {
 	addOverrideFlags(cmd, &f.Overrides)
 	addRealTimeFlag(cmd, &f.RealTime)
+	addRealImageFlags(cmd, &f.RealImageOverrides)
 	cmd.Flags().StringVar(&f.label, "label-filter", "",
 		"run only cells whose scenario, provider or version matches, such as 'rollback-window && argo-rollouts-v1.8.2'")
 	cmd.Flags().StringVar(&f.versions, "sem-ver-filter", "", "run only cells with this version, such as argo-rollouts=1.8.2")

@@ -22,6 +22,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/testplan"
 )
@@ -53,6 +54,10 @@ Harm that rests on an assumption is a caution, which fails the test only with
 --fail-on caution. Harm does not fail it if you have accepted its finding, with
 the annotation reckon.dev/accept or with --known-findings.
 
+With --real-images, updates, rollbacks, aborts and drains of all workloads also
+run on kind with your own images, which get real requests. That runs the
+repository's code, so do not use it on pull requests that you do not trust.
+
 The latest scorecard is always saved as RESULTS/scorecard.html, .json, .md and
 .xml (JUnit). After Ctrl-C it has the answers so far, and --resume gets the rest.
 To build the image for --on, run:
@@ -66,6 +71,7 @@ To build the image for --on, run:
 		}.help(exit.CodeInconclusive, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon test .", "reckon test . --workload 'shop-prod/*' --question rollback,zone",
 			"reckon test . --against origin/main -o markdown=scorecard.md", "reckon test . --from v1.8.3 --to v1.9.2",
+			"reckon test . --real-images --map-image shop/api=api:ci --with test/stand-ins.yaml",
 			"reckon test --resume", "reckon test . --print-drill > drill.yaml"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.checkRunFlags(cmd); err != nil {
@@ -105,6 +111,7 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	complete(cmd, "kubernetes", kubernetes.Known)
 	addPluginFlag(cmd, &f.run.Plugins)
 	addRealTimeFlag(cmd, &f.run.RealTime)
+	addRealImageFlags(cmd, &f.run.RealImageOverrides)
 	f.addComparisonFlags(cmd, "test an upgrade of Argo Rollouts, and fail only on new harm: the old version",
 		"test only workloads that changed since this Git revision, and fail only on new harm")
 	cmd.MarkFlagsMutuallyExclusive("from", "against")
@@ -221,6 +228,9 @@ func (f *testFlags) selection(paths []string) []string {
 	}
 	if f.all {
 		out = append(out, "--all")
+	}
+	if f.run.RealImages {
+		out = append(out, plan.RealImagesFlag)
 	}
 	if f.Against != "" {
 		out = append(out, "--against")

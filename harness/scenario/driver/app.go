@@ -143,3 +143,6 @@ func (s *Driver) SetStartupTime(version string, d time.Duration) {
 		s.Readiness.ReadyAfter(version, d)
 	}
 }
+
+// MaxApplicationWait limits each wait for pods of the user's own images to start or to stop.
+const MaxApplicationWait = 10 * time.Minute

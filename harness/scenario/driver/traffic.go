@@ -67,6 +67,8 @@ type ApplicationRequest struct {
 	// sends requests to PodPort of each.
 	PodsService string
 	PodPort     int
+	// OnPodResponse, if set, is called whenever a pod's response changes. It must return quickly.
+	OnPodResponse func(recording.PodResponse)
 }
 
 // NoSteadyStateError is returned by Traffic.Start if the user's application never responded well for long

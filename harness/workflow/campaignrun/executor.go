@@ -39,6 +39,8 @@ type Options struct {
 	Parallel int
 	// FailOn must match the campaign that is resumed, unless it is empty.
 	FailOn judge.FailOn
+	// RealImages must match it too, because no stored file may make Reckon run the user's images.
+	RealImages bool
 	// JUnitPath is the file for Ginkgo's JUnit report. If PrintGinkgoOutput is set, Ginkgo's own output
 	// is printed.
 	JUnitPath         string
@@ -300,6 +302,9 @@ func (x *Executor) resumeHint(results []scheduler.Result) string {
 	in := ""
 	if x.flags.ResultsDir != resolve.DefaultResultsDir {
 		in = fmt.Sprintf(" --results %s", x.flags.ResultsDir)
+	}
+	if x.flags.RealImages {
+		in += " " + plan.RealImagesFlag
 	}
 	if f := x.flags; x.campaign.Job != nil && f.Kubeconfig != "" {
 		in += " --kubeconfig " + f.Kubeconfig

@@ -63,6 +63,9 @@ func (x *Executor) finish(ctx context.Context, left []campaign.PendingRun, run s
 // loads the completed runs. It returns the plan and the remaining runs.
 func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 	replan func(*campaign.Campaign) (*plan.Plan, error)) (*plan.Plan, []campaign.PendingRun, error) {
+	if c.Overrides.RealImages && !x.flags.RealImages {
+		return nil, nil, exit.UsageError(fmt.Errorf("%s %s runs your own images; add %s to allow that", c.Noun(), c.ID, plan.RealImagesFlag))
+	}
 	p, err := replan(c)
 	if err != nil {
 		if ctx.Err() == nil {

@@ -1,9 +1,12 @@
 package campaignrun
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
+	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -66,6 +69,9 @@ func (x *Executor) ResumeTest(ctx context.Context, name string) error {
 	if err != nil {
 		return exit.WrapResumeError(err)
 	}
+	if c.Overrides.RealImages {
+		return x.resumeRealImageTest(ctx, c)
+	}
 	x.progress.Printf("continuing with the manifests as they were at %s", c.StartTime.UTC().Format("2006-01-02 15:04 MST"))
 	p := *c.Plan
 	p.Parallel = c.Overrides.Parallel
@@ -78,6 +84,25 @@ func (x *Executor) ResumeTest(ctx context.Context, name string) error {
 		return exit.WrapResumeError(err)
 	}
 	return x.finish(ctx, left, x.remainingSuite(&p, left).RunWithoutGinkgo)
+}
+
+// resumeRealImageTest plans the stored drill again, because the stored plan lacks the values that the pods need. It
+// refuses if the manifests have changed.
+func (x *Executor) resumeRealImageTest(ctx context.Context, c *campaign.Campaign) error {
+	p, left, err := x.loadProgress(ctx, c, func(c *campaign.Campaign) (*plan.Plan, error) {
+		d, err := drills.Load(c.Plan.Drill+".yaml", []byte(c.Test.Drill))
+		if err != nil {
+			return nil, err
+		}
+		o := c.Overrides
+		o.Resolver, o.Parallel = c.OverridesForResume().Resolver, cmp.Or(x.flags.Parallel, o.Parallel)
+		return plan.New(d, o, rolloutvalidation.Validator)
+	})
+	if err != nil {
+		c.Unlock()
+		return exit.WrapResumeError(err)
+	}
+	return x.finish(ctx, left, x.remainingSuite(p, left).RunWithoutGinkgo)
 }
 
 // reportTest stores and prints the scorecard. all holds the results of every run of the campaign.

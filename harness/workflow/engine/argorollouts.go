@@ -133,8 +133,11 @@ func (s *processRuntime) logLineHandler(rec *recorder.Recorder, instance int) fu
 }
 
 // installRollouts applies the Argo Rollouts CRDs to a cluster with real pods. It leaves out Istio's
-// CRDs.
+// CRDs, unless the cluster is for the user's own images, and so has no istiod.
 func (s *podRuntime) installRollouts(ctx context.Context, c cluster.Cluster) error {
+	if s.run.cell.RunsRealImages {
+		return argorollouts.InstallCRDs(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].AssetsDir)
+	}
 	return argorollouts.InstallCRDs(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].AssetsDir, argorollouts.WithoutIstioCRDs)
 }
 

@@ -108,6 +108,9 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 	if err != nil {
 		return nil, err
 	}
+	if err := restoreWithheld(cell, params); err != nil {
+		return nil, err
+	}
 	dir, err := NewRunDir(e.ResultsDir, RunPlan{e.CampaignID, repetition, cell}, e.Clock.Now())
 	if err != nil {
 		return nil, err
@@ -263,7 +266,7 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 		r.announceCluster("starting a cluster with Kubernetes " + r.cell.Versions[scenario.Kubernetes])
 		c, err := provider.Up(ctx, cluster.Options{Nodes: r.cell.Nodes, Labels: map[string]string{"run": string(r.dir)},
 			NodeMonitoring: r.cell.NodeMonitoring, MinimalControllers: r.scenario.MinimalControllers,
-			StartFailureLogDir: r.dir.FilePath(LogDir)})
+			IsIsolated: r.cell.RunsRealImages, StartFailureLogDir: r.dir.FilePath(LogDir)})
 		if err != nil {
 			return nil, err
 		}

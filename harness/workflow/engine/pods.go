@@ -76,6 +76,9 @@ func (s *podRuntime) setUpCluster(ctx context.Context, c cluster.Cluster) error 
 			return err
 		}
 	}
+	if s.run.cell.RunsRealImages {
+		return s.proveIsolation(ctx, c)
+	}
 	return nil
 }
 
@@ -110,6 +113,9 @@ func (s *podRuntime) install(ctx context.Context) (err error) {
 
 func (s *podRuntime) start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	s.watching, s.stop = context.WithCancel(ctx)
+	if s.run.cell.RunsRealImages {
+		s.provideVolumes(fail)
+	}
 	return s.started.startAll(s.run.controllers(), func(c controller) (controllerHooks, error) {
 		if runsInPods(s.run.cell, c.name) {
 			return c.startPods(s, ctx, fail, rec)
@@ -182,6 +188,9 @@ func (s *podRuntime) cleanUp(ctx context.Context) error {
 		if err := namespaces.Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
 			return fmt.Errorf("removing namespace %s: %w", name, err)
 		}
+	}
+	if s.run.cell.RunsRealImages {
+		return s.killPods(ctx, s.run.namespace)
 	}
 	for _, name := range names {
 		err := wait.PollUntilContextCancel(ctx, deletionPollInterval, true, func(ctx context.Context) (bool, error) {

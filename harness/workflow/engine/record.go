@@ -320,7 +320,7 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 	if st.Kubernetes, err = r.newKubernetes(); err != nil {
 		return err
 	}
-	err = r.scenario.Script(r.params, ctx, st)
+	err = r.runScript(ctx, st)
 	if err != nil {
 		cancel()
 	}

@@ -91,6 +91,9 @@ func (r *run) newLoadReader(ctx context.Context, fail context.CancelCauseFunc, r
 		if load.OnRequests != nil && record.Traffic != nil {
 			load.OnRequests(record.Traffic.ByPod)
 		}
+		if e := record.Application; e != nil && e.Pod != nil && load.Application.OnPodResponse != nil {
+			load.Application.OnPodResponse(*e.Pod)
+		}
 		rec.RecordExternal(record)
 	})
 }

@@ -55,6 +55,10 @@ type Cell struct {
 	ExpectedDurationSec float64 `json:"expectedSeconds"`
 	// PluginPaths locates the programs of the traffic router plugins, by name. Params has their checksums.
 	PluginPaths map[string]string `json:"plugins,omitempty"`
+	// RunsRealImages is set if the pods run the user's own images. Withheld then has the literal values that Params must
+	// not hold, for each of userobjects.SetsOf.
+	RunsRealImages bool                   `json:"realImages,omitempty"`
+	Withheld       []userobjects.Withheld `json:"-"`
 	// Attempt is set by the scheduler for one run. It is not part of the plan.
 	Attempt recording.Attempt `json:"-"`
 }

@@ -15,7 +15,7 @@ var perRunServers = []string{scenario.Traefik, scenario.Prometheus}
 // run as pods.
 func (c Cell) CanShareClusterWith(other Cell) bool {
 	if !c.SharesCluster || !other.SharesCluster || c.Provider != other.Provider || c.NodeImage != other.NodeImage ||
-		c.Nodes != other.Nodes {
+		c.Nodes != other.Nodes || c.RunsRealImages != other.RunsRealImages {
 		return false
 	}
 	if cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) {

@@ -20,6 +20,7 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/scenarios"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // Overrides holds the command-line flags that override a drill's settings.
@@ -55,6 +56,7 @@ type Overrides struct {
 	RealTime bool `json:"realTime,omitempty"`
 	// Plugins supplies traffic router plugins. Each entry is "name=path".
 	Plugins []string `json:"plugins,omitempty"`
+	RealImageOverrides
 	// DefaultKubernetes replaces the built-in default version, which applies where neither the
 	// drill nor a flag names one. A resumed campaign sets it to the version that it began with.
 	DefaultKubernetes string `json:"-"`
@@ -75,6 +77,8 @@ type parsedOverrides struct {
 	limits    map[string]float64
 	plugins   suppliedPlugins
 	validator rolloutproblem.Validator
+	// realImages is set if Overrides.RealImages is.
+	realImages userobjects.RealImages
 }
 
 // versionOverride is a version and the flag that set it.
@@ -88,7 +92,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	if err != nil {
 		return w, fmt.Errorf("--provider: %w", err)
 	}
-	if o.NodeImage != "" && !provider.UsesField(cluster.FieldNodeImage) {
+	if o.NodeImage != "" && !o.RealImages && !provider.UsesField(cluster.FieldNodeImage) {
 		return w, fmt.Errorf("--node-image is not supported by provider %s", provider.Name)
 	}
 	if err := cluster.CheckNodeImage(o.NodeImage); err != nil {
@@ -101,6 +105,9 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		return w, fmt.Errorf("--repeat: invalid number of repetitions %d, expected 1 to 1000", o.Repetitions)
 	}
 	if w.plugins, err = parsePlugins(d, o.Plugins, w.capabilities(d)); err != nil {
+		return w, err
+	}
+	if w.realImages, err = w.parseRealImages(); err != nil {
 		return w, err
 	}
 	var params, components, guards []string

@@ -66,22 +66,29 @@ func (p *Plan) batchesOn(m machine.Resources) []Batch {
 	if p.Parallel > 0 {
 		return []Batch{batchOf(p.Cells, p.Parallel)}
 	}
-	var together, alone []Cell
+	var together, alone, real []Cell
 	for _, c := range p.Cells {
-		if c.needsIdleMachine() {
+		switch {
+		case c.RunsRealImages && c.SharesCluster:
+			real = append(real, c)
+		case c.needsIdleMachine():
 			alone = append(alone, c)
-		} else {
+		default:
 			together = append(together, c)
 		}
+	}
+	last := []Batch{batchOf(alone, 1)}
+	if len(real) > 0 {
+		last = append(last, realImageBatch(real, m.CPUs))
 	}
 	// Long runs start first, so that the last ones end at about the same time.
 	slices.SortStableFunc(together, func(a, b Cell) int { return cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec) })
 	if slices.ContainsFunc(together, Cell.IsSensitiveToLoad) {
-		return []Batch{{Queues: pacedQueues(together, m), IsPaced: true, BacksOff: true}, batchOf(alone, 1)}
+		return append([]Batch{{Queues: pacedQueues(together, m), IsPaced: true, BacksOff: true}}, last...)
 	}
 	first := batchOf(together, runsThatFit(together, m))
 	first.BacksOff = true
-	return []Batch{first, batchOf(alone, 1)}
+	return append([]Batch{first}, last...)
 }
 
 func batchOf(cells []Cell, concurrentRuns int) Batch {

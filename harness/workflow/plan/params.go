@@ -22,16 +22,13 @@ import (
 func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from paramOrigins,
 	realTime bool) error {
 	w.plugins.offerTo(params)
+	if err := w.loadParams(cell, s, params, from); err != nil {
+		return locateError(err, s, node, from)
+	}
+	if err := w.useRealImages(cell, params); err != nil {
+		return err
+	}
 	on := cluster.CapabilitiesOf(cell.Provider)
-	if err := prepareRequests(params, on, from); err != nil {
-		return locateError(err, s, node, from)
-	}
-	if receiver, ok := params.(scenario.VersionReceiver); ok {
-		receiver.SetVersions(ModelVersions(cell.Versions))
-	}
-	if err := w.loadParamFiles(s, params, from); err != nil {
-		return locateError(err, s, node, from)
-	}
 	cell.PluginPaths = w.plugins.keepUsed(params)
 	if err := applyUpgradeVersions(cell, s, params); err != nil {
 		return locateError(err, s, node, from)
@@ -87,6 +84,20 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 	}
 	cell.ExpectedDurationSec = expected.Seconds()
 	return nil
+}
+
+// loadParams decides on the cell's provider, adapts the parameters to it, and reads their files.
+func (w parsedOverrides) loadParams(cell *Cell, s scenario.Scenario, params any, from paramOrigins) error {
+	if receiver, ok := params.(scenario.VersionReceiver); ok {
+		receiver.SetVersions(ModelVersions(cell.Versions))
+	}
+	if err := w.selectRealImages(cell, s, params, from); err != nil {
+		return err
+	}
+	if err := prepareRequests(params, cluster.CapabilitiesOf(cell.Provider), from); err != nil {
+		return err
+	}
+	return w.loadParamFiles(s, params, from)
 }
 
 // loadParamFiles reads the files that the parameters refer to.

@@ -69,6 +69,9 @@ func NewSkippingInvalid(d *drills.Drill, o Overrides, v rolloutproblem.Validator
 	if err := overrides.plugins.checkUsed(p.Cells); err != nil {
 		return nil, err
 	}
+	if err := overrides.checkRealImagesUsed(p.Cells, skip != nil); err != nil {
+		return nil, err
+	}
 	p.numberDuplicates()
 	return p, nil
 }

@@ -40,9 +40,9 @@ func (c change) apply() (e draftQuestion) {
 	case c.old != nil && c.old.Problem != "":
 		e.NotTested = "its old state cannot run: " + c.old.Problem
 	case c.old != nil && c.old.MaxReplicas > 0 && len(c.old.rejections) == 0 && !c.old.hasRefusedPods():
-		e.runs = []draftRun{c.syncRun()}
+		e.runs = c.syncRuns()
 	case w.MaxReplicas > 0:
-		e.runs = []draftRun{w.creation()}
+		e.runs = w.creationRuns()
 	default:
 		e.NotApplicable = "it has 0 replicas before and after the change"
 	}
@@ -54,17 +54,20 @@ func (c change) apply() (e draftQuestion) {
 	return e
 }
 
-// creation returns the run that deploys a workload of which no older version runs. It has no pods to lose.
-func (w *testedWorkload) creation() draftRun {
+// creationRuns returns the runs that deploy a workload of which no older version runs. It has no pods to lose.
+func (w *testedWorkload) creationRuns() []draftRun {
 	t := draftRun{run: w.scripted("change", rolloutscript.ScriptOf(moves.Create), w.MinReplicas)}
 	t.Guards, t.Findings = []string{outcome.GuardStuck}, w.explanations(scorecard.QuestionUpdate)
 	w.placePods(&t, w.MinReplicas, true)
 	t.Caveat = "no older version of it runs, so only its creation was tested"
-	return t
+	if w.runsRealImages && !w.hasRefusedPods() {
+		return []draftRun{w.realRun("change", rolloutscript.ScriptOf(moves.Create)), t}
+	}
+	return []draftRun{t}
 }
 
-// syncRun returns the run of the change itself. Its oldRun shows the harm that any update had before.
-func (c change) syncRun() draftRun {
+// syncRuns returns the runs of the change itself. The oldRun of each shows the harm that any update had before.
+func (c change) syncRuns() []draftRun {
 	sync := rolloutscript.MoveWith(moves.Arguments{Operand: c.now.Reference.String()})
 	sync.Keyword = moves.Sync
 	script, resizesClaim := c.now.commitScript(sync, c.startsUpdate()), c.resizesClaim()
@@ -72,7 +75,11 @@ func (c change) syncRun() draftRun {
 		script = slices.DeleteFunc(script, func(m rolloutscript.ScriptMove) bool { return m.Keyword == moves.Revert })
 	}
 	t := draftRun{run: c.old.commitRun(c.now, script)}
-	t.IgnoredGuards, t.Caveat = unrelatedGuards, "no real requests; traffic was computed from the recorded routes and pods"
+	t.IgnoredGuards = unrelatedGuards
+	isReal := c.now.runsRealImages && c.now.MaxReplicas > 0 && !c.now.hasRefusedPods()
+	if !isReal {
+		t.Caveat = "no real requests; traffic was computed from the recorded routes and pods"
+	}
 	for _, q := range []scorecard.Question{scorecard.QuestionChange, scorecard.QuestionUpdate, scorecard.QuestionAbort, scorecard.QuestionRollback} {
 		t.Findings = append(t.Findings, c.now.explanations(q)...)
 	}
@@ -84,13 +91,19 @@ func (c change) syncRun() draftRun {
 	}
 	t.Premises = append(t.Premises, c.removedServicePremises()...)
 	switch {
+	case c.changesOnlyImages() && isReal:
+		t.oldRun = t.run
 	case c.changesOnlyImages():
 		t.oldRun, t.Caveat = t.run, "the new image did not run, and may not exist or start; "+t.Caveat
 	case c.startsUpdate():
 		t.oldRun = c.old.commitRun(c.old, c.old.commitScript(rolloutscript.ScriptMove{Keyword: moves.Update}, true))
 		c.old.placePods(&draftRun{run: t.oldRun}, c.old.MinReplicas, true)
 	}
-	return t
+	if !isReal {
+		return []draftRun{t}
+	}
+	leaveRequestsToRealRun(&t)
+	return []draftRun{c.realChange(script), t}
 }
 
 // resizesClaim reports whether the change edits the size of one of the workload's claims.
@@ -130,15 +143,19 @@ func (w *testedWorkload) commitScript(deploy rolloutscript.ScriptMove, startsUpd
 		return out
 	}
 	if w.isRollout() && startsUpdate {
-		abort := rolloutscript.ScriptMove{Keyword: rolloutscript.MoveAbort}
-		if weight := w.lastPartialWeight(); weight > 0 {
-			out = append(out, rolloutscript.UntilWeight(weight))
-		} else {
-			abort.WithoutWaiting = len(w.Updates.Full) == 1 // it never waits for a promotion
-		}
-		out = append(out, abort).Then(rolloutscript.MoveRetry)
+		out = w.thenAbort(out).Then(rolloutscript.MoveRetry)
 	}
 	return out.Then(moves.Revert)
+}
+
+// thenAbort adds an abort to a script that starts an update and skips pauses, as late as possible.
+func (w *testedWorkload) thenAbort(update rolloutscript.Script) rolloutscript.Script {
+	abort := rolloutscript.ScriptMove{Keyword: rolloutscript.MoveAbort}
+	if weight := w.lastPartialWeight(); weight > 0 {
+		return append(update, rolloutscript.UntilWeight(weight), abort)
+	}
+	abort.WithoutWaiting = len(w.Updates.Full) == 1 // it never waits for a promotion
+	return append(update, abort)
 }
 
 // lastPartialWeight returns the last canary weight that splits the traffic, or 0.
@@ -154,13 +171,7 @@ func (w *testedWorkload) lastPartialWeight() int {
 // commitRun returns the run of a commitScript that starts from w and deploys next.
 func (w *testedWorkload) commitRun(next *testedWorkload, script rolloutscript.Script) *run {
 	r := w.scripted("change", script, w.MinReplicas)
-	phrases := lists.Map(script, func(m rolloutscript.ScriptMove) string {
-		if m.Operand != "" { // a reference may contain YAML's special characters
-			return strconv.Quote(m.String())
-		}
-		return m.String()
-	})
-	r.params[scriptParam], r.params[scenario.FastParam] = "["+strings.Join(phrases, ", ")+"]", "true"
+	r.params[scriptParam], r.params[scenario.FastParam] = quotedScript(script), "true"
 	if w.isRollout() {
 		r.params[rolloutscript.SkipPausesParam] = "true"
 		w.lengthenPauses(r)
@@ -177,6 +188,17 @@ func (w *testedWorkload) commitRun(next *testedWorkload, script rolloutscript.Sc
 	return r
 }
 
+// quotedScript returns a script as YAML.
+func quotedScript(script rolloutscript.Script) string {
+	phrases := lists.Map(script, func(m rolloutscript.ScriptMove) string {
+		if m.Operand != "" { // a reference may contain YAML's special characters
+			return strconv.Quote(m.String())
+		}
+		return m.String()
+	})
+	return "[" + strings.Join(phrases, ", ") + "]"
+}
+
 // startsUpdate reports whether the change edits the pod template.
 func (c change) startsUpdate() bool {
 	return !reflect.DeepEqual(c.old.manifests.PodTemplate(c.old.Object), c.now.manifests.PodTemplate(c.now.Object))
@@ -184,7 +206,7 @@ func (c change) startsUpdate() bool {
 
 // changesOnlyImages reports whether the two sides differ in images, and in nothing else.
 func (c change) changesOnlyImages() bool {
-	if c.old == nil || c.affectsRuns() || len(c.added) > 0 || !c.startsUpdate() {
+	if c.old == nil || c.changesVersion() || c.now.simulatedFingerprint() != c.old.simulatedFingerprint() || len(c.added) > 0 || !c.startsUpdate() {
 		return false
 	}
 	return reflect.DeepEqual(c.old.objectsWithoutImages(), c.now.objectsWithoutImages())
@@ -227,12 +249,16 @@ func (d *draft) addChange(c change, row *draftRow) {
 
 // skipQuestions adds the questions that are not asked of a workload in which only an image changed.
 func (d *draft) skipQuestions(q Request, row *draftRow) {
+	why, note := "which cannot change this answer", "an image cannot change the other answers"
+	if q.Overrides.RealImages {
+		why, note = "which the question change tests", "it starts and stops the pods of both images"
+	}
 	for _, question := range lists.Filter(questions, q.asks) {
-		e := scorecard.PlannedQuestion{Question: question.Question, NotApplicable: "only an image changed, which cannot change this answer"}
+		e := scorecard.PlannedQuestion{Question: question.Question, NotApplicable: "only an image changed, " + why}
 		row.questions = append(row.questions, draftQuestion{PlannedQuestion: e})
 	}
 	d.scope.Notes = lists.Unique(append(d.scope.Notes, "where only an image changed, only the question change was asked, "+
-		"because an image cannot change the other answers; --question asks them anyway"))
+		"because "+note+"; --question asks the others anyway"))
 }
 
 // asksChange reports whether the request selects the question change.

@@ -13,9 +13,16 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-// fingerprint is equal for workloads whose runs would be the same apart from names. It covers the workload,
-// the objects that are deployed with it, and its findings.
+// fingerprint is equal for workloads whose runs would be the same apart from names. No two applications are.
 func (w *testedWorkload) fingerprint() [sha256.Size]byte {
+	if w.runsRealImages {
+		return sha256.Sum256(fmt.Append(nil, w.Ref))
+	}
+	return w.simulatedFingerprint()
+}
+
+// simulatedFingerprint covers the workload, the objects that are deployed with it, and its findings.
+func (w *testedWorkload) simulatedFingerprint() [sha256.Size]byte {
 	if w.Problem != "" {
 		return sha256.Sum256(fmt.Append(nil, w.Ref))
 	}

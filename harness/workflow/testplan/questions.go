@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/workflow/check"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
 
 // A question is one row of the table of questions.
@@ -25,6 +26,8 @@ type question struct {
 	planRun     func(*testedWorkload) draftRun
 	plan        func(*testedWorkload) draftQuestion
 	planUpgrade func(change) draftQuestion
+	// realScript returns the moves that also run on the user's own images, if the user asks for that. It may be nil.
+	realScript func(*testedWorkload) rolloutscript.Script
 	// reproduces names a rule whose warnings get a run of their own beside that of planRun.
 	reproduces findings.RuleID
 }
@@ -45,11 +48,14 @@ func init() {
 		{Column: column{Question: scorecard.QuestionChange, Text: "Can this change be deployed, aborted and reverted?", Event: "the change",
 			DecidedBy: release}},
 		{Column: column{Question: scorecard.QuestionUpdate, Text: "Does an update complete without losing requests?", Event: "an update",
-			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).update},
+			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).update,
+			realScript: (*testedWorkload).realUpdate},
 		{Column: column{Question: scorecard.QuestionRollback, Text: "Is a rollback safe?", Event: "a rollback",
-			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).rollback},
+			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).rollback,
+			realScript: (*testedWorkload).realRollback},
 		{Column: column{Question: scorecard.QuestionAbort, Text: "Is an abort safe?", Event: "an abort",
-			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoRollout, planRun: (*testedWorkload).abort},
+			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoRollout, planRun: (*testedWorkload).abort,
+			realScript: (*testedWorkload).realAbort},
 		{Column: column{Question: scorecard.QuestionBrokenRelease, Text: "Does it survive releases that never become ready?", Event: "a broken release",
 			DecidedBy: release}, whyNotApplicable: (*testedWorkload).whyNoUpdate, planRun: (*testedWorkload).brokenRelease},
 		{Column: column{Question: scorecard.QuestionBadRelease, Text: "Is a bad release stopped?", Event: "the test",
@@ -58,7 +64,8 @@ func init() {
 		{Column: column{Question: scorecard.QuestionGoodRelease, Text: "Is a good release let through?", Event: "the test",
 			DecidedBy: analysis}, whyNotApplicable: (*testedWorkload).whyNoAnalysis, planRun: (*testedWorkload).goodRelease},
 		{Column: column{Question: scorecard.QuestionDrain, Text: "Can a node be drained?", Event: "a node drain",
-			DecidedBy: replacement}, planRun: (*testedWorkload).drain},
+			DecidedBy: replacement}, planRun: (*testedWorkload).drain,
+			realScript: (*testedWorkload).realDrain},
 		{Column: column{Question: scorecard.QuestionZone, Text: "What does a lost zone cost?", Event: "a lost zone",
 			CostHeading: "What a lost zone costs", DecidedBy: replacement}, isOptional: true, planRun: (*testedWorkload).loseZone},
 		{Column: column{Question: scorecard.QuestionLoad, Text: "Does the autoscaler follow traffic that grows during a canary?",
@@ -123,9 +130,15 @@ func (w *testedWorkload) ask(id scorecard.Question) (e draftQuestion) {
 		if id == scorecard.QuestionRollback {
 			t.Caveat = joinPhrases(t.Caveat, w.movingImageCaveat())
 		}
+		if w.runsRealImages && q.realScript != nil && !w.hasRefusedPods() {
+			leaveRequestsToRealRun(&t)
+			real := w.realRun(string(id), q.realScript(w))
+			real.run = w.add(real.run)
+			e.runs = []draftRun{real}
+		}
 		w.applyLimits(t.run)
 		t.run = w.add(t.run)
-		e.runs = append([]draftRun{t}, w.reproduceWarnings(q.reproduces)...)
+		e.runs = slices.Concat(e.runs, []draftRun{t}, w.reproduceWarnings(q.reproduces))
 		e.CertainProblems = w.unobservable(id)
 	}
 	e.Question = id

@@ -20,7 +20,9 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios"
 	"reckon.dev/reckon/scenarios/argorollouts/analysis"
+	"reckon.dev/reckon/scenarios/shared/application"
 )
 
 // DrillName is the name of the generated drill.
@@ -42,6 +44,8 @@ type run struct {
 	limits map[string]float64
 	// caveat and assumption are as in scorecard.PlannedRun.
 	caveat, assumption string
+	// isReal is set if the pods run the user's own images.
+	isReal bool
 
 	// Planning sets cell, or problem if the run is not possible. flags repeat the overrides of the request.
 	cell, problem string
@@ -49,6 +53,11 @@ type run struct {
 }
 
 func (r *run) sendsRequests() bool { return r.params[scenario.RequestsParam] == "true" }
+
+func (r *run) canRunRealImages() bool {
+	s, err := scenarios.Get(r.scenario)
+	return err == nil && slices.Contains(scenario.ParamNames(s.Defaults()), application.SimulatedPodsParam)
+}
 
 // dropRequests makes it a run without real requests.
 func (r *run) dropRequests(reason string) {
@@ -61,7 +70,9 @@ func (r *run) dropRequests(reason string) {
 }
 
 // isSameAs reports whether two runs do the same.
-func (r *run) isSameAs(other *run) bool { return slices.Equal(r.args(), other.args()) }
+func (r *run) isSameAs(other *run) bool {
+	return r.isReal == other.isReal && slices.Equal(r.args(), other.args())
+}
 
 // args returns the reckon arguments that repeat the run.
 func (r *run) args() []string {
@@ -87,6 +98,9 @@ func flagsFor(cell plan.Cell, o plan.Overrides) (out []string) {
 	}
 	if o.RealTime {
 		out = append(out, "--real-time")
+	}
+	if cell.RunsRealImages {
+		out = append(out, o.RealImageOverrides.Flags()...)
 	}
 	for _, plugin := range o.Plugins {
 		if name, _, _ := strings.Cut(plugin, "="); cell.PluginPaths[name] != "" {
@@ -136,6 +150,9 @@ func drillText(runs []*run, o plan.Overrides) []byte {
 		}
 		for _, param := range slices.Sorted(maps.Keys(r.params)) {
 			fmt.Fprintf(&b, "        %s: %s\n", param, r.params[param])
+		}
+		if o.RealImages && !r.isReal && r.canRunRealImages() {
+			fmt.Fprintf(&b, "        %s: true\n", application.SimulatedPodsParam)
 		}
 		if len(r.limits) > 0 {
 			limits := lists.Map(slices.Sorted(maps.Keys(r.limits)), func(guard string) string { return fmt.Sprintf("%s: %g", guard, r.limits[guard]) })

@@ -37,7 +37,7 @@ type change struct {
 // buildComparison drafts a test of the selected workloads that have changed, whose runs also run on
 // the old revision or version.
 func buildComparison(q Request, in *check.Inspection) (*draft, error) {
-	all := workloadsOf(in)
+	all := q.workloadsOf(in)
 	q.All = true // a change can cause harm that check does not predict
 	selected, err := q.selectFrom(all, in.Report)
 	if err != nil {
@@ -51,7 +51,7 @@ func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 				"for Deployments and StatefulSets, use reckon gate kubernetes"))
 		}
 	}
-	changes := changesOf(in, selected)
+	changes := q.changesOf(in, selected)
 	d := &draft{}
 	if isUpgrade {
 		d.scope = upgradeScope(in, selected)
@@ -149,9 +149,9 @@ func containsFinding(all []findings.Finding, f findings.Finding) bool {
 }
 
 // changesOf returns those of the workloads that differ from their old counterpart, or have none.
-func changesOf(in *check.Inspection, workloads []*testedWorkload) (out []change) {
+func (q Request) changesOf(in *check.Inspection, workloads []*testedWorkload) (out []change) {
 	old := map[findings.WorkloadRef]*testedWorkload{}
-	for _, w := range workloadsOf(in.Old) {
+	for _, w := range q.workloadsOf(in.Old) {
 		old[w.Ref] = w
 	}
 	pairs := in.Report.PairWorkloads(in.Old.Report)
@@ -193,9 +193,9 @@ func (c change) fingerprints() (out [3][sha256.Size]byte) {
 	return out
 }
 
-// affectsRuns reports whether the two sides can give different results. A new image, for example, cannot.
+// affectsRuns reports whether the two sides can give different results. A new image cannot, unless it runs.
 func (c change) affectsRuns() bool {
-	return c.now.fingerprint() != c.old.fingerprint() || c.changesVersion()
+	return c.now.runsRealImages || c.now.fingerprint() != c.old.fingerprint() || c.changesVersion()
 }
 
 // isNew reports whether the old side does not have a finding, or a less severe one.
@@ -252,7 +252,7 @@ func (c change) lostReferences() []string {
 // asksTheSameAs reports whether two runs of one question reproduce the same finding, or none.
 func (t draftRun) asksTheSameAs(other draftRun) bool {
 	if t.Predicted == nil || other.Predicted == nil {
-		return t.Predicted == other.Predicted
+		return t.Predicted == other.Predicted && t.run.isReal == other.run.isReal
 	}
 	return t.Predicted.Rule == other.Predicted.Rule && t.Predicted.CauseKey == other.Predicted.CauseKey
 }

@@ -104,7 +104,7 @@ func build(q Request, in *check.Inspection) (*draft, error) {
 	if in.Old != nil {
 		return buildComparison(q, in)
 	}
-	all := workloadsOf(in)
+	all := q.workloadsOf(in)
 	selected, err := q.selectFrom(all, in.Report)
 	if err != nil {
 		return nil, exit.UsageError(err)

@@ -34,10 +34,12 @@ type testedWorkload struct {
 	isRefused *bool
 	// hasNamesake is set if another workload has the same namespace and name.
 	hasNamesake bool
-	runs        []*run
+	// runsRealImages is set if some questions are also asked of the user's own images.
+	runsRealImages bool
+	runs           []*run
 }
 
-func workloadsOf(in *check.Inspection) []*testedWorkload {
+func (q Request) workloadsOf(in *check.Inspection) []*testedWorkload {
 	r, found := in.Report, map[findings.WorkloadRef][]findings.Finding{}
 	all := slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories, r.SwitchedOff)
 	slices.SortStableFunc(all, func(a, b findings.Finding) int { return a.Severity.Compare(b.Severity) })
@@ -53,7 +55,7 @@ func workloadsOf(in *check.Inspection) []*testedWorkload {
 	}
 	return lists.Map(workloads, func(w check.Workload) *testedWorkload {
 		return &testedWorkload{Workload: w, manifests: in.Manifests, version: r.ArgoRolloutsVersion, findings: found[w.Ref],
-			limits: in.Limits, hasNamesake: namesakes[w.QualifiedName()] > 1}
+			limits: in.Limits, hasNamesake: namesakes[w.QualifiedName()] > 1, runsRealImages: q.Overrides.RealImages}
 	})
 }
 
@@ -82,8 +84,9 @@ func (q Request) selectFrom(all []*testedWorkload, checked *findings.Report) ([]
 	return lists.Filter(all, func(w *testedWorkload) bool { return isSelected[w] }), nil
 }
 
+// isSelectedByDefault covers all workloads if their images run, because check cannot know what those do.
 func (w *testedWorkload) isSelectedByDefault() bool {
-	return w.isRollout() || slices.ContainsFunc(w.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
+	return w.runsRealImages || w.isRollout() || slices.ContainsFunc(w.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
 }
 
 // noMatchError names an unreadable input if there is one, because the workload may be in it.

@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
@@ -41,6 +42,9 @@ func (p *Params) limitToModel(whole *runner.RolloutPlan, c *Simulation, on runne
 // setUpGap returns a gap if the prediction is turned off, or if the simulated Rollout is not healthy
 // before the first move.
 func (p *Params) setUpGap(plan *runner.RolloutPlan, on runner.Environment) *runner.Gap {
+	if p.UserObjects().RunsRealImages() {
+		return &runner.Gap{Param: "script", Reason: application.UnpredictedReason}
+	}
 	if p.UserObjects().ScaledObject() != nil {
 		return &runner.Gap{Param: "script", Reason: autoscaling.UnpredictedReason}
 	}

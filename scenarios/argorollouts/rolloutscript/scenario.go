@@ -20,6 +20,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
@@ -67,6 +68,7 @@ type Params struct {
 	scenario.ShutdownParams
 	moves.AbsentParams
 	moves.NodeParams
+	application.Params
 }
 
 // RequestSettings implements scenario.RequestSender.
@@ -160,6 +162,9 @@ func (p *Params) VersionFields() (component string, fields []*string) {
 // needs requires pods whose readiness the script controls, and a service mesh if the Rollout uses
 // traffic routing.
 func (p *Params) needs() cluster.Capabilities {
+	if p.UserObjects().RunsRealImages() && !p.WithIstiod {
+		return p.Script.shared().Needs(application.Needs)
+	}
 	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
 		return p.Script.shared().Needs(cluster.CapabilityScriptedReadiness)
 	}

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
@@ -153,5 +154,6 @@ func Predict[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction,
 		out.Substitutions = append(out.Substitutions, plan.Manifests.Substitutions(plan.SharedMoves, out.Substitutions)...)
 	}
 	plan.addEarlyStop(&out, in.ForRun)
+	application.AddTo(&out, p.Source().UserObjects(), plan.Requests, in.Guards)
 	return out, nil
 }

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/requests"
 	"reckon.dev/reckon/scenarios/shared/steady"
@@ -92,12 +93,14 @@ func (s *Executor) Run(ctx context.Context, steps ...driver.Step) error {
 	if s.SharedMoves.CreatesWorkload() {
 		start++
 	}
-	steps = slices.Insert(append(steps, s.moveSteps()...), start, requests.StartSteps(s.Driver, s.Target.Workload, s.traefikSettings())...)
+	client := application.NewClient(s.Driver, s.Target.Initial, s.Requests)
+	startRequests := append(requests.StartSteps(s.Driver, s.Target.Workload, s.traefikSettings()), client.StartSteps()...)
+	steps = slices.Insert(append(steps, s.moveSteps()...), start, startRequests...)
 	if s.PodReadyInterval == 0 { // plans with an interval wait for status.phase after each move instead
 		steps = append(steps, driver.Step{Name: StepWaitUntilIdle, Do: s.waitUntilIdle})
 	}
 	steps = append(steps, driver.Step{Name: StepQuietPeriod, Do: s.waitQuietPeriod})
-	steps = append(steps, requests.StopSteps(s.Driver, s.Requests, s.shortestQuietPeriod())...)
+	steps = slices.Concat(steps, requests.StopSteps(s.Driver, s.Requests, s.shortestQuietPeriod()), client.StopSteps())
 	return s.WithAnalysesPassing(ctx, func(ctx context.Context) error {
 		if err := s.RunSetUp(ctx); err != nil {
 			return err

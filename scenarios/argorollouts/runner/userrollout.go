@@ -59,7 +59,7 @@ func (p *RolloutPlan) ObjectsToApply() *userobjects.Set {
 	if p.Requests.UsesTraefik {
 		_ = s.PrepareForProxy() // checkRequests reports the error
 	}
-	if p.capabilities.Has(cluster.CapabilityKubelet) {
+	if p.capabilities.Has(cluster.CapabilityKubelet) && !s.RunsRealImages() {
 		s.UseTestApp(p.App)
 	}
 	return s
@@ -149,7 +149,7 @@ func (p *RolloutPlan) whyBuiltInRouting() (judge.Reason, bool) {
 	case !p.hasUserObjects() || p.isBlueGreen():
 	case p.Spec.Routing != p.UserRollout.Routing():
 		return p.reasonFor("routing"), true
-	case p.capabilities.Has(cluster.CapabilityTraffic):
+	case p.capabilities.Has(cluster.CapabilityTraffic) && !p.UserRollout.Objects.RunsRealImages():
 		return reasonClientRoutes, true
 	case p.NeedsBuiltInRoutes:
 		return judge.DecidesNothing("the scenario tests a particular layout of routes"), true

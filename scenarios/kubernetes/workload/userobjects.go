@@ -83,7 +83,7 @@ func (o *Origin) Substitutions(on cluster.Capabilities) []judge.Substitution {
 
 // objectsOn returns the user's objects for a cluster. The caller must not modify them.
 func (o *Origin) objectsOn(on cluster.Capabilities, app driver.TestAppConfig) *userobjects.Set {
-	if !on.Has(cluster.CapabilityKubelet) {
+	if !on.Has(cluster.CapabilityKubelet) || o.Objects.RunsRealImages() {
 		return o.Objects
 	}
 	set := o.Objects.Clone()

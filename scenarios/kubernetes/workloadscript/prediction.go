@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -54,6 +55,7 @@ func predict(p scenarioParams, in scenario.PredictionInput, obstacle error) (jud
 	out.KeySeries = []judge.KeySeries{{Title: "Minimum ready pods", Series: workload.SeriesReadyPods, Reduce: judge.Minimum}}
 	err = guards.addTo(&out)
 	guards.addNodeLoss(&out)
+	application.AddTo(&out, p.origin().UserObjects(), p.RequestSettings(), in.Guards)
 	return out, err
 }
 

@@ -31,7 +31,7 @@ func checkRequests(s scenarioParams) error {
 // which the workload exists.
 func (b guardBuilder) addRequestGuards(out *judge.Prediction, all, serving series.Window) {
 	script := b.scriptParams().Script
-	if p, ok := b.scenarioParams.(*deploymentParams); ok && p.SendsRequests(b.in.Capabilities) {
+	if p, ok := b.scenarioParams.(*deploymentParams); ok && p.SendsRequests(b.in.Capabilities) && !p.UserObjects().RunsRealImages() {
 		periods := []trafficcheck.Period{requests.BaselinePeriod(), {Name: "script", Window: all}}
 		requests.Add(out, requests.Options{Window: all, Limits: b.in.Guards,
 			Measure: trafficcheck.Measure{Title: "requests", Client: driver.HTTPClient, Versions: possibleVersions(script), Periods: periods}})

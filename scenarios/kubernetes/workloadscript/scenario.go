@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/routing"
@@ -29,6 +30,7 @@ type ScriptParams struct {
 	scenario.FastMode
 	moves.AbsentParams
 	moves.NodeParams
+	application.Params
 	moves.SharedLoader `json:"-"`
 }
 
@@ -89,6 +91,9 @@ func unmodelledSpec(s scenarioParams) error {
 // ignoredField returns an error if the workload has a field that the model ignores, or if the prediction
 // is turned off. A search goes ahead and notes that.
 func ignoredField(s scenarioParams) error {
+	if s.origin().UserObjects().RunsRealImages() {
+		return uncovered(application.UnpredictedReason)
+	}
 	if s.origin().UserObjects().ScaledObject() != nil {
 		return uncovered(autoscaling.UnpredictedReason)
 	}
@@ -228,6 +233,9 @@ func expectedDuration[P scenarioParams](s P) time.Duration {
 // only with moves that keep the test application in place.
 func needs(s scenarioParams) cluster.Capabilities {
 	script := s.scriptParams().Script
+	if s.origin().UserObjects().RunsRealImages() {
+		return script.Needs(application.Needs)
+	}
 	_, isDeployment := s.(*deploymentParams)
 	if !isDeployment || slices.ContainsFunc(script, func(m moves.Move) bool {
 		return m.AppliesManifest() || m.Patch != nil || m.CreatesWorkload()
@@ -239,7 +247,7 @@ func needs(s scenarioParams) cluster.Capabilities {
 
 // obstacleOn returns why no move is predicted on a cluster with these capabilities, or nil.
 func obstacleOn(on cluster.Capabilities, s scenarioParams) error {
-	if on.Has(cluster.CapabilityKubelet) {
+	if on.Has(cluster.CapabilityKubelet) && !s.origin().UserObjects().RunsRealImages() {
 		return uncovered("the model decides when each pod becomes ready, which real pods do themselves")
 	}
 	return ignoredField(s)

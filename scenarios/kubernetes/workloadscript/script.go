@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 	"reckon.dev/reckon/scenarios/shared/requests"
@@ -68,8 +69,12 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 			return r.target.AwaitKEDA(ctx, r.waiter)
 		}))
 	}
+	if s.origin().UserObjects().RunsRealImages() {
+		r.addStartRequests, r.addStopRequests = func() {}, func() {}
+	}
 	r.addStartRequests()
-	start := requests.StartSteps(st, s.Workload(), s.RequestSettings())
+	client := application.NewClient(st, s.origin().UserObjects(), s.RequestSettings())
+	start := append(requests.StartSteps(st, s.Workload(), s.RequestSettings()), client.StartSteps()...)
 	if hasSampleService(s) {
 		r.AddActions(r.CreateSampleService)
 	}
@@ -95,7 +100,7 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 	}
 	r.AddFinalSteps(quiet)
 	r.addStopRequests()
-	r.AddSteps(requests.StopSteps(st, s.RequestSettings(), quiet))
+	r.AddSteps(append(requests.StopSteps(st, s.RequestSettings(), quiet), client.StopSteps()...))
 	return r.target.WithKEDALoad(ctx, func() error { return r.Run(ctx) })
 }
 

@@ -47,6 +47,8 @@ type Waiter struct {
 
 	tracker
 	pods podGates
+	// runsRealImages is set if the pods take as long as the user's application does.
+	runsRealImages bool
 }
 
 // podGates is the part of driver.ReadinessController that a Waiter uses.
@@ -62,7 +64,7 @@ func NewWaiter(d *driver.Driver, workload recording.Workload) *Waiter {
 	slices.Sort(resources)
 	resources = slices.DeleteFunc(slices.Compact(resources), func(r string) bool { return !d.Recorder.Records(r) })
 	w := &Waiter{tracker: tracker{source: clusterSource{d, workload, resources}, workload: workload,
-		hasCounters: workload.Kind == recording.KindRollout}}
+		hasCounters: workload.Kind == recording.KindRollout}, runsRealImages: d.Images != nil}
 	if d.Readiness != nil {
 		w.pods = d.Readiness
 	}

@@ -1,12 +1,14 @@
 package steady
 
 import (
+	"slices"
 	"time"
 
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
@@ -32,6 +34,9 @@ func (w *Waiter) patience() time.Duration {
 		out = max(out, max(left, 0)+stallTime)
 	}
 	switch {
+	case w.runsRealImages && (status.State == outcome.WaitingForPods || status.HasBlockedPod ||
+		slices.ContainsFunc(w.last.pods, (*series.ObjectView).IsTerminating)):
+		return driver.MaxApplicationWait // package application ends the script if a pod does not start
 	case (status.State == outcome.WaitingForPods || status.HasBlockedPod) && w.pods == nil:
 		return max(out, realPodStartLimit)
 	case status.State == outcome.WaitingForTimer && !status.HasTimer: // pods are terminating

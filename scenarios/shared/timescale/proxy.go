@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // Margins by which a timer outlasts the proxy's delay. Controllers store times in whole seconds, so a
@@ -45,5 +46,19 @@ func withProxyMinimum(ruleOf func(Timer) Rule, params any) func(Timer) Rule {
 		rule := ruleOf(t)
 		rule.Min = max(rule.Min, MinForProxy(t.Kind, sender.RequestSettings()))
 		return rule
+	}
+}
+
+// withRealImages returns ruleOf with the progress deadline left as it is, if the pods run the user's own images.
+// Nothing shortens their start.
+func withRealImages(ruleOf func(Timer) Rule, params any) func(Timer) Rule {
+	if holder, ok := params.(userobjects.Holder); !ok || !holder.UserObjects().RunsRealImages() {
+		return ruleOf
+	}
+	return func(t Timer) Rule {
+		if t.Kind == ProgressDeadline || t.Kind == Termination {
+			return Rule{Ignore: true}
+		}
+		return ruleOf(t)
 	}
 }

@@ -91,7 +91,7 @@ func Shorten[P scenario.Shortenable](params P, defaults func() P, o Options[P]) 
 	if ruleOf == nil {
 		ruleOf = DefaultRule
 	}
-	ruleOf = withProxyMinimum(ruleOf, params)
+	ruleOf = withRealImages(withProxyMinimum(ruleOf, params), params)
 	timers := slices.DeleteFunc(findTimers(doc, o.UnsetParams), func(t Timer) bool { return ruleOf(t).Ignore })
 	best := params
 	chooseMapping(levelsOf(timers, ruleOf), func(m mapping) bool {

@@ -1,0 +1,126 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/scenarios/shared/application"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
+)
+
+// RealImagesFlag is the only way to make a plan run the user's own images. No field of a file may have that effect.
+const RealImagesFlag = "--real-images"
+
+// RealImageOverrides holds the flags for running the user's own images.
+type RealImageOverrides struct {
+	RealImages bool `json:"realImages,omitempty"`
+	// ImageMappings replaces images of the manifests. Each entry is "name=image".
+	ImageMappings []string `json:"images,omitempty"`
+	// StandInPaths are manifests of further objects for every such run.
+	StandInPaths []string `json:"with,omitempty"`
+}
+
+// Flags returns the arguments that have the same effect.
+func (o RealImageOverrides) Flags() []string {
+	out := []string{RealImagesFlag}
+	for _, mapping := range o.ImageMappings {
+		out = append(out, "--map-image", mapping)
+	}
+	for _, path := range o.StandInPaths {
+		out = append(out, "--with", path)
+	}
+	return out
+}
+
+// parseRealImages validates the flags and reads the stand-ins.
+func (w parsedOverrides) parseRealImages() (out userobjects.RealImages, err error) {
+	if !w.RealImages {
+		return out, nil
+	}
+	if w.Provider != "" && w.Provider != cluster.ProviderKind {
+		return out, fmt.Errorf("%s needs the provider %s, not %s; omit --provider", RealImagesFlag, cluster.ProviderKind, w.Provider)
+	}
+	if out.Images, err = userobjects.ParseImageMap(w.ImageMappings); err != nil {
+		return out, err
+	}
+	return out, nil // WITH
+}
+
+// selectRealImages moves a cell to kind if it is to run the user's images, and makes its workload small enough for that.
+func (w parsedOverrides) selectRealImages(cell *Cell, s scenario.Scenario, params any, from paramOrigins) error {
+	if runner, ok := params.(application.Runner); !w.RealImages || !ok || runner.ApplicationParams().SimulatedPods {
+		return nil
+	}
+	loaded := scenario.CopyParams(params)
+	if err := w.loadParamFiles(s, loaded, from); err != nil || len(userobjects.SetsOf(loaded)) == 0 {
+		return err
+	}
+	if cell.Provider != cluster.ProviderKind {
+		cell.Provider, cell.Nodes, cell.NodeImage = cluster.ProviderKind, 1, w.NodeImage
+	}
+	cell.RunsRealImages = true
+	declared := scenario.ParamValue(loaded, replicasParam).(int)
+	replicas := application.Replicas(userobjects.SetsOf(loaded)[0].Workload(), declared)
+	if _, isGiven := from[replicasParam]; isGiven || replicas == declared {
+		return nil
+	}
+	scenario.AssignParam(params, replicasParam, replicas)
+	from[replicasParam] = strictyaml.Node{}
+	return nil
+}
+
+const replicasParam = "replicas"
+
+// useRealImages adapts the loaded manifests of such a cell, and keeps the values that its parameters must not hold.
+func (w parsedOverrides) useRealImages(cell *Cell, params any) error {
+	if !cell.RunsRealImages {
+		return nil
+	}
+	sets, o := userobjects.SetsOf(params), w.realImages
+	if r := params.(application.Runner).ApplicationParams().Request; r != nil {
+		o.Request = &settingsfile.Request{Path: r.Path, Port: r.Port, Method: r.Method, Headers: r.Headers}
+	}
+	reference, _ := scenario.ParamValue(params, strings.ToLower(sets[0].Workload().GetKind())).(string)
+	initial, _ := render.ParseWorkloadReference(reference, "") // it has been loaded
+	for _, set := range sets {
+		o.IsOlder = set == sets[0] && initial.Options.At != ""
+		o.MaxReplicas = max(scenario.ParamValue(params, replicasParam).(int), application.Replicas(set.Workload(), math.MaxInt))
+		if err := set.UseRealImages(o); err != nil {
+			return err
+		}
+		cell.Withheld = append(cell.Withheld, set.Withheld())
+	}
+	return nil
+}
+
+// checkRealImagesUsed rejects flags that would have no effect on the cells.
+func (w parsedOverrides) checkRealImagesUsed(cells []Cell, skipsInvalid bool) error {
+	switch {
+	case slices.ContainsFunc(cells, func(c Cell) bool { return c.RunsRealImages }):
+		return w.realImages.Images.CheckUsed()
+	case !w.RealImages || skipsInvalid:
+		return nil
+	}
+	return errors.New(RealImagesFlag + ": no run has images of yours; use the scenario deployment, statefulset or rollout, " +
+		"and pass your manifest, as in --deployment PATH")
+}
+
+// maxRealImageRuns is how many runs of the user's images share a cluster at a time. They mostly wait for pods to stop.
+const maxRealImageRuns = 3
+
+// realImageBatch orders the cells so that the cluster is started for one with the most components, and the long runs start first.
+func realImageBatch(cells []Cell, cpus float64) Batch {
+	slices.SortStableFunc(cells, func(a, b Cell) int {
+		return cmp.Or(cmp.Compare(len(b.Versions), len(a.Versions)), cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec))
+	})
+	return batchOf(cells, min(maxRealImageRuns, int(cpus)+1))
+}

@@ -1,0 +1,81 @@
+package testplan
+
+import (
+	"encoding/json"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/workflow/check"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/shared/application"
+	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/outcome"
+)
+
+// realTopic ends the topic of a run of the user's own images.
+const realTopic = " (real)"
+
+// realRequestsPerSecond gives 50 requests on new connections, and 25 on kept-alive ones.
+const realRequestsPerSecond = "75"
+
+func (*testedWorkload) realUpdate() rolloutscript.Script { return rolloutscript.ScriptOf(moves.Update) }
+
+func (*testedWorkload) realRollback() rolloutscript.Script {
+	return rolloutscript.ScriptOf(moves.Update, moves.RollBack)
+}
+
+func (w *testedWorkload) realAbort() rolloutscript.Script { return w.thenAbort(w.realUpdate()) }
+
+// realDrain evicts one pod, as a drain does to pods that are spread over nodes. The cluster has only one node, so the
+// simulated run shows whether the drain finishes.
+func (*testedWorkload) realDrain() rolloutscript.Script {
+	return rolloutscript.Script{rolloutscript.MoveWith(moves.Arguments{Evict: &moves.PodSelection{Count: 1}})}
+}
+
+// realRun returns the run of a script on the user's own images. It is small, so it answers only for the requests and
+// the start of the pods.
+func (w *testedWorkload) realRun(topic string, script rolloutscript.Script) draftRun {
+	replicas := application.Replicas(w.Object.Unstructured, w.MinReplicas)
+	r := w.scripted(topic+realTopic, script, replicas)
+	r.isReal, r.params[scriptParam], r.params[rateParam] = true, quotedScript(script), realRequestsPerSecond
+	if w.isRollout() {
+		r.params[scenario.FastParam], r.params[rolloutscript.SkipPausesParam] = "true", "true"
+		w.lengthenPauses(r)
+	}
+	if request := w.Assumptions.Request; request != nil {
+		text, _ := json.Marshal(application.Request{Path: request.Path, Port: request.Port, Method: request.Method, Headers: request.Headers})
+		r.params[application.RequestParam] = string(text)
+	}
+	if limit, isSet := w.limits[judge.ErrorsGuard]; isSet {
+		r.limits[judge.ErrorsGuard] = limit
+	}
+	t := draftRun{run: r, PlannedRun: scorecard.PlannedRun{Guards: []string{judge.ErrorsGuard, outcome.GuardStuck}, Application: w.plannedApplication()}}
+	evicts := slices.ContainsFunc(script, func(m rolloutscript.ScriptMove) bool { return m.Evict != nil })
+	switch {
+	case len(w.services()) == 0:
+		t.Caveat = "no real requests, because " + w.whyNoRequests()
+	case evicts && replicas == 1, !evicts && check.UnavailableByDesign(w.Object, replicas) >= replicas:
+		t.Caveat = "failed requests do not count, because all its pods stop before new ones are ready"
+		r.limits[judge.ErrorsGuard] = 100
+	}
+	return t
+}
+
+// leaveRequestsToRealRun makes a run with simulated pods answer only what a small run of the real images cannot: capacity,
+// quotas and placement.
+func leaveRequestsToRealRun(t *draftRun) {
+	t.run.dropRequests("")
+	t.run.caveat, t.IgnoredGuards = "", append(slices.Clip(t.IgnoredGuards), judge.ErrorsGuard)
+}
+
+// realChange returns the run of the change itself on the old and the new images. Its oldRun is an update of the old ones.
+func (c change) realChange(script rolloutscript.Script) draftRun {
+	t := c.old.realRun("change", script)
+	t.Application = c.now.plannedApplication()
+	if c.startsUpdate() {
+		t.oldRun = c.old.realRun("change", c.old.realUpdate()).run
+	}
+	return t
+}

@@ -1,0 +1,4 @@
+FROM scratch
+COPY hello /hello
+USER 65532
+ENTRYPOINT ["/hello"]
