@@ -273,6 +273,33 @@ func Parse(name string, text []byte) *ParseResult {
 // GroupIntoSet sorts the objects into a Set. Objects without a namespace get the given one. It fails if
 // there is neither a Rollout, Deployment or StatefulSet nor an unrendered source.
 func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
+	f := found.group(namespace)
+	if len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
+		return nil, NoWorkloadError{f.containsNo("Rollout, Deployment or StatefulSet")}
+	}
+	return f, nil
+}
+
+// ReadAll reads plain manifests of any kinds from files and directories. It fails if a path has no object, or a
+// document cannot be read.
+func ReadAll(paths ...string) (*Set, error) {
+	all := &ParseResult{}
+	for _, path := range paths {
+		found, err := readPath(path, "default")
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("%s: %w", path, err)
+		case len(found.Problems) > 0:
+			return nil, fmt.Errorf("%s: %s", path, found.Problems[0].Remark)
+		case len(found.Objects) == 0:
+			return nil, fmt.Errorf("%s has no Kubernetes object; name a file or directory with plain manifests", path)
+		}
+		all.Objects = append(all.Objects, found.Objects...)
+	}
+	return all.group("default"), nil
+}
+
+func (found *ParseResult) group(namespace string) *Set {
 	f := &Set{Problems: found.Problems, Inputs: found.Inputs}
 	objects := lists.Filter(found.Objects, func(o Object) bool { return !isStatusAssertion(o) })
 	f.classify(objects, namespace)
@@ -280,10 +307,7 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 	f.indexWorkloads(objects, namespace)
 	f.indexObjects(objects, namespace)
 	f.TraefikSettings = slices.Concat(traefikSettingsIn(objects), found.TraefikSettings)
-	if len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
-		return nil, NoWorkloadError{f.containsNo("Rollout, Deployment or StatefulSet")}
-	}
-	return f, nil
+	return f
 }
 
 // NoWorkloadError reports that the manifests were read and contain no workload.

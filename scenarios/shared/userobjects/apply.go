@@ -86,7 +86,8 @@ func (s *Set) Create(ctx context.Context, st *driver.Driver) error {
 func CreateAll(ctx context.Context, st *driver.Driver, objects []*unstructured.Unstructured) error {
 	for _, o := range objects {
 		err := st.Client.Create(ctx, o)
-		if o.GetKind() == "ConfigMap" { // controllers publish their root certificates in every namespace
+		// A dependency may need the same object, and controllers publish their root certificates in every namespace.
+		if slices.Contains(sharedKinds, o.GetKind()) {
 			err = client.IgnoreAlreadyExists(err)
 		}
 		if err == nil {

@@ -26,6 +26,8 @@ import (
 // RealImages holds the options of UseRealImages.
 type RealImages struct {
 	Images ImageMap
+	// With holds stand-ins and test Secrets, from manifest.ReadAll. It may be nil.
+	With *manifest.Set
 	// IsOlder is set for the state before a change, which must not get the new image.
 	IsOlder bool
 	// MaxReplicas lowers a higher spec.replicas, unless it is 0.
@@ -35,14 +37,15 @@ type RealImages struct {
 }
 
 var (
-	reasonLocalImage = scenario.RoutineReason("the images come from the local container engine")
-	reasonRealVolume = scenario.RoutineReason("the run binds each claim to a new, empty volume")
-	reasonSmall      = judge.DecidesNothing("real pods must fit on this machine")
-	reasonOneNode    = judge.DecidesNothing("real pods may all run on one node; simulated pods test placement and policies")
-	reasonFixedSize  = judge.DecidesNothing("real pods run at a fixed, small replica count")
-	reasonBudget     = judge.DecidesNothing("it allows as many evictions as at the declared replica count")
-	reasonNoGates    = judge.DecidesNothing("no controller on the test cluster sets these conditions")
-	reasonNoDriver   = scenario.Deciding(judge.AspectStartup, "the test cluster cannot reach or mount this kind of volume",
+	reasonLocalImage  = scenario.RoutineReason("the images come from the local container engine")
+	reasonRealVolume  = scenario.RoutineReason("the run binds each claim to a new, empty volume")
+	reasonHelperLabel = scenario.RoutineReason("the label tells the pods of a dependency from the tested ones")
+	reasonSmall       = judge.DecidesNothing("real pods must fit on this machine")
+	reasonOneNode     = judge.DecidesNothing("real pods may all run on one node; simulated pods test placement and policies")
+	reasonFixedSize   = judge.DecidesNothing("real pods run at a fixed, small replica count")
+	reasonBudget      = judge.DecidesNothing("it allows as many evictions as at the declared replica count")
+	reasonNoGates     = judge.DecidesNothing("no controller on the test cluster sets these conditions")
+	reasonNoDriver    = scenario.Deciding(judge.AspectStartup, "the test cluster cannot reach or mount this kind of volume",
 		"an empty directory replaced a volume of {object}, so mounting it could not fail")()
 )
 
@@ -75,7 +78,9 @@ func (s *Set) UseRealImages(options RealImages) error {
 	for _, o := range s.OfKind("Service") {
 		s.addHost(o.GetName(), s.origin.workload.GetNamespace())
 	}
-	s.useRealClaims()
+	if err := s.addDependencies(options); err != nil {
+		return err
+	}
 	s.ListRestoredValues()
 	return s.chooseEndpoint(ptr.Deref(options.Request, settingsfile.Request{}))
 }

@@ -95,6 +95,7 @@ func TestForbiddenPodsAreRefused(t *testing.T) {
 	} {
 		for object, text := range map[string]string{
 			"Deployment web": deployment("web", "", tt.pod, tt.container),
+			"Deployment db":  deployment("db", "", tt.pod, tt.container) + serviceFor("db", "db", "") + deployment("web", "", "", "args: [db]"),
 		} {
 			err := collectWeb(t, text).UseRealImages(RealImages{})
 			if got, ok := errors.AsType[*ForbiddenError](err); !ok || got.Object != object || got.Location != "all.yaml:3" || !strings.Contains(got.Setting, want) {
