@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/scenario"
@@ -52,7 +53,13 @@ func (w parsedOverrides) parseRealImages() (out userobjects.RealImages, err erro
 	if out.Images, err = userobjects.ParseImageMap(w.ImageMappings); err != nil {
 		return out, err
 	}
-	return out, nil // WITH
+	if len(w.StandInPaths) == 0 {
+		return out, nil
+	}
+	if out.With, err = manifest.ReadAll(w.StandInPaths...); err != nil {
+		return out, fmt.Errorf("--with: %w", err)
+	}
+	return out, nil
 }
 
 // selectRealImages moves a cell to kind if it is to run the user's images, and makes its workload small enough for that.

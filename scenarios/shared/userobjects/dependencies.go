@@ -100,7 +100,7 @@ func (d *dependencyFinder) addStandIns() error {
 		written.SetNamespace(d.origin.workload.GetNamespace())
 		switch {
 		case title == Title(d.Workload()) || title == Title(d.TemplateSource()):
-			return fmt.Errorf("%s: --with cannot replace %s, which is being tested; use --image to change its image", written.Location(), title)
+			return fmt.Errorf("%s: --with cannot replace %s, which is being tested; use --map-image to change its image", written.Location(), title)
 		case slices.Contains(workloadKinds, kind):
 			workloads = append(workloads, written)
 		case slices.Contains(sharedKinds, kind):

@@ -23,19 +23,19 @@ type ImageMap struct {
 
 type imageMapping struct{ name, image string }
 
-// ParseImageMap parses the values of --image, each NAME=IMAGE.
+// ParseImageMap parses the values of --map-image, each NAME=IMAGE.
 func ParseImageMap(flags []string) (ImageMap, error) {
 	m := ImageMap{seen: &sync.Map{}}
 	for _, flag := range flags {
 		name, image, _ := strings.Cut(flag, "=")
 		if name == "" || image == "" {
-			return ImageMap{}, fmt.Errorf("--image %q: expected NAME=IMAGE, such as shop/cart=cart:dev", flag)
+			return ImageMap{}, fmt.Errorf("--map-image %q: expected NAME=IMAGE, such as shop/cart=cart:dev", flag)
 		}
 		if _, err := reference.ParseNormalizedNamed(image); err != nil {
-			return ImageMap{}, fmt.Errorf("--image %q: %q is not a valid image; expected one such as cart:dev", flag, image)
+			return ImageMap{}, fmt.Errorf("--map-image %q: %q is not a valid image; expected one such as cart:dev", flag, image)
 		}
 		if slices.ContainsFunc(m.mappings, func(other imageMapping) bool { return splitImage(other.name) == splitImage(name) }) {
-			return ImageMap{}, fmt.Errorf("--image %q: %s is mapped twice; remove one of the flags", flag, name)
+			return ImageMap{}, fmt.Errorf("--map-image %q: %s is mapped twice; remove one of the flags", flag, name)
 		}
 		m.mappings = append(m.mappings, imageMapping{name, image})
 	}
@@ -87,7 +87,7 @@ func (m ImageMap) resolve(written string, isOlder bool) (string, error) {
 		return found.image, nil
 	}
 	if isUnusableImage(written) {
-		return "", fmt.Errorf("the image %q is a placeholder or is not valid; name the real one with --image '%s=IMAGE'", written, written)
+		return "", fmt.Errorf("the image %q is a placeholder or is not valid; name the real one with --map-image '%s=IMAGE'", written, written)
 	}
 	return written, nil
 }
@@ -103,7 +103,7 @@ func (m ImageMap) CheckUsed() error {
 		if !slices.ContainsFunc(seen, to.matches) {
 			names := append(lists.Map(seen, func(image string) string { return splitImage(image).repository }), seen...)
 			names = slices.DeleteFunc(names, func(name string) bool { return name == splitImage(to.name).repository })
-			return fmt.Errorf("--image: no tested pod has the image %q%s (the images are: %s)", to.name, suggest.DidYouMean(to.name, names),
+			return fmt.Errorf("--map-image: no tested pod has the image %q%s (the images are: %s)", to.name, suggest.DidYouMean(to.name, names),
 				suggest.List(seen, 5))
 		}
 	}

@@ -119,7 +119,7 @@ func (s *Set) useRealPods(o *unstructured.Unstructured, written manifest.Object,
 		if err != nil {
 			return fmt.Errorf("%s: %s: %w", written.FieldLocation(yamlpos.SplitPath(container+".image")...), Title(written.Unstructured), err)
 		}
-		s.Replace(o, container+".image", image, judge.DecidesNothing("--image names this image"))
+		s.Replace(o, container+".image", image, judge.DecidesNothing("--map-image names this image"))
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ func TestImageMap(t *testing.T) {
 		{"cart=new", "shop/cart:1", false, "shop/cart:1"},
 		{"localhost:5000/cart=new", "localhost:5000/cart:${TAG}", false, "new"},
 		{"${IMAGE}=new", "${IMAGE}", false, "new"},
-		{"", "${IMAGE}", false, "--image '${IMAGE}=IMAGE'"},
+		{"", "${IMAGE}", false, "--map-image '${IMAGE}=IMAGE'"},
 		{"cart", "", false, "expected NAME=IMAGE"},
 		{"cart=", "", false, "expected NAME=IMAGE"},
 		{"cart=-a", "", false, "not a valid image"},
