@@ -115,6 +115,7 @@ func (s *podRuntime) start(ctx context.Context, fail context.CancelCauseFunc, re
 	s.watching, s.stop = context.WithCancel(ctx)
 	if s.run.cell.RunsRealImages {
 		s.provideVolumes(fail)
+		s.logs.Go(s.followApplicationLogs)
 	}
 	return s.started.startAll(s.run.controllers(), func(c controller) (controllerHooks, error) {
 		if runsInPods(s.run.cell, c.name) {

@@ -147,6 +147,8 @@ func copyLogs(ctx context.Context, from, to string) error {
 		target := filepath.Join(to, strings.TrimPrefix(path, from))
 		switch {
 		case err != nil:
+		case entry.IsDir() && path == filepath.Join(from, applicationLogDir): // it may hold credentials
+			return filepath.SkipDir
 		case entry.IsDir():
 			err = os.MkdirAll(target, 0o755)
 		case entry.Type().IsRegular() && path != from:
