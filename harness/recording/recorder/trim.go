@@ -17,7 +17,7 @@ type Trim func(dst, object []byte) ([]byte, error)
 func TrimObject(dst, object []byte) ([]byte, error) { return objectRule.append(dst, object) }
 
 // TrimPod keeps a pod's identity, labels, annotations, owners, node, readiness gates, and its
-// readiness and the states of its containers.
+// readiness and restart status.
 func TrimPod(dst, object []byte) ([]byte, error) { return podRule.append(dst, object) }
 
 // TrimUserObject trims an object that belongs to the user. It keeps managedFields, which identify
@@ -57,15 +57,8 @@ var (
 		"spec": keep(memberRules{"nodeName": nil, "readinessGates": nil}),
 		"status": keep(memberRules{
 			"phase": nil, "reason": nil, "conditions": nil, "podIP": nil, "startTime": nil,
-			"containerStatuses": containerRule, "initContainerStatuses": containerRule,
+			"containerStatuses": keep(memberRules{"name": nil, "ready": nil, "started": nil, "restartCount": nil}),
 		}),
-	})
-	containerRule = keep(memberRules{
-		"name": nil, "ready": nil, "started": nil, "restartCount": nil, "state": stateRule, "lastState": stateRule,
-	})
-	// stateRule drops the messages, which can quote a container's output.
-	stateRule = keep(memberRules{
-		"waiting": keep(memberRules{"reason": nil}), "running": keep(nil), "terminated": keep(memberRules{"exitCode": nil, "reason": nil}),
 	})
 )
 

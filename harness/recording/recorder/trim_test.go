@@ -66,8 +66,7 @@ func TestTrimPodKeepsReadiness(t *testing.T) {
 	if err := json.Unmarshal(got, &pod); err != nil {
 		t.Fatalf("%v: %s", err, got)
 	}
-	want := map[string]any{"name": "app", "ready": true, "started": true, "restartCount": 2.0,
-		"state": map[string]any{"running": map[string]any{}}, "lastState": map[string]any{}}
+	want := map[string]any{"name": "app", "ready": true, "started": true, "restartCount": 2.0}
 	if pod.Metadata.Labels["app"] != "demo" || len(pod.Metadata.OwnerReferences) != 1 || pod.Spec.NodeName != "node-3" ||
 		len(pod.Status.Conditions) != 4 || pod.Status.PodIP != "10.244.0.7" ||
 		!reflect.DeepEqual(pod.Status.ContainerStatuses, []map[string]any{want}) {

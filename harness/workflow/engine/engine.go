@@ -341,11 +341,11 @@ func (r *run) cleanSharedCluster(ctx context.Context) bool {
 }
 
 // saveLogs copies process logs into the run directory. After a failure it also collects node logs,
-// unless the user pressed Ctrl-C. Write errors are ignored, so that a full disk does not block
-// removing the cluster.
+// unless the user pressed Ctrl-C or they would hold the output of the user's containers. Write errors are
+// ignored, so that a full disk does not block removing the cluster.
 func (r *run) saveLogs(ctx context.Context) error {
 	interrupted := errors.Is(ctx.Err(), context.Canceled)
-	if nodes, ok := r.cluster.(cluster.LogCollector); ok && r.fault != nil && !interrupted {
+	if nodes, ok := r.cluster.(cluster.LogCollector); ok && r.fault != nil && !interrupted && !r.cell.RunsRealImages {
 		ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
 		defer cancel()
 		_ = nodes.CollectLogs(ctx, filepath.Join(r.dir.FilePath(LogDir), "nodes"))

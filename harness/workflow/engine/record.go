@@ -54,6 +54,11 @@ var kubernetesUpgradeResources = []schema.GroupVersionResource{
 // in all namespaces.
 func (r *run) resources() []recorder.Resource {
 	out := inNamespace(r.recordedNamespace(), workloadResources)
+	for i := range out {
+		if r.cell.RunsRealImages { // whole pods, because their probes and containers explain what the application did
+			out[i].Trim = recorder.TrimObject
+		}
+	}
 	for _, c := range r.controllers() {
 		out = append(out, c.resources(r)...)
 	}
