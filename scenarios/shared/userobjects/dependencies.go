@@ -311,3 +311,5 @@ func hostsIn(text, namespace string) (out []host) {
 	}
 	return lists.Unique(out)
 }
+
+func isConfig(kind string) bool { return kind == "ConfigMap" || kind == "Secret" }
