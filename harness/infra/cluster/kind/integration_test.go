@@ -136,12 +136,18 @@ func TestWorkloadRunsFromLoadedImage(t *testing.T) {
 	}
 }
 
-// helloImage compiles testdata/hello into an image without a base.
+// helloImage returns an archive of the image of testdata/hello.
 func helloImage(t *testing.T) string {
+	t.Helper()
+	return archiveOf(t, helloRef, compileImage(t, "./testdata/hello"))
+}
+
+// compileImage compiles a program into an image without a base.
+func compileImage(t *testing.T, program string) v1.Image {
 	t.Helper()
 	dir := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o",
-		filepath.Join(dir, "hello"), "./testdata/hello")
+		filepath.Join(dir, "hello"), program)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -158,8 +164,13 @@ func helloImage(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	archive := filepath.Join(dir, "hello.tar")
-	if err := image.WriteOCIArchive(archive, helloRef, img); err != nil {
+	return img
+}
+
+func archiveOf(t *testing.T, ref string, img v1.Image) string {
+	t.Helper()
+	archive := filepath.Join(t.TempDir(), "image.tar")
+	if err := image.WriteOCIArchive(archive, ref, img); err != nil {
 		t.Fatal(err)
 	}
 	return archive

@@ -52,7 +52,7 @@ func (c *Cluster) ProveIsolation(ctx context.Context, trafficImage string) error
 				return fmt.Errorf("cannot prove that node %s is isolated, so your images were not started: %w", name, err)
 			}
 			if leaks != "" {
-				return fmt.Errorf("%w: on node %s, %s; see the Network section of docs/kind.md",
+				return fmt.Errorf("%w: on node %s, %s; run without --real-images, and report this with your container engine's version",
 					cluster.ErrNotIsolated, name, strings.ReplaceAll(leaks, "\n", "; "))
 			}
 			return nil

@@ -1,5 +1,6 @@
 // Command hello is an HTTP server that is ready once it can resolve the API server's DNS name.
-// /dial and /lookup return the error of connecting to or resolving the parameter "to".
+// /dial and /lookup return the error of connecting to or resolving the parameter "to". With an
+// argument, it only creates that file, which must not exist.
 package main
 
 import (
@@ -12,6 +13,13 @@ import (
 )
 
 func main() {
+	if len(os.Args) > 1 {
+		if _, err := os.OpenFile(os.Args[1], os.O_CREATE|os.O_EXCL, 0o600); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
 	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		name, _ := os.Hostname()
 		fmt.Fprintln(w, "hello from", name)
