@@ -17,7 +17,7 @@ import "embed"
 //go:embed infra/traffic/xdsfleet/response.go infra/traffic/xdsfleet/backoff.go infra/traffic/xdsfleet/config.go infra/traffic/xdsfleet/control.go
 //go:embed infra/traffic/xdsfleet/fleet.go infra/traffic/xdsfleet/goaway.go infra/traffic/xdsfleet/weights.go
 //go:embed infra/traffic/xdsfleet/resources.go infra/traffic/xdsfleet/journal.go infra/traffic/xdsfleet/proxy.go infra/traffic/xdsfleet/stream.go
-//go:embed infra/traffic/reckon-traffic/main.go infra/traffic/reckon-traffic/confined.go util/protofield/protofield.go
+//go:embed infra/traffic/reckon-traffic/main.go util/protofield/protofield.go
 var sources embed.FS
 
 // Sources returns the embedded files, with paths relative to this directory.

@@ -1,12 +1,6 @@
 package cluster
 
-import (
-	"context"
-	"errors"
-)
-
-// ErrNotIsolated means that a pod or node of a cluster reached something that it must not reach.
-var ErrNotIsolated = errors.New("the cluster is not isolated, so your images were not started")
+import "context"
 
 // ApplicationHost is a cluster that can run a user's own images. Create it with Options.IsIsolated.
 type ApplicationHost interface {
@@ -22,9 +16,6 @@ type ApplicationHost interface {
 }
 
 // ImageError means that a user's image is not available, or cannot run on this machine.
-type ImageError struct {
-	Ref    string
-	Reason string // one line
-}
+type ImageError struct{ Ref, Reason string }
 
 func (e *ImageError) Error() string { return "image " + e.Ref + ": " + e.Reason }

@@ -7,22 +7,20 @@ import (
 	"maps"
 	"os"
 	"strconv"
+	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	kindcluster "sigs.k8s.io/kind/pkg/cluster"
+	"sigs.k8s.io/kind/pkg/cluster/nodes"
 	kindversion "sigs.k8s.io/kind/pkg/cmd/kind/version"
 
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-var (
-	_ cluster.Cluster         = (*Cluster)(nil)
-	_ cluster.ApplicationHost = (*Cluster)(nil)
-)
+var _ cluster.Cluster = (*Cluster)(nil)
 
 // Cluster is a running kind cluster.
 type Cluster struct {
@@ -42,8 +40,9 @@ type Cluster struct {
 	interrupted bool // kind failed or was canceled while creating nodes
 	stopWatch   context.CancelFunc
 
-	loading    *semaphore.Weighted // protects userImages; unlike a mutex, it can be interrupted
-	userImages map[string]bool     // IDs of the user's images that all nodes have
+	members    []nodes.Node
+	loading    sync.Mutex // protects userImages
+	userImages []string   // IDs of the user's images that all nodes have
 }
 
 // Name returns the cluster's name.

@@ -2,9 +2,7 @@ package kind
 
 import (
 	"fmt"
-	"maps"
 	"net/netip"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -38,9 +36,9 @@ func podRules(known map[string]corev1.Node) []string {
 		"! -s " + podSubnet + " -j DROP",
 		"-m conntrack --ctstate ESTABLISHED,RELATED --ctdir REPLY -j RETURN", // such as replies to probes
 	}
-	for _, name := range slices.Sorted(maps.Keys(known)) {
+	for _, node := range known {
 		// A node also has the first address of its pod CIDR, as its pods' gateway.
-		if cidr, err := netip.ParsePrefix(known[name].Spec.PodCIDR); err == nil {
+		if cidr, err := netip.ParsePrefix(node.Spec.PodCIDR); err == nil {
 			rules = append(rules, "-d "+cidr.Addr().Next().String()+" -j DROP")
 		}
 	}
@@ -65,8 +63,8 @@ done
 // isolationScript returns the commands that an isolated node needs besides its egress rules.
 func isolationScript(known map[string]corev1.Node) string {
 	script := chainScript(podChain, podRules(known), "INPUT", "FORWARD") + disableIPv6
-	for _, name := range slices.Sorted(maps.Keys(known)) {
-		script += fmt.Sprintf(addHost, internalIP(known[name]), name)
+	for name, node := range known {
+		script += fmt.Sprintf(addHost, internalIP(node), name)
 	}
 	return script
 }

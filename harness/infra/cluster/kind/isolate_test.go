@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,6 +18,8 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/util/testutil/await"
 )
+
+var _ cluster.ApplicationHost = (*Cluster)(nil)
 
 const trafficRef = "localhost/reckon/traffic:v1"
 
@@ -53,10 +56,11 @@ func TestIsolatedCluster(t *testing.T) {
 	t.Run("listener", func(t *testing.T) { testListener(t, b) }) // removes the rules
 	t.Run("proof without the rules", func(t *testing.T) {
 		err := c.ProveIsolation(await.Context(t), trafficRef)
-		if !errors.Is(err, cluster.ErrNotIsolated) {
-			t.Fatalf("got %v, want %v", err, cluster.ErrNotIsolated)
+		if err == nil {
+			t.Fatal("the proof passed")
 		}
-		for _, leak := range []string{"sent a datagram", "the node resolved", "a pod reached", ":" + kubeletPort, "a DNS answer", "left the node"} {
+		for _, leak := range []string{"a pod reached the host", "the node reached the host", "a pod reached the kubelet",
+			"a pod reached the engine's DNS", "the node reached the engine's DNS", "left the node"} {
 			if !strings.Contains(err.Error(), leak) {
 				t.Errorf("%q is missing in: %v", leak, err)
 			}
@@ -83,7 +87,7 @@ func testNodePorts(t *testing.T, b backstopped) {
 	}
 	for name, node := range known {
 		for _, address := range []string{internalIP(node), strings.TrimSuffix(node.Spec.PodCIDR, "0/24") + "1"} {
-			if got := b.fromPod(t, "dial", address+":"+kubeletPort); !strings.Contains(got, "i/o timeout") {
+			if got := b.fromPod(t, "dial", address+":10250"); !strings.Contains(got, "i/o timeout") {
 				t.Errorf("dialing the kubelet at %s: %s, want a timeout", address, got)
 			}
 		}
@@ -95,10 +99,7 @@ func testNodePorts(t *testing.T, b backstopped) {
 
 // testListener connects to a listener on the host, first with the nodes' rules and then without them.
 func testListener(t *testing.T, b backstopped) {
-	gateway, err := b.gatewayOf(t.Context(), b.nodeNames[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	gateway := netip.MustParseAddr(b.shell(t, b.nodeNames[0], "ip -4 route show default | cut -d' ' -f3"))
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: gateway.AsSlice()})
 	if err != nil {
 		t.Fatalf("this test needs a container engine whose bridge is on this machine: %v", err)

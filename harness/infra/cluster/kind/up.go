@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/semaphore"
 	"k8s.io/client-go/tools/clientcmd"
 	kindcluster "sigs.k8s.io/kind/pkg/cluster"
 	"sigs.k8s.io/kind/pkg/cluster/nodes"
@@ -89,7 +88,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h ho
 	}
 	c := &Cluster{
 		Lifetime: cluster.NewLifetime(), cfg: cfg, engine: e, image: image, host: h, layout: lay,
-		state: &state{State: base, Image: image.ref}, loading: semaphore.NewWeighted(1), userImages: map[string]bool{},
+		state: &state{State: base, Image: image.ref},
 	}
 	if err := c.state.createDir(cfg.ClustersDir); err != nil {
 		return nil, explainDiskError(err)
@@ -124,6 +123,7 @@ func (c *Cluster) boot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c.members = all
 	c.cfg.OnProgress("Configuring the pod network")
 	if err := setUpNetwork(ctx, c.client, all, c.cfg.reach()); err != nil {
 		return err

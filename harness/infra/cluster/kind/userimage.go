@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/google/go-containerregistry/pkg/name"
@@ -14,10 +15,6 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 )
-
-// userRepository is the repository of a user's images on the nodes. The tag is the image's ID, so
-// that every form of reference works, and no image can replace another.
-const userRepository = "localhost/reckon/user-image"
 
 var (
 	imageIDPattern = regexp.MustCompile(`^(sha256:)?[0-9a-f]{12,64}$`)
@@ -42,25 +39,19 @@ func (c *Cluster) LoadUserImage(ctx context.Context, ref string) (string, error)
 		return "", &cluster.ImageError{Ref: ref,
 			Reason: fmt.Sprintf("it is built for %s; build or pull it for %s", image.platform, nodeImage.platform)}
 	}
-	err = c.loading.Acquire(ctx, 1)
-	if err != nil {
-		return "", context.Cause(ctx)
-	}
-	defer c.loading.Release(1)
-	loaded := userRepository + ":" + strings.TrimPrefix(image.id, "sha256:")
-	if c.userImages[image.id] {
+	c.loading.Lock()
+	defer c.loading.Unlock()
+	// With the ID as the tag, every form of reference works, and no image can replace another.
+	loaded := "localhost/reckon/user-image:" + strings.TrimPrefix(image.id, "sha256:")
+	if slices.Contains(c.userImages, image.id) {
 		return loaded, nil
 	}
-	all, err := c.nodes(ctx)
-	if err != nil {
-		return "", err
-	}
-	for _, node := range all {
+	for _, node := range c.members {
 		if err := c.engine.streamImage(ctx, image.id, node, loaded); err != nil {
 			return "", fmt.Errorf("loading image %s into node %s: %w", ref, node, err)
 		}
 	}
-	c.userImages[image.id] = true
+	c.userImages = append(c.userImages, image.id)
 	return loaded, nil
 }
 

@@ -12,9 +12,6 @@ import (
 	"reckon.dev/reckon/harness/infra/poll"
 )
 
-// volumesDir holds the claims' directories on a node. It is removed with the node.
-const volumesDir = "/var/reckon-volumes/"
-
 // ProvideVolumes implements cluster.ApplicationHost. Reckon's node image has no provisioner, and that of
 // kind's serves neither other storage classes nor ReadWriteMany.
 func (c *Cluster) ProvideVolumes(ctx context.Context, namespace string) error {
@@ -48,13 +45,10 @@ func (c *Cluster) createVolume(ctx context.Context, claim corev1.PersistentVolum
 	if err != nil {
 		return err
 	}
-	all, err := c.nodes(ctx)
-	if err != nil {
-		return err
-	}
 	name := "reckon-" + string(claim.UID)
-	for _, node := range all {
-		if _, err := c.engine.run(ctx, "exec", node.String(), "mkdir", "-p", "-m", "0777", volumesDir+name); err != nil {
+	dir := "/var/reckon-volumes/" + name // removed with the node
+	for _, node := range c.members {
+		if _, err := c.engine.run(ctx, "exec", node.String(), "mkdir", "-p", "-m", "0777", dir); err != nil {
 			return err
 		}
 	}
@@ -65,7 +59,7 @@ func (c *Cluster) createVolume(ctx context.Context, claim corev1.PersistentVolum
 			Capacity:    corev1.ResourceList{corev1.ResourceStorage: *claim.Spec.Resources.Requests.Storage()},
 			AccessModes: claim.Spec.AccessModes, VolumeMode: claim.Spec.VolumeMode, StorageClassName: ptr.Deref(claim.Spec.StorageClassName, ""),
 			ClaimRef:               &corev1.ObjectReference{Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID},
-			PersistentVolumeSource: corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: volumesDir + name}},
+			PersistentVolumeSource: corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir}},
 		},
 	}, metav1.CreateOptions{})
 	return err

@@ -1,6 +1,6 @@
 // Command reckon-traffic bundles the traffic tools in one binary, so that drills need only one
 // image. `serve` runs the echo server, `load` sends requests, and `fleet` simulates proxies that
-// connect to istiod. `confined` checks that a pod cannot leave its cluster.
+// connect to istiod.
 package main
 
 import (
@@ -35,7 +35,6 @@ const fleetGC = 30
 const usage = `usage: reckon-traffic serve [-grpc ADDRESS] [-http ADDRESS]
        reckon-traffic load -target TARGET [flags]
        reckon-traffic fleet -proxies N [flags]
-       reckon-traffic confined -control ADDRESS [-name NAME] ADDRESS...
 `
 
 func main() {
@@ -50,7 +49,7 @@ func run(args []string, getenv func(string) string, stdin io.Reader, stdout, std
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	verbs := map[string]func(context.Context, []string, func(string) string, io.Writer, io.Writer) error{"serve": serve,
-		"load": send, "fleet": connect(stdin), "confined": checkConfined}
+		"load": send, "fleet": connect(stdin)}
 	if len(args) == 0 || verbs[args[0]] == nil {
 		fmt.Fprint(stderr, usage)
 		return 2
