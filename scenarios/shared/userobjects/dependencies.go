@@ -194,7 +194,7 @@ func (d *dependencyFinder) follow(template manifest.Object, used sets.Set[string
 		if err := d.use(need.Reference); err != nil {
 			return err
 		}
-		if written, exists := d.written[title]; exists && (need.Kind == "ConfigMap" || need.Kind == "Secret") {
+		if written, exists := d.written[title]; exists && isConfig(need.Kind) {
 			values, _ := written.Data() // encrypted values name no host
 			texts = append(texts, slices.Sorted(maps.Values(values))...)
 		}
