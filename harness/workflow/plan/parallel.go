@@ -77,10 +77,7 @@ func (p *Plan) batchesOn(m machine.Resources) []Batch {
 			together = append(together, c)
 		}
 	}
-	last := []Batch{batchOf(alone, 1)}
-	if len(real) > 0 {
-		last = append(last, realImageBatch(real, m.CPUs))
-	}
+	last := append([]Batch{batchOf(alone, 1)}, realImageBatches(real, m.CPUs)...)
 	// Long runs start first, so that the last ones end at about the same time.
 	slices.SortStableFunc(together, func(a, b Cell) int { return cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec) })
 	if slices.ContainsFunc(together, Cell.IsSensitiveToLoad) {

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -124,10 +125,13 @@ func (w parsedOverrides) checkRealImagesUsed(cells []Cell, skipsInvalid bool) er
 // maxRealImageRuns is how many runs of the user's images share a cluster at a time. They mostly wait for pods to stop.
 const maxRealImageRuns = 3
 
-// realImageBatch orders the cells so that the cluster is started for one with the most components, and the long runs start first.
-func realImageBatch(cells []Cell, cpus float64) Batch {
+// realImageBatches puts the cells with the most components in the first batch, because the others can then use its
+// cluster. Within a batch, the long runs start first.
+func realImageBatches(cells []Cell, cpus float64) []Batch {
 	slices.SortStableFunc(cells, func(a, b Cell) int {
 		return cmp.Or(cmp.Compare(len(b.Versions), len(a.Versions)), cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec))
 	})
-	return batchOf(cells, min(maxRealImageRuns, int(cpus)+1))
+	return lists.Map(lists.GroupBy(cells, func(c Cell) int { return len(c.Versions) }), func(same []Cell) Batch {
+		return batchOf(same, min(maxRealImageRuns, int(cpus)+1))
+	})
 }
