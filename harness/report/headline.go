@@ -63,6 +63,10 @@ func (h Headline) Rank() int {
 // HeadlineOf returns the headline of a run. An incomplete run can be unsafe, but never safe.
 func HeadlineOf(v judge.Verdict) Headline {
 	workload := cmp.Or(v.Workload, v.Cell)
+	if v.Application.HasNotStarted() {
+		return Headline{Word: WordInconclusive,
+			Sentence: workload + ": not tested, because " + v.Application.DescribeNotStarted("the run's directory "+judge.ApplicationLogDir)}
+	}
 	if v.Outcome == judge.Invalid && !v.StoppedDeliberately {
 		reason, _, _ := strings.Cut(firstReason(v.Reasons), "\n") // further lines quote a log
 		return Headline{Word: WordInvalid, Sentence: workload + ": no result, because the test itself failed: " + reason}

@@ -9,9 +9,10 @@ import (
 // A remark is a paragraph with a label, such as "Warning".
 type remark struct{ label, text string }
 
-// remarksOf returns the paragraphs that precede a run's notes: the predicted number of failed requests,
-// if the run counted real ones, and the warnings.
+// remarksOf returns the paragraphs that precede a run's notes: those on the user's application, the predicted
+// number of failed requests, if the run counted real ones, and the warnings.
 func remarksOf(v judge.Verdict) (out []remark) {
+	out = applicationRemarks(v)
 	if r := v.Routing; r != nil && r.PredictedLoss != nil && v.Requests != nil && !isUnusable(v) {
 		predicted := describeLoss(*r.PredictedLoss, r.Warning != "")
 		if v.Requests.Failed == 0 && r.PredictedLoss.CanLoseRace() {

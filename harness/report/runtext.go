@@ -47,7 +47,7 @@ func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 // or was predicted to be unsafe.
 func needsAttention(v judge.Verdict) bool {
 	return v.Outcome != judge.Pass || tallyGuards(v).broken+tallyClaims(v).broken > 0 || IsSafeAgainstPrediction(v) ||
-		len(warningsOf(v)) > 0
+		len(warningsOf(v)) > 0 || v.Application != nil && len(v.Application.Causes) > 0
 }
 
 // runList writes one row per run.
@@ -158,8 +158,10 @@ func (t *textWriter) keyFigures(v judge.Verdict) {
 	}
 }
 
-// isUnusable reports whether the test environment failed, so that the run's values mean nothing.
-func isUnusable(v judge.Verdict) bool { return HeadlineOf(v).Word == WordInvalid }
+// isUnusable reports whether the test environment or the application failed, so that the run's values mean nothing.
+func isUnusable(v judge.Verdict) bool {
+	return HeadlineOf(v).Word == WordInvalid || v.Application.HasNotStarted()
+}
 
 // name returns the title of a claim or guard. Verbose output adds the ID, which drill files and JSON use.
 func (t *textWriter) name(title, id string) string {
@@ -245,7 +247,7 @@ const maxExplainedClaims = 3
 func (t *textWriter) evidence(v judge.Verdict) {
 	const lead = indent + indent
 	if !t.o.Verbose {
-		if v.Outcome == judge.Invalid {
+		if v.Outcome == judge.Invalid || isUnusable(v) {
 			return
 		}
 		v.Guards = lists.Filter(v.Guards, func(g judge.GuardResult) bool { return g.Status == judge.Inconclusive || brokeUnexpectedly(g) })

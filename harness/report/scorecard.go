@@ -53,6 +53,10 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 		t.print("\nNot shown: %s.\n", count(left, "more problem"))
 	}
 	t.writeNotes()
+	if lines := t.view.settingsLines(); lines != nil {
+		t.separateParagraph("", settingsIntro)
+		t.print("%s\n", strings.Join(lists.Map(lines, Sanitize), "\n"))
+	}
 	t.print("\n")
 	if t.shortened {
 		t.print("Use -v to see omitted details.\n")

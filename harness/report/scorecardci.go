@@ -60,6 +60,10 @@ func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) er
 		notes = append(notes, labelNote+": "+note)
 	}
 	m.scorecardList("## Coverage and notes", notes)
+	if lines := v.settingsLines(); lines != nil {
+		m.paragraph(settingsIntro)
+		m.code("yaml", lines[:min(len(lines), maxMarkdownRows)])
+	}
 	if v.HasAnswer() {
 		m.block("%s", v.fidelity())
 	}
@@ -126,6 +130,9 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error
 		for _, same := range row.Equivalent {
 			suite.Properties = append(suite.Properties, junitProperty{"equivalent", xmlLines(workloadLabel(same))})
 		}
+		if row.Application != nil {
+			suite.Properties = append(suite.Properties, junitProperty{"measured", describeApplication(row.Application)}, junitProperty{"assume", xmlLines(row.Assume)})
+		}
 		for _, r := range row.Results {
 			if r.Answer != scorecard.NotApplicable {
 				c := v.junitCase(r)
@@ -146,6 +153,8 @@ func (v scorecardView) coverageSuite() junitSuite {
 	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(lines...)}}
 	if !v.HasAnswer() && (len(v.Rows) > 0 || v.baseline() == "") {
 		scope.Error = &junitMessage{Message: "no question got an answer", Type: string(scorecard.NotTested)}
+	} else if v.HasNoRealAnswer {
+		scope.Error = &junitMessage{Message: noRealAnswer, Type: string(scorecard.NotTested)}
 	} else if v.isUnfinished() || v.exit.Interrupted {
 		scope.Error = &junitMessage{Message: "the test did not finish", Type: string(scorecard.NotTested)}
 	}
@@ -158,7 +167,7 @@ func (v scorecardView) coverageSuite() junitSuite {
 }
 
 func (v scorecardView) junitCase(r scorecard.Result) junitCase {
-	lines := append([]string{r.Detail}, r.Caveats...)
+	lines := append([]string{r.Detail, podsNotes[r.Pods]}, r.Caveats...)
 	for _, number := range r.Problems {
 		f := v.problem(v.Problems[number-1])
 		lines = append(lines, f.Source(), v.duration(f.Affected[0]), f.Assumption, f.AcceptReason)

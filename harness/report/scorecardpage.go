@@ -12,13 +12,14 @@ import (
 
 // scorecardPage is the template data for a scorecard's page.
 type scorecardPage struct {
-	Lead                 lead
-	Columns              []scoreColumn
-	Rows                 []scoreRow
-	Problems             []problemCard
-	Notes                [][]scoreNote
-	Unread, GeneralNotes []string
-	Fidelity             string
+	Lead                    lead
+	Columns                 []scoreColumn
+	Rows                    []scoreRow
+	Problems                []problemCard
+	Notes                   [][]scoreNote
+	Unread, GeneralNotes    []string
+	Fidelity                string
+	SettingsIntro, Settings string
 }
 
 type scoreColumn struct{ Title, Text string }
@@ -63,6 +64,7 @@ func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 		Lead: v.lead(), Problems: lists.Map(v.problems(), v.problemCard),
 		Notes:  lists.GroupBy(v.notes(), func(n scoreNote) string { return n.Label }),
 		Unread: lists.Map(v.Unread, unreadText), GeneralNotes: v.Notes, Fidelity: v.fidelity(),
+		SettingsIntro: settingsIntro, Settings: strings.Join(lists.Map(v.settingsLines(), Sanitize), "\n"),
 		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), v.ColumnOf(q).Text} }),
 	}
 	p.Lead.Details = []string{v.scope(), v.exit.Line(v.totals())}

@@ -142,6 +142,8 @@ func (v scorecardView) lead() lead {
 		out = lead{Label: "CAUTION", Tone: WordUnsafe, Sentence: joinWithAnd(v.reservations()) + "; --fail-on caution fails the test"}
 	case v.exit.Interrupted:
 		out.Label, out.Sentence = string(WordStopped), "the test was interrupted; it found no "+problem+" until then"
+	case v.HasNoRealAnswer:
+		out.Label, out.Sentence = "NOT TESTED", noRealAnswer
 	case invalid > 0:
 		out = lead{Label: string(WordInvalid), Tone: WordInvalid, Sentence: "the test itself failed for " + count(invalid, "question")}
 	case open > 0:
@@ -236,6 +238,9 @@ func (v scorecardView) fidelity() string {
 	if !v.HasAnswer() {
 		return ""
 	}
+	if slices.ContainsFunc(v.Rows, func(row scorecard.Scores) bool { return row.Application != nil }) {
+		return `Your application ran behind kube-proxy for the answers listed under "real images". All other pods were simulated.`
+	}
 	return "Your application did not run: the controllers were real, and the pods were simulated."
 }
 
@@ -264,6 +269,9 @@ func (v scorecardView) notes() []scoreNote {
 	var all []item
 	for _, row := range v.Rows {
 		for _, r := range row.Results {
+			if r.Pods == scorecard.RealPods && row.Application != nil {
+				all = append(all, item{scoreNote{Label: labelRealImages, Text: describeApplication(row.Application)}, row.WorkloadRef, r})
+			}
 			for _, n := range v.notesOn(r) {
 				all = append(all, item{n, row.WorkloadRef, r})
 			}
@@ -271,7 +279,7 @@ func (v scorecardView) notes() []scoreNote {
 	}
 	order := slices.Concat(
 		lists.Map([]scorecard.Answer{scorecard.Invalid, scorecard.Inconclusive, scorecard.NotReproduced, scorecard.NotTested}, answerWords),
-		lists.Strings(v.Questions), []string{labelStar, labelRepeated})
+		lists.Strings(v.Questions), []string{labelStar, labelRepeated, labelRealImages})
 	slices.SortStableFunc(all, func(a, b item) int { return cmp.Compare(slices.Index(order, a.Label), slices.Index(order, b.Label)) })
 	return lists.Map(lists.GroupBy(all, func(i item) [2]string { return [2]string{i.Label, i.Text} }), func(same []item) scoreNote {
 		places := lists.Map(lists.GroupBy(same, func(i item) findings.WorkloadRef { return i.workload }), func(row []item) string {

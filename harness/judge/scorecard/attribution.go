@@ -21,6 +21,8 @@ type harm struct {
 	guards     []judge.GuardResult
 	magnitude  float64
 	assumption string
+	// isMeasured is set for a cause that a run of the user's own images found.
+	isMeasured bool
 	// result is the answer that the harm belongs to.
 	result *Result
 }
@@ -80,6 +82,9 @@ func (t judgedRun) harms() []harm {
 		consequences = slices.Concat(symptomGuards, []string{"to-nobody", "no-endpoints", "overload"})
 	}
 	for _, g := range slices.Concat(t.guards(judge.StatusBroken), t.lostRace(), t.unmeasuredLoss()) {
+		if g.ID == judge.ErrorsGuard && t.hasMeasuredLoss() {
+			continue
+		}
 		if f := t.explain(g.ID); f != nil || !containsGuard(consequences, g.ID) {
 			add(f, g)
 		} else {
@@ -243,7 +248,13 @@ func (t judgedRun) complete(h harm) harm {
 			h.answer = Caution
 		}
 	}
-	hasOldResult := slices.ContainsFunc(t.oldRuns, func(r Run) bool { return r.Verdict != nil && r.Verdict.Outcome != judge.Invalid })
+	return t.notingMissingOldRun(h)
+}
+
+func (t judgedRun) notingMissingOldRun(h harm) harm {
+	hasOldResult := slices.ContainsFunc(t.oldRuns, func(r Run) bool {
+		return r.Verdict != nil && r.Verdict.Outcome != judge.Invalid && !r.Verdict.Application.HasNotStarted()
+	})
 	if (h.answer == Unsafe || h.answer == Caution) && t.OldCell != "" && !hasOldResult {
 		h.Sentence += " The run before the change has no result, so this may not be new."
 	}

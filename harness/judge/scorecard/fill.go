@@ -18,13 +18,22 @@ func Fill(plan Plan, columns []Column, runs []Run) Scorecard {
 	}
 	card := Scorecard{Scope: plan.Scope, Questions: applicable(columns, plan), Columns: columns,
 		Rows: make([]Scores, len(plan.Rows))}
+	f.hasRealRuns = slices.ContainsFunc(plan.Runs(), func(t PlannedRun) bool { return t.Application != nil })
+	card.HasNoRealAnswer = f.hasRealRuns
 	var harms []harm
 	for i, row := range plan.Rows {
 		results := make([]Result, len(row.Questions))
+		var realRuns []judgedRun
 		for k, e := range row.Questions {
-			harms = append(harms, f.answer(&results[k], row.WorkloadRef, e, card.ColumnOf(e.Question))...)
+			judged := f.runsOf(row.WorkloadRef, e, card.ColumnOf(e.Question))
+			harms = append(harms, f.answer(&results[k], row.WorkloadRef, e, judged)...)
+			realRuns = append(realRuns, lists.Filter(judged, func(t judgedRun) bool { return t.Application != nil })...)
 		}
 		card.Rows[i] = Scores{Workload: row.Workload, Results: results}
+		card.Rows[i].addMeasurements(realRuns)
+		if slices.ContainsFunc(realRuns, func(t judgedRun) bool { return t.Verdict == nil || t.outcome().Answer != NotTested }) {
+			card.HasNoRealAnswer = false
+		}
 	}
 	card.Problems = mergeByCause(harms)
 	return card
@@ -41,7 +50,10 @@ func applicable(columns []Column, plan Plan) []Question {
 	return slices.DeleteFunc(lists.Map(columns, func(c Column) Question { return c.Question }), func(q Question) bool { return !applies[q] })
 }
 
-type filler struct{ runsByCell map[string][]Run }
+type filler struct {
+	runsByCell  map[string][]Run
+	hasRealRuns bool
+}
 
 // An outcome is what one run, or one certain problem, contributes to a Result.
 type outcome struct {
@@ -50,12 +62,12 @@ type outcome struct {
 }
 
 // answer fills in the result of a question from the worst of its outcomes, and returns the harm in all of them.
-func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQuestion, column Column) (harms []harm) {
+func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQuestion, runs []judgedRun) (harms []harm) {
 	if !e.Applies() {
 		*result = Result{Question: e.Question, Answer: NotApplicable, Detail: e.NotApplicable}
 		return nil
 	}
-	outcomes := f.outcomesOf(workload, e, column)
+	outcomes := outcomesOf(e, runs)
 	*result = slices.MinFunc(outcomes, func(a, b outcome) int { return cmp.Compare(a.Answer.rank(), b.Answer.rank()) }).Result
 	var caveats, untested []string
 	for _, o := range outcomes {
@@ -74,26 +86,47 @@ func (f filler) answer(result *Result, workload findings.WorkloadRef, e PlannedQ
 	if result.Answer == NotTested && slices.ContainsFunc(outcomes, func(o outcome) bool { return o.Answer.IsDecided() }) {
 		result.Answer = PartlyTested
 	}
+	if slices.ContainsFunc(runs, func(t judgedRun) bool { return t.measured() != nil }) {
+		result.Pods = RealPods
+	} else if f.hasRealRuns && result.Answer.IsDecided() && slices.ContainsFunc(runs, judgedRun.hasVerdict) {
+		result.Pods = SimulatedPods
+	}
 	if result.Answer == NotTested || result.Answer == PartlyTested {
 		result.Detail = strings.Join(result.Untested, "; ")
 	}
 	return harms
 }
 
-// outcomesOf returns at least one outcome.
-func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, column Column) (out []outcome) {
-	hasRun := false
+// runsOf returns the runs of a question. Those of the user's own images come first, so that they describe an
+// answer that others share.
+func (f filler) runsOf(workload findings.WorkloadRef, e PlannedQuestion, column Column) (out []judgedRun) {
 	for _, t := range e.Runs {
 		runs := f.runsByCell[t.Cell]
 		if len(runs) == 0 {
 			runs = []Run{{}}
 		}
-		for _, r := range runs {
-			hasRun = hasRun || r.Verdict != nil
-			out = append(out, judgedRun{PlannedRun: t, Run: r, column: column, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}.outcome())
+		judged := lists.Map(runs, func(r Run) judgedRun {
+			return judgedRun{PlannedRun: t, Run: r, column: column, manifest: workload.Manifest, oldRuns: f.runsByCell[t.OldCell]}
+		})
+		if t.Application != nil {
+			out, judged = judged, out
 		}
+		out = append(out, judged...)
 	}
-	for _, d := range e.CertainProblems {
+	return out
+}
+
+// outcomesOf returns at least one outcome.
+func outcomesOf(e PlannedQuestion, runs []judgedRun) (out []outcome) {
+	hasRun := slices.ContainsFunc(runs, judgedRun.hasVerdict)
+	var replaced []findings.RuleID
+	for _, t := range runs {
+		replaced = append(replaced, t.replacedRules()...)
+	}
+	for _, t := range runs {
+		out = append(out, t.without(replaced).outcome())
+	}
+	for _, d := range lists.Filter(e.CertainProblems, func(d findings.Finding) bool { return !slices.Contains(replaced, d.Rule) }) {
 		if d.IsCaution && !hasRun && (len(e.Runs) > 0 || e.NotTested != "") { // it would make the question look tested
 			continue
 		}
@@ -104,7 +137,20 @@ func (f filler) outcomesOf(workload findings.WorkloadRef, e PlannedQuestion, col
 	if e.NotTested != "" || len(out) == 0 {
 		out = append(out, outcome{Result: notTested(cmp.Or(e.NotTested, "no run was planned"))})
 	}
+	if slices.ContainsFunc(runs, judgedRun.hasNotStarted) {
+		return lists.Map(out, outcome.withoutApplication)
+	}
 	return out
+}
+
+// withoutApplication returns what remains of an outcome if the application does not start: certain harm, and no
+// answer that passes.
+func (o outcome) withoutApplication() outcome {
+	o.harms = lists.Filter(o.harms, func(h harm) bool { return h.answer != Caution })
+	if o.Answer != Unsafe && o.Answer.IsDecided() {
+		o.Result = notTested()
+	}
+	return o
 }
 
 func notTested(reasons ...string) Result { return Result{Answer: NotTested, Untested: reasons} }
@@ -118,8 +164,18 @@ func mergeByCause(harms []harm) []Problem {
 	slices.SortStableFunc(harms, func(a, b harm) int {
 		return cmp.Or(cmp.Compare(a.answer.rank(), b.answer.rank()), cmp.Compare(a.kind(), b.kind()))
 	})
+	first := map[cause]Answer{}
+	for _, h := range harms {
+		first[h.cause] = cmp.Or(first[h.cause], h.answer)
+	}
+	keyOf := func(h harm) key {
+		if h.isMeasured && h.answer == Caution { // a run that won the race shows the same problem as one that lost it
+			return key{h.cause, first[h.cause]}
+		}
+		return key{h.cause, h.answer}
+	}
 	out := []Problem{}
-	for _, same := range lists.GroupBy(harms, func(h harm) key { return key{h.cause, h.answer} }) {
+	for _, same := range lists.GroupBy(harms, keyOf) {
 		slices.SortStableFunc(same, func(a, b harm) int { return cmp.Compare(b.magnitude, a.magnitude) })
 		if i := slices.IndexFunc(same, harm.hasDiff); i > 0 && same[i].isCommon() { // check verifies only some of these fixes
 			same[0], same[i] = same[i], same[0]
@@ -144,7 +200,7 @@ func newProblem(number int, same []harm) Problem {
 	out := Problem{Number: number, Answer: same[0].answer, Location: cmp.Or(same[0].cause.at, same[0].Workload.Manifest),
 		Assumption: same[0].assumption}
 	for _, h := range same {
-		if f := h.finding; f != nil && out.Rule == "" {
+		if f := h.finding; f != nil && out.Rule == "" && out.Fixes == nil {
 			out.Rule, out.Location, out.Fixes = f.Rule, locationOf(*f), f.Fixes
 			out.AcceptReason, out.FixedInVersion = f.AcceptReason, f.FixedInVersion
 		}

@@ -51,6 +51,16 @@ type Plan struct {
 	Rows []Row `json:"rows"`
 }
 
+// Runs returns the runs of all questions.
+func (p Plan) Runs() (out []PlannedRun) {
+	for _, row := range p.Rows {
+		for _, e := range row.Questions {
+			out = append(out, e.Runs...)
+		}
+	}
+	return out
+}
+
 // Scope says what a test covers, and what it leaves out.
 type Scope struct {
 	// Version is the Argo Rollouts version, or empty if no Rollout is tested. VersionSource is the
@@ -152,7 +162,7 @@ type PlannedApplication struct {
 	// Name selects the workload in the settings file. Path is set if that takes a file too.
 	Name string `json:"name"`
 	Path string `json:"path,omitempty"`
-	// Containers is keyed by name. Strategy is the line of the workload's update strategy.
+	// Containers is keyed by name. Strategy is the line of the workload's strategy, or else of its replicas.
 	Containers map[string]PlannedContainer `json:"containers,omitempty"`
 	Strategy   findings.Location           `json:"strategy,omitzero"`
 	// Proxy names the last proxy to notice that a pod is deleted, which takes it ProxyDelaySec.

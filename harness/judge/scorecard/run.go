@@ -3,6 +3,7 @@ package scorecard
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -20,6 +21,12 @@ type judgedRun struct {
 	oldRuns  []Run
 }
 
+func (t judgedRun) hasVerdict() bool { return t.Verdict != nil }
+
+func (t judgedRun) hasNotStarted() bool {
+	return t.hasVerdict() && t.Verdict.Application.HasNotStarted()
+}
+
 func (t judgedRun) outcome() (out outcome) {
 	switch v := t.Verdict; {
 	case v == nil && t.NotRun != "":
@@ -28,6 +35,8 @@ func (t judgedRun) outcome() (out outcome) {
 		out.Result = Result{Answer: Invalid, Detail: firstLine(t.Err)}
 	case v == nil:
 		out.Result = Result{Answer: Inconclusive, Detail: "the run has no result"}
+	case t.hasNotStarted():
+		out.Result = notTested(v.Application.DescribeNotStarted(path.Join(t.Dir, judge.ApplicationLogDir)))
 	case v.Outcome == judge.Invalid && !v.StoppedDeliberately:
 		out.Result = Result{Answer: Invalid, Detail: firstLine(strings.Join(v.Reasons, "\n"))}
 	default:
@@ -48,7 +57,7 @@ func firstLine(text string) string {
 
 // observedOutcome evaluates a valid run. Harm that was observed counts even if the run is incomplete.
 func (t judgedRun) observedOutcome() outcome {
-	out := outcome{Result: Result{Answer: Safe, Untested: t.untested()}, harms: t.harms()}
+	out := outcome{Result: Result{Answer: Safe, Untested: t.untested()}, harms: append(t.measuredHarms(), t.harms()...)}
 	out.Caveats = t.caveats(out.harms)
 	if len(out.harms) > 0 {
 		worst := slices.MinFunc(out.harms, func(a, b harm) int { return cmp.Compare(a.answer.rank(), b.answer.rank()) })
@@ -127,7 +136,7 @@ func (t judgedRun) doubt() string {
 			return c.Name() + ": " + c.Why
 		}
 	}
-	if v.Requests != nil && v.Requests.Failed > v.Requests.Stalled && slices.ContainsFunc(held, allowsNoFailure) {
+	if v.Requests != nil && v.Requests.Failed > v.Requests.Stalled && !t.hasMeasuredLoss() && slices.ContainsFunc(held, allowsNoFailure) {
 		return describeRequests(v.Requests) + ", but only at times when the measurement was not reliable"
 	}
 	if len(held)+len(t.guards(judge.StatusBroken))+len(t.untested())+len(t.confirmingClaims()) == 0 {
@@ -152,6 +161,9 @@ func (t judgedRun) caveats(harms []harm) []string {
 	out := judge.NonEmpty(t.Caveat)
 	if slices.ContainsFunc(harms, func(h harm) bool { return h.answer == Unsafe }) {
 		return out
+	}
+	if a := t.measured(); a != nil {
+		out = append(out, a.Caveats...)
 	}
 	for _, s := range t.Verdict.Substitutions {
 		if slices.Contains(t.column.DecidedBy, s.Decides) {

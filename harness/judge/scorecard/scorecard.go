@@ -45,6 +45,8 @@ type Run struct {
 	NotRun  string
 	// Report is the URL of the run's HTML page, relative to the scorecard's page. It may be empty.
 	Report string
+	// Dir is the path of the run's directory.
+	Dir string
 }
 
 // A Scorecard is the result of a test.
@@ -55,6 +57,8 @@ type Scorecard struct {
 	Rows      []Scores   `json:"workloads"`
 	// Problems lists each cause of harm once, those that fail the test first, and among them outages.
 	Problems []Problem `json:"failures"`
+	// HasNoRealAnswer reports that the test ran the user's own images, and none of these runs tested anything.
+	HasNoRealAnswer bool `json:"noRealAnswer,omitempty"`
 	// Columns describes all questions, in order.
 	Columns []Column `json:"-"`
 }
@@ -71,7 +75,20 @@ func (s Scorecard) ColumnOf(q Question) Column {
 type Scores struct {
 	Workload
 	Results []Result `json:"results"`
+	// Application holds the measurements of the user's own images, if they ran. Assume states them as an
+	// item of the list "assume" in the settings file.
+	Application *judge.ApplicationResult `json:"application,omitempty"`
+	Assume      string                   `json:"assume,omitempty"`
 }
+
+// Pods says what ran in the pods that answered a question.
+type Pods string
+
+// The kinds of pods. A question with RealPods also has a run with simulated ones.
+const (
+	RealPods      Pods = "real-images"
+	SimulatedPods Pods = "simulated"
+)
 
 // Worst returns the answer that needs the most attention.
 func (s Scores) Worst() Answer {
@@ -88,6 +105,8 @@ func (s Scores) Worst() Answer {
 type Result struct {
 	Question Question `json:"question"`
 	Answer   Answer   `json:"answer"`
+	// Pods is set only in a test that runs the user's own images.
+	Pods Pods `json:"pods,omitempty"`
 	// Detail is a phrase that says what was observed, or why there is no answer.
 	Detail string `json:"detail,omitempty"`
 	// Caveats are phrases that say what the answer does not cover.

@@ -118,6 +118,11 @@ func (f *File) Selects(s Selector, qualifiedName string, sources ...string) bool
 	})
 }
 
+// PatternFor returns the item of Selector.Paths that matches a path from the base directory.
+func (f *File) PatternFor(source string) string {
+	return manifest.QuotePattern(relativePath(f.root, manifest.ResolveRelativePath(f.base, source)))
+}
+
 // compile prepares a selector whose patterns are valid.
 func (s *Selector) compile() {
 	if len(s.Workloads) > 0 {

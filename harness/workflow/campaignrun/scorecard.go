@@ -85,6 +85,7 @@ func (t *TestResult) Scorecard(dir string) scorecard.Scorecard {
 		run := scorecard.Run{Cell: r.Cell.Name}
 		if r.Outcome != nil && r.Outcome.Run.Verdict.Outcome != "" {
 			run.Verdict, run.Report = &r.Outcome.Run.Verdict, linkFrom(dir, r.Outcome.Dir)
+			run.Dir = string(r.Outcome.Dir)
 		} else {
 			run.Err = r.Err.Error()
 		}
@@ -125,21 +126,12 @@ func (t *TestResult) pendingCells() map[string]string {
 			reasons[c.Name] = "the test did not finish"
 		}
 	}
-	for _, plannedRun := range plannedRunsOf(t.manifest.Test.Scorecard) {
+	for _, plannedRun := range t.manifest.Test.Scorecard.Runs() {
 		if reason := reasons[plannedRun.OldCell]; reason != "" { // without the old side, known harm would look new
 			reasons[plannedRun.Cell] = reason
 		}
 	}
 	return reasons
-}
-
-func plannedRunsOf(planned scorecard.Plan) (out []scorecard.PlannedRun) {
-	for _, row := range planned.Rows {
-		for _, e := range row.Questions {
-			out = append(out, e.Runs...)
-		}
-	}
-	return out
 }
 
 // ExitCode returns the test's exit code. The answers decide it rather than the verdicts, because an
@@ -164,6 +156,9 @@ func (t *TestResult) ExitCode() int {
 	nothingChanged := len(card.Rows) == 0 && (card.Against != "" || card.From != "")
 	othersMayAnswer := t.manifest.ShardInfo != nil && len(t.manifest.Plan.Cells) > 0
 	if code == exit.CodePass && !card.HasAnswer() && !nothingChanged && !othersMayAnswer {
+		return exit.CodeUsage
+	}
+	if card.HasNoRealAnswer && slices.Contains([]int{exit.CodePass, exit.CodeInconclusive, exit.CodeInvalid}, code) {
 		return exit.CodeUsage
 	}
 	return code

@@ -3,11 +3,15 @@ package check
 import (
 	"slices"
 	"strings"
+	"time"
+
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/settingsfile"
+	"reckon.dev/reckon/harness/model/routers"
 )
 
 // An Inspection is the report of a check, together with the manifests that it is about.
@@ -47,6 +51,39 @@ type Workload struct {
 	Updates Updates
 
 	revision *revision
+	owner    podOwner
+}
+
+// SlowestProxy returns the last proxy to notice that a pod is deleted, with the delay that the settings state.
+func (w Workload) SlowestProxy() routers.Router {
+	out, _ := slowestRouter(w.revision.objects, w.owner)
+	out.Delay = ptr.Deref(w.Assumptions.ProxyDelay, out.Delay)
+	return out
+}
+
+// ShiftGap returns the shortest time for which a Rollout keeps pods after it has shifted their traffic away.
+func (w Workload) ShiftGap() time.Duration {
+	gap := 30 * time.Second // the controller's default
+	for _, s := range scaleDownsOf(w.Object) {
+		gap = min(gap, s.gap)
+	}
+	return gap
+}
+
+// Locate returns the line that sets a field. The pod template may be in another object.
+func (w Workload) Locate(field string) findings.Location {
+	in, out := w.Object, findings.Finding{FixLocation: w.Ref.Manifest}
+	if strings.HasPrefix(field, "spec.template.") && w.owner.templateSource.Unstructured != nil {
+		in = w.owner.templateSource
+	}
+	setOrigin(&out, w.revision.source.FieldOrigin(in, field))
+	return out.FixLocation
+}
+
+// SettingsPath returns the pattern that selects the workload's overlay, values file or manifest in the settings.
+func (w Workload) SettingsPath() string {
+	files := w.revision.source.RootFilesOf(w.Object)
+	return w.revision.settings.PatternFor(files[len(files)-1])
 }
 
 // KindOf returns the kind of the object that findings are about. It reverses workloadName.
@@ -66,7 +103,7 @@ func (in *Inspection) Workloads() (out []Workload) {
 	}
 	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
 		w := Workload{Object: o, Ref: rolloutOf(o), Reference: in.source.FullReferenceTo(o), Problem: o.InvalidReason,
-			Assumptions: in.revision.assumptionsFor(o), revision: in.revision}
+			Assumptions: in.revision.assumptionsFor(o), revision: in.revision, owner: owners[o]}
 		switch owner := owners[o]; {
 		case w.Problem != "":
 		case o.GetKind() == "Rollout":

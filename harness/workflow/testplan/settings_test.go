@@ -41,7 +41,7 @@ func TestSettingsAcceptARejectionThatOnlyATestFinds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := workloadsOf(in)[0]
+		w := q.workloadsOf(in)[0]
 		w.findRejections()
 		if len(w.rejections) != 1 || w.rejections[0].AcceptReason != want {
 			t.Errorf("%s: got %+v, want the reason %q", entry, w.rejections, want)
