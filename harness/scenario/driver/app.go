@@ -145,4 +145,4 @@ func (s *Driver) SetStartupTime(version string, d time.Duration) {
 }
 
 // MaxApplicationWait limits each wait for pods of the user's own images to start or to stop.
-const MaxApplicationWait = 10 * time.Minute
+const MaxApplicationWait = 15 * time.Minute

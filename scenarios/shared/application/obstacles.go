@@ -21,9 +21,14 @@ import (
 // startLimit is how long a pod may stay unready, in addition to the time that its probes allow.
 const startLimit = 2 * time.Minute
 
+// maxProbeSeconds keeps twice the sum below driver.MaxApplicationWait.
+const maxProbeSeconds = 300
+
 // watchStarts returns a *NotStartedError once a pod is known not to start, or the cause with which ctx ends.
 func watchStarts(ctx context.Context, st *driver.Driver) error {
 	unreadySince := map[types.UID]time.Time{}
+	// Half of the time in which processes wait for a CPU counts, so that a pod that spins still reaches its limit.
+	now := func() time.Time { return st.Clock.Now().Add(-st.CPUWait() / 2) }
 	for {
 		if err := st.Sleep(ctx, pollInterval); err != nil {
 			return err
@@ -40,8 +45,8 @@ func watchStarts(ctx context.Context, st *driver.Driver) error {
 				delete(unreadySince, pod.UID)
 				continue
 			}
-			unreadySince[pod.UID] = cmp.Or(unreadySince[pod.UID], st.Clock.Now())
-			if why := obstacle(&pod, events, st.Clock.Since(unreadySince[pod.UID])); why != "" {
+			unreadySince[pod.UID] = cmp.Or(unreadySince[pod.UID], now())
+			if why := obstacle(&pod, events, now().Sub(unreadySince[pod.UID])); why != "" {
 				return &NotStartedError{why}
 			}
 		}
@@ -138,5 +143,5 @@ func allowedStartTime(spec *corev1.PodSpec) time.Duration {
 			seconds = max(seconds, int64(p.InitialDelaySeconds))
 		}
 	}
-	return startLimit + time.Duration(min(seconds, int64((driver.MaxApplicationWait-2*startLimit)/time.Second)))*time.Second
+	return startLimit + time.Duration(min(seconds, maxProbeSeconds))*time.Second
 }

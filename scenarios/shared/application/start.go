@@ -125,6 +125,12 @@ func withholdAnswers(out *judge.Prediction) {
 			}
 			return ""
 		}
+		out.Guards[i].SkipReason = func(set *series.Set) string {
+			if whyNotStarted(set) != "" || g.SkipReason == nil {
+				return ""
+			}
+			return g.SkipReason(set)
+		}
 		out.Guards[i].IsReasonLasting = func(set *series.Set) bool {
 			return whyNotStarted(set) != "" || g.IsReasonLasting != nil && g.IsReasonLasting(set)
 		}

@@ -40,6 +40,7 @@ var (
 	reasonLocalImage  = scenario.RoutineReason("the images come from the local container engine")
 	reasonRealVolume  = scenario.RoutineReason("the run binds each claim to a new, empty volume")
 	reasonHelperLabel = scenario.RoutineReason("the label tells the pods of a dependency from the tested ones")
+	reasonCPUShare    = scenario.RoutineReason("without a request, a pod gets no CPU time while the machine is busy")
 	reasonSmall       = judge.DecidesNothing("real pods must fit on this machine")
 	reasonOneNode     = judge.DecidesNothing("real pods may all run on one node; simulated pods test placement and policies")
 	reasonFixedSize   = judge.DecidesNothing("real pods run at a fixed, small replica count")
@@ -114,6 +115,9 @@ func (s *Set) useRealPods(o *unstructured.Unstructured, written manifest.Object,
 	s.shrinkResources(o, podSpec, len(containers))
 	for _, container := range containers {
 		s.shrinkResources(o, container, 1)
+		if Get(o, container+".resources.requests.cpu") == nil && Get(o, container+".resources.limits.cpu") == nil && Get(o, podSpec+".resources") == nil {
+			s.Replace(o, container+".resources.requests.cpu", realPodCPU, reasonCPUShare)
+		}
 		s.Replace(o, container+".imagePullPolicy", "Never", reasonLocalImage)
 		image, err := options.Images.resolve(textAt(o, container+".image"), options.IsOlder)
 		if err != nil {
@@ -139,10 +143,12 @@ func (s *Set) undo(o, written *unstructured.Unstructured, prefixes ...string) {
 	})
 }
 
-// maxRequests are the highest requests of one container. Kubernetes' own pods leave about one of two cores, so a
-// hundred containers fit.
+const realPodCPU = "20m"
+
+// maxRequests are the highest requests of one container. Kubernetes' own pods leave about one of two cores, so
+// fifty containers fit.
 var maxRequests = map[string]resource.Quantity{
-	"cpu": resource.MustParse("10m"), "memory": resource.MustParse("16Mi"), "ephemeral-storage": resource.MustParse("1Mi"),
+	"cpu": resource.MustParse(realPodCPU), "memory": resource.MustParse("16Mi"), "ephemeral-storage": resource.MustParse("1Mi"),
 }
 
 // shrinkResources lowers the requests at path, which cover so many containers, and removes extended resources.

@@ -26,7 +26,7 @@ var (
 	// outputPrefix matches the start of a kubelet's message that continues with a command, a URL or their output.
 	outputPrefix = regexp.MustCompile(`^\w+ probe (failed|errored|warning)[a-z ]*|^(Exec|HTTP) lifecycle hook`)
 	// failurePhrase matches what the kubelet, the container runtime and Go's HTTP client say about a failure.
-	failurePhrase = regexp.MustCompile(`HTTP probe failed with statuscode: \d+|Get "https?://[\d.:]+"?|dial tcp [\d.]+:\d+|` +
+	failurePhrase = regexp.MustCompile(`HTTP probe failed with statuscode: \d+|dial tcp [\d.]+:\d+|` +
 		`(connect: )?(connection refused|no route to host)|connection reset by peer|i/o timeout|context deadline exceeded|\bEOF\b|` +
 		`Client\.Timeout exceeded|malformed HTTP response|HTTP response to HTTPS client|NOT_SERVING|command timed out|exited with \d+|` +
 		`exec: "[^\s"]+"(: stat [^\s:]+)?|no such file or directory|executable file not found in \$PATH|permission denied|` +

@@ -48,7 +48,7 @@ func TestMessagesKeepTheCauseOfAFailure(t *testing.T) {
 		{`Stopping container app of pod "checkout-1" on port 8080: true`, ""},
 		{`Error: unable to start container process: exec: "/bin/server": executable file not found in $PATH: unknown`, ""},
 		{`Readiness probe failed: Get "http://10.244.0.5:80/login?token=leak": dial tcp 10.244.0.5:80: connect: connection refused`,
-			`Readiness probe failed: Get "http://10.244.0.5:80: dial tcp 10.244.0.5:80: connect: connection refused`},
+			`Readiness probe failed: dial tcp 10.244.0.5:80: connect: connection refused`},
 		{"Startup probe failed: user leak\nis unknown", "Startup probe failed"},
 		{`Readiness probe failed: command timed out: "check leak" timed out after 1s`, "Readiness probe failed: command timed out"},
 		{"Readiness probe warning: Probe terminated redirects, Response body: leak", "Readiness probe warning"},

@@ -56,7 +56,10 @@ func contain(ctx context.Context, client clientset.Interface, all []nodes.Node, 
 	if r == reachOutside {
 		return nil
 	}
-	return stopForwardingDNS(ctx, client)
+	if err := stopForwardingDNS(ctx, client); err != nil || r != reachIsolated {
+		return err
+	}
+	return shareCPU(ctx, client)
 }
 
 // containmentScript returns a shell script that a node can run any number of times. Without it,

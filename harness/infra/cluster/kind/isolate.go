@@ -1,10 +1,15 @@
 package kind
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"reckon.dev/reckon/harness/infra/clientset"
 )
 
 const (
@@ -67,4 +72,19 @@ func isolationScript(known map[string]corev1.Node) string {
 		script += fmt.Sprintf(addHost, internalIP(node), name)
 	}
 	return script
+}
+
+// shareCPU gives kube-proxy the CPU request of the second CoreDNS pod. kubeadm gives it none, so applications that
+// start would delay its rules, and lose requests that they do not lose elsewhere.
+func shareCPU(ctx context.Context, client clientset.Interface) error {
+	const proxy = `{"spec":{"template":{"spec":{"containers":[{"name":"kube-proxy","resources":{"requests":{"cpu":"100m"}}}]}}}}`
+	apps, kind := client.AppsV1(), types.StrategicMergePatchType
+	_, err := apps.Deployments(metav1.NamespaceSystem).Patch(ctx, "coredns", kind, []byte(`{"spec":{"replicas":1}}`), metav1.PatchOptions{})
+	if err == nil {
+		_, err = apps.DaemonSets(metav1.NamespaceSystem).Patch(ctx, "kube-proxy", kind, []byte(proxy), metav1.PatchOptions{})
+	}
+	if err != nil {
+		return fmt.Errorf("reserving CPU time for kube-proxy: %w", err)
+	}
+	return nil
 }
