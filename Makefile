@@ -9,7 +9,7 @@ STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' 
 STAMP += -X reckon.dev/reckon/harness/infra/toolchain.defaultModuleProxy=$(shell sed -n 's/^GOPROXY=//p' "$$($(GO) env GOROOT)/go.env")
 COMPONENTS := $(CURDIR)/bin/components
 
-.PHONY: fuzz soak snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint lint-macos bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
+.PHONY: fuzz soak snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-real-images test-kind unit components kind-components kind-node lint lint-macos bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # Use the same compiler flags as component builds, so that both share the build cache.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
@@ -114,7 +114,11 @@ WITH_KIND := RECKON_TEST_KIND=$(CURDIR)/$(RECKON)
 test-nodes: kind-components
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 ./harness/infra/cluster/kind ./harness/infra/component/componenttest
 
-# Also runs drills on real pods, the Go API on kind, and a campaign as a Job.
+# Tests `reckon test --real-images`. Other load can make its requests time out.
+test-real-images: kind-components
+	$(SHARED) $(WITH_KIND) $(TEST) -count 1 -run TestRealImagesOnRealPods .
+
+# Also runs drills on real pods, the user's own images, the Go API on kind, and a campaign as a Job.
 test-kind: TIER = wide
 test-kind: test-nodes
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 -run Pods ./harness/workflow/engine .

@@ -74,10 +74,31 @@ func TestTranscripts(t *testing.T) {
 const tutorialPage = "docs/tutorial.md"
 
 // TestTutorial runs the tutorial's commands in order, starting in a copy of the clone. Commands that
-// start a cluster run only in the long tier. A command must exit with 0, unless the page follows it
+// start a cluster run only in the long tier, and the last section only on kind. A command must exit with 0, unless the page follows it
 // with `echo $?` and another code.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
+	simulated, _ := tutorialSteps(t)
+	followTutorial(t, simulated, envFor)
+}
+
+func TestTutorialOnRealPods(t *testing.T) {
+	env := []string{pathWith(filepath.Dir(tier.ReckonPathForKind(t)))}
+	simulated, real := tutorialSteps(t)
+	setUp := simulated[:slices.IndexFunc(simulated, func(step transcript) bool { return strings.HasPrefix(step.command, "reckon ") })]
+	followTutorial(t, slices.Concat(setUp, real), func(*testing.T, string) []string { return env })
+}
+
+// tutorialSteps splits the tutorial's commands at the one that builds the example application.
+func tutorialSteps(t *testing.T) (simulated, real []transcript) {
+	t.Helper()
+	steps := transcripts(t, tutorialPage, 8)
+	i := slices.IndexFunc(steps, func(step transcript) bool { return strings.Contains(step.command, "go build") })
+	return steps[:i], steps[i:]
+}
+
+func followTutorial(t *testing.T, steps []transcript, envFor func(*testing.T, string) []string) {
+	t.Helper()
 	dir := filepath.Join(t.TempDir(), "clone")
 	if err := os.CopyFS(filepath.Join(dir, "manifests"), os.DirFS("manifests")); err != nil {
 		t.Fatal(err)
@@ -86,7 +107,6 @@ func TestTutorial(t *testing.T) {
 		t.Error("the tutorial has an sh block; use a console block, so that this test runs it")
 	}
 	const printExitCode = "echo $?"
-	steps := transcripts(t, tutorialPage, 8)
 	for i, step := range steps {
 		if target, ok := strings.CutPrefix(step.command, "cd "); ok {
 			dir = filepath.Join(dir, target)

@@ -119,6 +119,12 @@ func (o observation) exitSuspects(p *podLife) (out []suspect) {
 				"which cuts the requests in flight.", e.container, formatTime(p.grace))
 			s.Fix = "make it finish its requests and exit on SIGTERM: process 1 ignores a signal for which it has no handler, and a shell " +
 				"does not pass it on. If it only needs longer, raise terminationGracePeriodSeconds"
+			if stop, wasServing := p.stop(e.container); wasServing && e.container == o.container.Name && stop.From < e.at-2*reach {
+				s.Sentence = fmt.Sprintf("Container %s stopped accepting requests, but did not exit, and was killed at the end of its "+
+					"grace period of %s, which cuts the requests in flight.", e.container, formatTime(p.grace))
+				s.Fix = "make it close its kept-alive connections after SIGTERM, for example with the response header `Connection: close`. " +
+					"If it only needs longer, raise terminationGracePeriodSeconds"
+			}
 		default:
 			continue
 		}

@@ -29,7 +29,7 @@ const (
 )
 
 // pollInterval is how often the recorded objects are read.
-const pollInterval = 250 * time.Millisecond
+const pollInterval = 500 * time.Millisecond
 
 // A NotStartedError says why the application, or a workload that it needs, does not start. It ends the script, and
 // the run stays valid.

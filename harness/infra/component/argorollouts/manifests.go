@@ -8,6 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -98,6 +99,10 @@ func (c DeployConfig) patchDeployment(d *appsv1.Deployment) error {
 	container := &containers[i]
 	container.Image, container.ImagePullPolicy = c.Image, corev1.PullNever
 	container.Args = append(container.Args, c.podArgs()...)
+	// Upstream requests no CPU, so on a busy machine the controller would fail its liveness probe.
+	if container.Resources.Requests.Cpu().IsZero() {
+		container.Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("50m")}
+	}
 	// Upstream delays the first probe by ten seconds, which only slows down Deploy. v1.9 and later
 	// have no such probe.
 	if p := container.ReadinessProbe; p != nil {
