@@ -5,7 +5,7 @@ import "time"
 // CauseStatus means that a user's application responded with another status than in its steady state.
 const CauseStatus Cause = "status"
 
-// An ApplicationEvent is what the client of a user's application observed, beside the counts in Traffic.
+// An ApplicationEvent is what was observed of a user's application, beside the counts in Traffic.
 // Exactly one pointer is set.
 type ApplicationEvent struct {
 	// AtNS is when the request was sent, in nanoseconds since the start of the recording.
@@ -17,6 +17,8 @@ type ApplicationEvent struct {
 	// Resent is a request whose kept-alive connection the server closed before it began to respond. The client
 	// sent it again, as HTTP clients do.
 	Resent *ResentRequest `json:"resent,omitempty"`
+	// Hook comes from the kubelet's log, at the end of the script. It has no AtNS.
+	Hook *HookFailure `json:"hook,omitempty"`
 }
 
 // At returns AtNS as an offset from Header.StartTime.
@@ -50,6 +52,14 @@ type PodResponse struct {
 // ResentRequest says how the first attempt of a request failed.
 type ResentRequest struct {
 	Failure Cause `json:"failure"`
+}
+
+// A HookFailure says why a preStop hook failed. For other reasons than these two, both fields are empty.
+type HookFailure struct {
+	PodUID         string `json:"podUID"`
+	Container      string `json:"container"`
+	MissingProgram string `json:"missingProgram,omitempty"`
+	ExitCode       int    `json:"exitCode,omitempty"`
 }
 
 // The values of Failure.Target for requests to a user's application. They describe the connection

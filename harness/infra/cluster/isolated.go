@@ -1,6 +1,10 @@
 package cluster
 
-import "context"
+import (
+	"context"
+
+	"reckon.dev/reckon/harness/recording"
+)
 
 // ApplicationHost is a cluster that can run a user's own images. Create it with Options.IsIsolated.
 type ApplicationHost interface {
@@ -13,6 +17,8 @@ type ApplicationHost interface {
 	// ProvideVolumes gives each PersistentVolumeClaim of a namespace an empty volume until ctx ends,
 	// and then returns nil. The PersistentVolumes are deleted with the namespace.
 	ProvideVolumes(ctx context.Context, namespace string) error
+	// HookFailures returns why preStop hooks of a namespace's pods have failed so far.
+	HookFailures(ctx context.Context, namespace string) ([]recording.HookFailure, error)
 }
 
 // ImageError means that a user's image is not available, or cannot run on this machine.

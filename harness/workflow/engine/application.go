@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/poll"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -48,7 +49,21 @@ func (r *run) runScript(ctx context.Context, st *driver.Driver) error {
 		}
 		return err
 	}
-	return application.Run(ctx, st, sets, load, script)
+	if err := application.Run(ctx, st, sets, load, script); err != nil {
+		return err
+	}
+	host, err := applicationHost(r.cluster)
+	if err != nil {
+		return err
+	}
+	failures, err := host.HookFailures(ctx, r.namespace)
+	if err != nil {
+		r.progressf("cannot read why hooks failed, if any did: %v", err)
+	}
+	for _, f := range failures {
+		st.Recorder.RecordExternal(recording.Record{Application: &recording.ApplicationEvent{Hook: &f}})
+	}
+	return nil
 }
 
 // killPods ends the pods of a namespace that is being deleted, without their hooks and grace periods.

@@ -214,7 +214,7 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 	if err != nil {
 		return err
 	}
-	if r.shares() && len(r.controllers()) > 0 {
+	if r.shares() && (len(r.controllers()) > 0 || r.cell.RunsRealImages) {
 		alive.Interval = sampleInterval // each probe costs two writes, and many such runs share the API server
 	}
 	rec.AddSampler(alive)

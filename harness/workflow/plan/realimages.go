@@ -122,7 +122,7 @@ func (w parsedOverrides) checkRealImagesUsed(cells []Cell, skipsInvalid bool) er
 		"and pass your manifest, as in --deployment PATH")
 }
 
-// maxRealImageRuns is how many runs of the user's images share a cluster at a time. They mostly wait for pods to stop.
+// maxRealImageRuns is how many runs of the user's images share a cluster at a time, if each has a core.
 const maxRealImageRuns = 3
 
 // realImageBatches puts the cells with the most components in the first batch, because the others can then use its
@@ -132,6 +132,6 @@ func realImageBatches(cells []Cell, cpus float64) []Batch {
 		return cmp.Or(cmp.Compare(len(b.Versions), len(a.Versions)), cmp.Compare(b.ExpectedDurationSec, a.ExpectedDurationSec))
 	})
 	return lists.Map(lists.GroupBy(cells, func(c Cell) int { return len(c.Versions) }), func(same []Cell) Batch {
-		return batchOf(same, min(maxRealImageRuns, int(cpus)+1))
+		return batchOf(same, min(maxRealImageRuns, max(1, int(cpus))))
 	})
 }

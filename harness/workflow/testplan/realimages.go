@@ -17,8 +17,8 @@ import (
 // realTopic ends the topic of a run of the user's own images.
 const realTopic = " (real)"
 
-// realRequestsPerSecond gives 50 requests on new connections, and 25 on kept-alive ones.
-const realRequestsPerSecond = "75"
+// realRequestsPerSecond gives 40 requests on new connections, and 20 on kept-alive ones.
+const realRequestsPerSecond = "60"
 
 func (*testedWorkload) realUpdate() rolloutscript.Script { return rolloutscript.ScriptOf(moves.Update) }
 

@@ -30,14 +30,21 @@ func Explain(out *judge.Prediction, objects *userobjects.Set, window series.Wind
 		o.in, _ = set.ResolveWindow(window) // a run that ends early has a window until then
 		o.pods, o.noneReady = readPods(set.ChangesOf(lives), o.container.Name)
 		for _, p := range o.pods {
-			p.addResponses(set.ApplicationEvents)
+			o.stalls = append(o.stalls, p.addResponses(set)...)
 		}
 		return o
 	}
 	out.MeasureApplication = func(set *series.Set) *judge.ApplicationResult { return observe(set).result() }
 	if i := slices.IndexFunc(out.Guards, func(g judge.Guard) bool { return g.ID == judge.ErrorsGuard }); i >= 0 {
-		guard := out.Guards[i]
-		out.Guards[i].InconclusiveReason = func(set *series.Set) string { return observe(set).doubt(guard) }
+		failed := out.Guards[i]
+		for k, g := range out.Guards { // a machine that delays requests also fails probes
+			out.Guards[k].InconclusiveReason = func(set *series.Set) string {
+				if why := observe(set).doubt(failed); why != "" || g.InconclusiveReason == nil {
+					return why
+				}
+				return g.InconclusiveReason(set)
+			}
+		}
 	}
 }
 
@@ -80,11 +87,18 @@ func (o observation) attribute() (suspects []suspect, doubtful int64) {
 	return suspects, doubtful
 }
 
+// stallEffects are the causes that follow if a pod's probes, or its requests to others, time out.
+var stallEffects = []judge.CauseKind{judge.CauseNoReadyPod, judge.CauseRestarted, judge.CauseUnknown}
+
 // isDoubtful reports whether this machine may have caused a failure. A timeout counts if a pod was down at
 // that time, because the packets to a deleted pod's address are dropped.
 func (o observation) isDoubtful(cause recording.Cause, sent series.Interval, s *suspect) bool {
 	around := series.Interval{From: sent.From - reach, To: sent.To + reach}
 	isStarved := o.set.StarvedTime(around) >= time.Second
+	if slices.ContainsFunc(o.stalls, func(in series.Interval) bool { return in.From-reach <= sent.To && sent.From <= in.To+maxProxyLag }) &&
+		(cause == recording.CauseTimedOut || slices.Contains(stallEffects, s.Kind)) {
+		return true
+	}
 	if cause != recording.CauseTimedOut {
 		return cause == recording.CauseClientLimit || isStarved && s.Kind == judge.CauseStoppedEarly && s.isIndirect
 	}

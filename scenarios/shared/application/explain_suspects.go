@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 const (
@@ -178,31 +176,33 @@ func (o observation) stopSuspects(p *podLife) (out []suspect) {
 			Fix:      "make it stop listening on SIGTERM, finish its requests, and only then exit"}})
 }
 
-// sleepPrograms are those with which a hook that only sleeps usually starts.
-var sleepPrograms = []string{"/bin/sh", "sh", "/usr/bin/sh", "/bin/bash", "bash", "/usr/bin/bash", "/bin/ash", "sleep", "/bin/sleep", "/usr/bin/sleep"}
-
-// hookFailure describes a failed hook. The Event has no reason (pkg/kubelet/kuberuntime/kuberuntime_container.go:751,
-// v1.34.1), but a hook that fails before its first sleep is over cannot run that sleep.
+// hookFailure describes a failed hook, with the kubelet's reason if that was recorded.
 func (o observation) hookFailure(p *podLife, container string) judge.ApplicationCause {
-	out := judge.ApplicationCause{Kind: judge.CauseHookFailed, Container: container, Field: judge.FieldPreStop,
-		Sentence: fmt.Sprintf("The preStop hook of container %s failed.", container),
-		Fix:      "make the hook succeed in this image. If it only has to wait, " + judge.SleepFix(container, kubeProxy.Delay)}
-	sleep, _ := p.hookSleep()
-	life := o.container.Lifecycle
-	if container != o.container.Name || p.hookFailures[container] >= p.deleted+sleep || life == nil || life.PreStop == nil || life.PreStop.Exec == nil {
-		return out
-	}
-	for _, program := range sleepPrograms {
-		if slices.Index(life.PreStop.Exec.Command, userobjects.Placeholder(program)) != 0 {
-			continue
+	const notFound = 127 // the exit code of a shell
+	var why recording.HookFailure
+	for _, e := range o.set.ApplicationEvents {
+		if e.Hook != nil && e.Hook.PodUID == string(p.uid) && e.Hook.Container == container {
+			why = *e.Hook
 		}
-		if path.Base(program) != "sleep" {
-			program += " or no sleep"
-		}
-		out.Sentence = fmt.Sprintf("The preStop hook failed before it had slept, most likely because the image has no %s.", program)
-		out.Fix = judge.SleepFix(container, max(kubeProxy.Delay, sleep-time.Second))
 	}
-	return out
+	what := "The preStop hook failed"
+	if container != o.container.Name {
+		what = fmt.Sprintf("The preStop hook of container %s failed", container)
+	}
+	switch {
+	case why.MissingProgram != "":
+		what += ", because the image has no " + why.MissingProgram
+	case why.ExitCode == notFound:
+		what += " with exit code 127, so the image lacks a program that it calls"
+	case why.ExitCode != 0:
+		what += fmt.Sprintf(" with exit code %d", why.ExitCode)
+	}
+	sleep, onlySleeps := p.hookSleep()
+	fix := judge.SleepFix(container, max(kubeProxy.Delay, sleep-time.Second))
+	if !onlySleeps {
+		fix = "make the hook succeed in this image. If it only has to wait, " + fix
+	}
+	return judge.ApplicationCause{Kind: judge.CauseHookFailed, Container: container, Field: judge.FieldPreStop, Sentence: what + ".", Fix: fix}
 }
 
 func isStatus(f recording.Failure) bool { return f.Cause == recording.CauseStatus }

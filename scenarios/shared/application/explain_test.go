@@ -215,6 +215,7 @@ func TestExplain(t *testing.T) {
 		{"no-shell", probe + shellHook, func(r *restart) {
 			r.update(12.4)
 			r.event(12.3, reasonHookFailed, "app")
+			r.observe(59, recording.ApplicationEvent{Hook: &recording.HookFailure{PodUID: "old", Container: "app", MissingProgram: "/bin/sh"}})
 			r.refuse(12.3, 13)
 		}, broken, "hook-failed=7", "the image has no /bin/sh", "ready=2 answered=0.2 served=0.4 afterSignal=0.1 exit=0 failed drain"},
 		{"no-probe", sleepHook, func(r *restart) {
@@ -235,6 +236,15 @@ func TestExplain(t *testing.T) {
 			r.fail(12, 22, recording.CauseStatus, fresh)
 			r.refuse(12.2, 13)
 		}, broken, "ready-early=100 stopped-early=8", "does not test what the requests need", ""},
+		{"a pod that is slow on a starved machine", probe, func(r *restart) {
+			r.starve()
+			r.respond(10, "old", timedOut)
+			r.pod(13, "old", "False", running, "")
+			r.respond(16, "old", "")
+			r.pod(17, "old", "True", running, "")
+			r.fail(10, 13, timedOut, fresh)
+			r.refuse(13, 17.5)
+		}, inconclusive, "", "", ""},
 		{"a race that was won", probe, func(r *restart) { r.update(12.2) }, held, "stopped-early=0", "", ""},
 		{"a probe that only just passed", probe, func(r *restart) {
 			r.start(12, 12.1, recording.CauseRefused)
@@ -244,7 +254,7 @@ func TestExplain(t *testing.T) {
 		{"a hook that fails late", probe + shellHook, func(r *restart) {
 			r.update(22.4)
 			r.event(22.3, reasonHookFailed, "app")
-		}, held, "hook-failed=0", "hook of container app failed", ""},
+		}, held, "hook-failed=0", "The preStop hook failed.", ""},
 		{"an error status at shutdown", probe, func(r *restart) {
 			r.update(20)
 			r.respond(12.2, "old", recording.CauseStatus)
@@ -307,7 +317,7 @@ func TestExplain(t *testing.T) {
 			r.start(12, 10.2, recording.CauseRefused)
 			r.pod(50, "old", "True", running, terminates)
 		}, held, "", "before any deleted pod had stopped", "ready=2 answered=0.2 served=10 afterSignal=10"},
-		{"a pod that the client finds late", probe, func(r *restart) {
+		{"a pod that the client finds late", "", func(r *restart) {
 			r.pod(10, "new", "True", running, "")
 			r.respond(30, "new", "")
 		}, held, "", "", "ready=0"},

@@ -24,6 +24,8 @@ type observation struct {
 	container corev1.Container
 	pods      []*podLife
 	noneReady []series.Interval
+	// stalls are the periods in which a pod was slow while the machine was starved.
+	stalls []series.Interval
 }
 
 // result returns the measurements, the causes and the caveats.
@@ -38,7 +40,13 @@ func (o observation) result() *judge.ApplicationResult {
 			ready = append(ready, p.ready-p.started)
 		}
 		// The client finds a pod through DNS, so a late first request that succeeds shows nothing.
-		if p.answered != never && (p.answered < p.started+reach || len(p.outages) > 0 && p.outages[0].From < p.answered) {
+		switch probe := o.container.ReadinessProbe; {
+		case p.answered == never:
+		case len(p.outages) > 0 && p.outages[0].From < p.answered:
+			answered = append(answered, p.answered-p.started)
+		case probe != nil && probe.HTTPGet != nil && p.ready < p.answered: // it answered the probe earlier
+			answered = append(answered, p.ready-p.started)
+		case p.answered < p.started+reach:
 			answered = append(answered, p.answered-p.started)
 		}
 	}

@@ -25,6 +25,7 @@ const never = time.Duration(math.MaxInt64 / 4)
 // A podLife holds what happened to one pod. Its times are those of receipt, because the timestamps of
 // Kubernetes have whole seconds.
 type podLife struct {
+	uid         types.UID
 	ip          string
 	annotations map[string]string
 	// started is about the container that serves requests, and hookBegan is when the kubelet began to stop it.
@@ -80,7 +81,7 @@ func readPods(changes []series.ObjectChange, container string) (pods []*podLife,
 			}
 		case *corev1.Pod:
 			if byUID[o.UID] == nil {
-				byUID[o.UID] = &podLife{created: c.Time, started: never, ready: never, deleted: never, hookBegan: never, gone: never,
+				byUID[o.UID] = &podLife{uid: o.UID, created: c.Time, started: never, ready: never, deleted: never, hookBegan: never, gone: never,
 					answered: never, annotations: o.Annotations, hookFailures: map[string]time.Duration{}}
 				pods = append(pods, byUID[o.UID])
 			}
@@ -134,9 +135,18 @@ func (p *podLife) addState(c series.ObjectChange, pod *corev1.Pod, serving strin
 }
 
 // addResponses reads the results of the direct requests. Another pod may have the address before or after this one.
-func (p *podLife) addResponses(events []recording.ApplicationEvent) {
-	for _, e := range events {
+// Timeouts of a running pod on a starved machine say nothing about it, so their periods are returned instead.
+func (p *podLife) addResponses(set *series.Set) (stalls []series.Interval) {
+	for _, e := range set.ApplicationEvents {
 		if e.Pod == nil || e.Pod.IP != p.ip || e.At() < p.created || e.At() > p.gone {
+			continue
+		}
+		if n := len(stalls); n > 0 {
+			stalls[n-1].To = min(stalls[n-1].To, e.At())
+		}
+		isStarved := set.StarvedTime(series.Interval{From: e.At(), To: e.At() + reach}) >= reach/2
+		if e.Pod.Failure == recording.CauseTimedOut && isStarved && e.At() < p.deleted && p.ready < e.At()+reach {
+			stalls = append(stalls, series.Interval{From: e.At(), To: p.gone})
 			continue
 		}
 		switch last := p.lastingOutage(); {
@@ -151,6 +161,7 @@ func (p *podLife) addResponses(events []recording.ApplicationEvent) {
 			last.status = cmp.Or(e.Pod.Status, last.status)
 		}
 	}
+	return stalls
 }
 
 // lastingOutage returns the outage after which the pod did not answer again, or nil.

@@ -22,6 +22,8 @@ const (
 	// object changes. A sample costs about as much CPU time as a reconcile.
 	roundInterval = 25 * time.Millisecond
 	slowInterval  = 800 * time.Millisecond
+	// applicationInterval is the shortest pause beside the user's own images, which need the CPU time.
+	applicationInterval = 600 * time.Millisecond
 	// After a change, the next sample waits until no write has been recorded for calmTime, but for at
 	// most burstLimit. An earlier sample would only show that the controllers are still working.
 	calmTime   = 100 * time.Millisecond
@@ -197,8 +199,11 @@ func (c clusterSource) now() time.Time { return c.driver.Clock.Now() }
 
 // pause reads only what has been recorded, so it sends no request.
 func (c clusterSource) pause(ctx context.Context, at revision, idle time.Duration) (paused time.Duration, err error) {
-	var burstStart time.Duration
-	for end := idle; paused < end; {
+	var burstStart, least time.Duration
+	if c.driver.Images != nil {
+		least = applicationInterval
+	}
+	for end := idle; paused < max(end, least); {
 		if err := c.driver.Sleep(ctx, roundInterval); err != nil {
 			return paused, err
 		}

@@ -131,10 +131,10 @@ func (s *Set) useRealPods(o *unstructured.Unstructured, written manifest.Object,
 // localVolumeFields are the fields of the volumes that need neither a driver nor the network.
 var localVolumeFields = []string{"name", "emptyDir", "configMap", "secret", "projected", "downwardAPI", "persistentVolumeClaim", "ephemeral"}
 
-// undo reverts the substitutions in the fields of o that start with one of the prefixes, except redactions.
+// undo reverts the substitutions in the fields of o that start with one of the prefixes, except those of redaction.
 func (s *Set) undo(o, written *unstructured.Unstructured, prefixes ...string) {
 	s.Substitutions = slices.DeleteFunc(s.Substitutions, func(sub judge.Substitution) bool {
-		isUndone := sub.Object == Title(o) && sub.Reason != judge.ReasonRedacted &&
+		isUndone := sub.Object == Title(o) && sub.Reason != judge.ReasonRedacted && sub.Reason != judge.ReasonPreStop &&
 			slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(sub.Field, prefix) })
 		if isUndone {
 			setValue(o.Object, yamlpos.SplitPath(sub.Field), toUnstructured(Get(written, sub.Field)))
