@@ -106,8 +106,10 @@ func TestActionTestStep(t *testing.T) {
 		"a new component": {env: []string{"STUB_FETCHES=etcd"}, code: 1, summary: "# scorecard\n", savesCache: true},
 		"no result": {env: []string{"STUB_FAILS=1"}, code: 2,
 			summary: "`reckon test` exited with code 2 before it had a result. See the log.\n"},
-		"an unknown mode": {env: []string{"INPUT_MODE=clean"}, code: 2, log: `must be "check" or "test"`},
-		"SARIF":           {env: []string{"INPUT_SARIF_FILE=a"}, code: 2, log: "writes no SARIF"},
+		"real images":             {env: []string{"INPUT_REAL_IMAGES=true"}, code: 1, log: "<--real-images>", summary: "# scorecard\n"},
+		"real images, misspelled": {env: []string{"INPUT_REAL_IMAGES=yes"}, code: 2, log: "The input real-images must be"},
+		"an unknown mode":         {env: []string{"INPUT_MODE=clean"}, code: 2, log: `must be "check" or "test"`},
+		"SARIF":                   {env: []string{"INPUT_SARIF_FILE=a"}, code: 2, log: "writes no SARIF"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := runAction(t, t.TempDir(), stubTest, append([]string{"INPUT_MODE=test"}, c.env...)...)

@@ -18,7 +18,9 @@ func Fill(plan Plan, columns []Column, runs []Run) Scorecard {
 	}
 	card := Scorecard{Scope: plan.Scope, Questions: applicable(columns, plan), Columns: columns,
 		Rows: make([]Scores, len(plan.Rows))}
-	f.hasRealRuns = slices.ContainsFunc(plan.Runs(), func(t PlannedRun) bool { return t.Application != nil })
+	f.hasRealRuns = slices.ContainsFunc(plan.Rows, func(row Row) bool {
+		return slices.ContainsFunc(row.Questions, PlannedQuestion.needsRealImages)
+	})
 	card.HasNoRealAnswer = f.hasRealRuns
 	var harms []harm
 	for i, row := range plan.Rows {
@@ -137,7 +139,7 @@ func outcomesOf(e PlannedQuestion, runs []judgedRun) (out []outcome) {
 	if e.NotTested != "" || len(out) == 0 {
 		out = append(out, outcome{Result: notTested(cmp.Or(e.NotTested, "no run was planned"))})
 	}
-	if slices.ContainsFunc(runs, judgedRun.hasNotStarted) {
+	if e.LacksRealRun || slices.ContainsFunc(runs, judgedRun.hasNotStarted) {
 		return lists.Map(out, outcome.withoutApplication)
 	}
 	return out

@@ -4,6 +4,8 @@
 package scorecard
 
 import (
+	"slices"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 )
@@ -120,11 +122,17 @@ type PlannedQuestion struct {
 	CertainProblems []findings.Finding `json:"defects,omitempty"`
 	// HasKnownProblems reports that Scope.Against or Scope.From has the same CertainProblems.
 	HasKnownProblems bool `json:"knownDefects,omitempty"`
+	// LacksRealRun reports that the user's own images were to run, and that NotTested says why they cannot.
+	LacksRealRun bool `json:"lacksRealRun,omitempty"`
 }
 
 // Applies reports whether the question is one for the workload.
 func (e PlannedQuestion) Applies() bool {
 	return e.NotApplicable == "" || e.NotTested != "" || len(e.Runs)+len(e.CertainProblems) > 0
+}
+
+func (e PlannedQuestion) needsRealImages() bool {
+	return e.LacksRealRun || slices.ContainsFunc(e.Runs, func(t PlannedRun) bool { return t.Application != nil })
 }
 
 // A PlannedRun is one cell whose runs answer a question. Several questions may have the same cell.

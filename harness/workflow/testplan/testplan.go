@@ -190,7 +190,7 @@ func (e draftQuestion) planned() scorecard.PlannedQuestion {
 	out := e.PlannedQuestion
 	for _, t := range e.runs {
 		if t.run.problem != "" {
-			out.NotTested = joinPhrases(out.NotTested, t.run.problem)
+			out.NotTested, out.LacksRealRun = joinPhrases(out.NotTested, t.run.problem), out.LacksRealRun || t.run.isReal
 			continue
 		}
 		t.Cell, t.Args, t.Caveat = t.run.cell, t.run.args(), joinPhrases(t.Caveat, t.run.caveat)
