@@ -243,6 +243,11 @@ func (f *testFlags) selection(paths []string) []string {
 
 // printDrill prints the drill of a test.
 func (a *app) printDrill(g *testplan.Generated) error {
+	for _, row := range g.Scorecard.Rows {
+		if e, ok := lists.Find(row.Questions, func(e scorecard.PlannedQuestion) bool { return e.LacksRealRun }); ok {
+			progress.PrintError(a.Err, fmt.Sprintf("warning: the drill does not run the images of %s: %s", row.Name, e.NotTested))
+		}
+	}
 	if len(g.Text) == 0 {
 		return exit.UsageError(errors.New("there is no drill, because no question needs a run; omit --print-drill to see why"))
 	}

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -285,14 +286,25 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 func ReadAll(paths ...string) (*Set, error) {
 	all := &ParseResult{}
 	for _, path := range paths {
+		if path == "" {
+			return nil, errors.New("the path is missing")
+		}
 		found, err := readPath(path, "default")
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w", path, err)
 		case len(found.Problems) > 0:
-			return nil, fmt.Errorf("%s: %s", path, found.Problems[0].Remark)
+			return nil, fmt.Errorf("in %s, %s", path, found.Problems[0].Remark)
 		case len(found.Objects) == 0:
 			return nil, fmt.Errorf("%s has no Kubernetes object; name a file or directory with plain manifests", path)
+		}
+		for _, o := range found.Objects {
+			if problem := o.BodyProblem(); problem != nil {
+				return nil, fmt.Errorf("in %s, %s", path, problem.Remark)
+			}
+			if _, isReadable := o.Data(); !isReadable && (o.GetKind() == "Secret" || o.GetKind() == "ConfigMap") {
+				return nil, fmt.Errorf("in %s, %s: cannot read the values of %s; expected quoted text, in base64 below data of a Secret", path, o.Location(), o)
+			}
 		}
 		all.Objects = append(all.Objects, found.Objects...)
 	}

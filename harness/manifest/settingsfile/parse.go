@@ -185,7 +185,7 @@ func (a *Assumption) parse(at strictyaml.Node) error {
 	a.parsed = Assumptions{Shutdown: Shutdown(a.Shutdown), ShutdownDelay: a.ShutdownDelay.value(), StartupTime: a.StartupTime.value(),
 		ProxyDelay: a.ProxyDelay.value(), Request: a.Request}
 	if a.Request != nil {
-		errs = append(errs, a.Request.check(at.Find("request")))
+		errs = append(errs, a.Request.Check(at.Find("request")))
 	}
 	if field := at.Find("shutdown"); !field.IsZero() {
 		errs = append(errs, checkOneOf(field, "value", a.Shutdown, shutdowns))

@@ -29,7 +29,8 @@ var (
 	requestPath = regexp.MustCompile(`^/([!"$&-~]|%[0-9a-fA-F]{2})*$`)
 )
 
-func (r *Request) check(at strictyaml.Node) error {
+// Check validates a request that was decoded from at.
+func (r *Request) Check(at strictyaml.Node) error {
 	if field := at.Find("path"); !field.IsZero() && !requestPath.MatchString(r.Path) {
 		return field.Errorf("expected a URL-encoded path that starts with /, such as /api/ping, got %q", r.Path)
 	}

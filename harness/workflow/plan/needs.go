@@ -2,15 +2,21 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // checkNeeds returns an error if the provider does not offer a capability that the scenario needs
 // with these parameters.
 func checkNeeds(provider string, s scenario.Scenario, params any) error {
 	missing := cluster.CapabilitiesOf(provider).Missing(s.RequiredCapabilities(params))
+	if len(missing) > 0 && slices.ContainsFunc(userobjects.SetsOf(params), (*userobjects.Set).RunsRealImages) {
+		return fmt.Errorf("with %s, a script cannot make pods unready, lose nodes, or inject faults into controllers; "+
+			"use moves such as --set 'script=[update, roll back, evict 1]'", RealImagesFlag)
+	}
 	if missing.HasAPIProxy() {
 		return fmt.Errorf("scenario %s needs %s, which provider %s does not support: API faults need a controller that runs "+
 			"as a local process; use provider %s", s.Name, missing, provider, cluster.ProviderEmbedded)

@@ -107,7 +107,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	if w.plugins, err = parsePlugins(d, o.Plugins, w.capabilities(d)); err != nil {
 		return w, err
 	}
-	if w.realImages, err = w.parseRealImages(); err != nil {
+	if w.realImages, err = o.ParseRealImages(); err != nil {
 		return w, err
 	}
 	var params, components, guards []string

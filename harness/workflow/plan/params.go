@@ -25,7 +25,7 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 	if err := w.loadParams(cell, s, params, from); err != nil {
 		return locateError(err, s, node, from)
 	}
-	if err := w.useRealImages(cell, params); err != nil {
+	if err := w.useRealImages(cell, params, from); err != nil {
 		return err
 	}
 	on := cluster.CapabilitiesOf(cell.Provider)

@@ -69,7 +69,7 @@ func NewSkippingInvalid(d *drills.Drill, o Overrides, v rolloutproblem.Validator
 	if err := overrides.plugins.checkUsed(p.Cells); err != nil {
 		return nil, err
 	}
-	if err := overrides.checkRealImagesUsed(p.Cells, skip != nil); err != nil {
+	if err := overrides.checkRealImagesUsed(p.Cells); err != nil && skip == nil {
 		return nil, err
 	}
 	p.numberDuplicates()

@@ -43,21 +43,15 @@ func (o RealImageOverrides) Flags() []string {
 	return out
 }
 
-// parseRealImages validates the flags and reads the stand-ins.
-func (w parsedOverrides) parseRealImages() (out userobjects.RealImages, err error) {
-	if !w.RealImages {
-		return out, nil
+// ParseRealImages validates the flags and reads the stand-ins.
+func (o Overrides) ParseRealImages() (out userobjects.RealImages, err error) {
+	if o.RealImages && o.Provider != "" && o.Provider != cluster.ProviderKind {
+		return out, fmt.Errorf("%s needs the provider %s, not %s; omit --provider", RealImagesFlag, cluster.ProviderKind, o.Provider)
 	}
-	if w.Provider != "" && w.Provider != cluster.ProviderKind {
-		return out, fmt.Errorf("%s needs the provider %s, not %s; omit --provider", RealImagesFlag, cluster.ProviderKind, w.Provider)
-	}
-	if out.Images, err = userobjects.ParseImageMap(w.ImageMappings); err != nil {
+	if out.Images, err = userobjects.ParseImageMap(o.ImageMappings); err != nil || len(o.StandInPaths) == 0 {
 		return out, err
 	}
-	if len(w.StandInPaths) == 0 {
-		return out, nil
-	}
-	if out.With, err = manifest.ReadAll(w.StandInPaths...); err != nil {
+	if out.With, err = manifest.ReadAll(o.StandInPaths...); err != nil {
 		return out, fmt.Errorf("--with: %w", err)
 	}
 	return out, nil
@@ -78,6 +72,9 @@ func (w parsedOverrides) selectRealImages(cell *Cell, s scenario.Scenario, param
 	cell.RunsRealImages = true
 	declared := scenario.ParamValue(loaded, replicasParam).(int)
 	replicas := application.Replicas(userobjects.SetsOf(loaded)[0].Workload(), declared)
+	if declared == 0 {
+		return scenario.NewFieldError(replicasParam, "there are 0 replicas, so no image would run; set replicas to 1 or more")
+	}
 	if _, isGiven := from[replicasParam]; isGiven || replicas == declared {
 		return nil
 	}
@@ -89,13 +86,16 @@ func (w parsedOverrides) selectRealImages(cell *Cell, s scenario.Scenario, param
 const replicasParam = "replicas"
 
 // useRealImages adapts the loaded manifests of such a cell, and keeps the values that its parameters must not hold.
-func (w parsedOverrides) useRealImages(cell *Cell, params any) error {
+func (w parsedOverrides) useRealImages(cell *Cell, params any, from paramOrigins) error {
 	if !cell.RunsRealImages {
 		return nil
 	}
 	sets, o := userobjects.SetsOf(params), w.realImages
 	if r := params.(application.Runner).ApplicationParams().Request; r != nil {
 		o.Request = &settingsfile.Request{Path: r.Path, Port: r.Port, Method: r.Method, Headers: r.Headers}
+		if err := o.Request.Check(from[application.RequestParam].Find(application.RequestParam)); err != nil {
+			return err
+		}
 	}
 	reference, _ := scenario.ParamValue(params, strings.ToLower(sets[0].Workload().GetKind())).(string)
 	initial, _ := render.ParseWorkloadReference(reference, "") // it has been loaded
@@ -111,12 +111,9 @@ func (w parsedOverrides) useRealImages(cell *Cell, params any) error {
 }
 
 // checkRealImagesUsed rejects flags that would have no effect on the cells.
-func (w parsedOverrides) checkRealImagesUsed(cells []Cell, skipsInvalid bool) error {
-	switch {
-	case slices.ContainsFunc(cells, func(c Cell) bool { return c.RunsRealImages }):
+func (w parsedOverrides) checkRealImagesUsed(cells []Cell) error {
+	if !w.RealImages || slices.ContainsFunc(cells, func(c Cell) bool { return c.RunsRealImages }) {
 		return w.realImages.Images.CheckUsed()
-	case !w.RealImages || skipsInvalid:
-		return nil
 	}
 	return errors.New(RealImagesFlag + ": no run has images of yours; use the scenario deployment, statefulset or rollout, " +
 		"and pass your manifest, as in --deployment PATH")

@@ -35,7 +35,7 @@ func (c change) apply() (e draftQuestion) {
 		c.markKnownProblems(&e)
 	case w.Problem != "":
 		e.NotTested = w.Problem
-	case c.old != nil && !c.changesObjects():
+	case c.old != nil && !c.changesObjects() && !c.mapsNewImage:
 		e.NotApplicable = "its manifests are unchanged"
 	case c.old != nil && c.old.Problem != "":
 		e.NotTested = "its old state cannot run: " + c.old.Problem
@@ -70,11 +70,13 @@ func (w *testedWorkload) creationRuns() []draftRun {
 func (c change) syncRuns() []draftRun {
 	sync := rolloutscript.MoveWith(moves.Arguments{Operand: c.now.Reference.String()})
 	sync.Keyword = moves.Sync
-	script, resizesClaim := c.now.commitScript(sync, c.startsUpdate()), c.resizesClaim()
-	if resizesClaim {
-		script = slices.DeleteFunc(script, func(m rolloutscript.ScriptMove) bool { return m.Keyword == moves.Revert })
+	resizesClaim := c.resizesClaim()
+	script := func(startsUpdate bool) rolloutscript.Script {
+		return slices.DeleteFunc(c.now.commitScript(sync, startsUpdate), func(m rolloutscript.ScriptMove) bool {
+			return resizesClaim && m.Keyword == moves.Revert
+		})
 	}
-	t := draftRun{run: c.old.commitRun(c.now, script)}
+	t := draftRun{run: c.old.commitRun(c.now, script(c.startsUpdate()))}
 	t.IgnoredGuards = unrelatedGuards
 	isReal := c.now.runsRealImages && c.now.MaxReplicas > 0 && !c.now.hasRefusedPods()
 	if !isReal {
@@ -103,7 +105,7 @@ func (c change) syncRuns() []draftRun {
 		return []draftRun{t}
 	}
 	leaveRequestsToRealRun(&t)
-	return []draftRun{c.realChange(script), t}
+	return []draftRun{c.realChange(script(c.startsUpdate() || c.mapsNewImage)), t}
 }
 
 // resizesClaim reports whether the change edits the size of one of the workload's claims.
@@ -206,7 +208,8 @@ func (c change) startsUpdate() bool {
 
 // changesOnlyImages reports whether the two sides differ in images, and in nothing else.
 func (c change) changesOnlyImages() bool {
-	if c.old == nil || c.changesVersion() || c.now.simulatedFingerprint() != c.old.simulatedFingerprint() || len(c.added) > 0 || !c.startsUpdate() {
+	if c.old == nil || c.changesVersion() || c.now.simulatedFingerprint() != c.old.simulatedFingerprint() || len(c.added) > 0 ||
+		!c.startsUpdate() && !c.mapsNewImage {
 		return false
 	}
 	return reflect.DeepEqual(c.old.objectsWithoutImages(), c.now.objectsWithoutImages())

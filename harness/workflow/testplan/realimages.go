@@ -1,17 +1,20 @@
 package testplan
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // realTopic ends the topic of a run of the user's own images.
@@ -19,6 +22,20 @@ const realTopic = " (real)"
 
 // realRequestsPerSecond gives 40 requests on new connections, and 20 on kept-alive ones.
 const realRequestsPerSecond = "60"
+
+// parseImageMap validates the flags for real images. Each mapping must match a workload, but that need not be tested.
+func (q Request) parseImageMap(in *check.Inspection) (userobjects.ImageMap, error) {
+	o, err := q.Overrides.ParseRealImages()
+	if err != nil || len(q.Overrides.ImageMappings) == 0 {
+		return o.Images, err
+	}
+	for _, files := range []*manifest.Set{in.Manifests, cmp.Or(in.Old, in).Manifests, cmp.Or(o.With, in.Manifests)} {
+		for _, w := range slices.Concat(files.Rollouts, files.Workloads) {
+			o.Images.Replaces(files.PodTemplate(w))
+		}
+	}
+	return o.Images, o.Images.CheckUsed()
+}
 
 func (*testedWorkload) realUpdate() rolloutscript.Script { return rolloutscript.ScriptOf(moves.Update) }
 
@@ -74,7 +91,7 @@ func leaveRequestsToRealRun(t *draftRun) {
 func (c change) realChange(script rolloutscript.Script) draftRun {
 	t := c.old.realRun("change", script)
 	t.Application = c.now.plannedApplication()
-	if c.startsUpdate() {
+	if c.startsUpdate() || c.mapsNewImage {
 		t.oldRun = c.old.realRun("change", c.old.realUpdate()).run
 	}
 	return t

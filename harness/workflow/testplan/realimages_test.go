@@ -58,6 +58,8 @@ func TestRealRuns(t *testing.T) {
 			questions: update, want: []string{"update x5 web:1"}},
 		"only their images differ": {now: deployment + workloadYAML("Deployment", "mail", 20, "paused: false") + serviceYAML("mail", "mail"),
 			questions: update, want: []string{"update x3 mail:1", "update x3 web:1"}},
+		"only the code changed": {old: deployment, now: deployment, mappings: []string{"example.com/web=web:ci"},
+			want: []string{"sync .#shop/web@app.yaml, revert x3 web:1 web:ci", "update x3 web:1"}},
 		"a new image": {old: deployment, now: strings.Replace(deployment, ":1'", ":2'", 1), mappings: []string{"example.com/web=web:ci"},
 			want: []string{"sync .#shop/web@app.yaml, revert x3 web:1 web:ci", "update x3 web:1"}},
 	} {

@@ -32,6 +32,8 @@ type change struct {
 	now, old *testedWorkload
 	// added holds the workload's findings that check reports as new or worse.
 	added []findings.Finding
+	// mapsNewImage is set if the new side runs another image than its manifest names, and the old side does not.
+	mapsNewImage bool
 }
 
 // buildComparison drafts a test of the selected workloads that have changed, whose runs also run on
@@ -159,7 +161,9 @@ func (q Request) changesOf(in *check.Inspection, workloads []*testedWorkload) (o
 	added := lists.IndexBy(slices.Concat(in.Report.Diff.Added, in.Report.Diff.AddedAdvisories), findings.Finding.Workload)
 	for _, w := range workloads {
 		c := change{now: w, old: old[pairs[w.Ref]], added: added[w.Ref]}
-		if c.old == nil || len(c.added) > 0 || c.changesVersion() || c.changesObjects() {
+		var isMapped bool
+		isMapped, c.mapsNewImage = q.images.Replaces(w.manifests.PodTemplate(w.Object))
+		if c.old == nil || isMapped || len(c.added) > 0 || c.changesVersion() || c.changesObjects() {
 			out = append(out, c)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // A Request specifies the files to test, and which workloads and questions.
@@ -33,6 +34,8 @@ type Request struct {
 	Overrides      plan.Overrides
 	// WhyNoProxy, if set, is called if a run would send real requests. It returns why none can, or "".
 	WhyNoProxy func() string
+
+	images userobjects.ImageMap
 }
 
 // Generated is a planned test.
@@ -52,6 +55,9 @@ func Generate(ctx context.Context, q Request) (*Generated, error) {
 		return nil, err
 	}
 	q.PrometheusVersion = in.PrometheusVersion
+	if q.images, err = q.parseImageMap(in); err != nil {
+		return nil, exit.UsageError(err)
+	}
 	d, err := exit.CallInterruptibly(ctx, func() (*draft, error) { return build(q, in) })
 	if err != nil {
 		return nil, err

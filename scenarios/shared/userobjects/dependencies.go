@@ -99,8 +99,8 @@ func (d *dependencyFinder) addStandIns() error {
 		written.Unstructured = written.DeepCopy()
 		written.SetNamespace(d.origin.workload.GetNamespace())
 		switch {
-		case title == Title(d.Workload()) || title == Title(d.TemplateSource()):
-			return fmt.Errorf("%s: --with cannot replace %s, which is being tested; use --map-image to change its image", written.Location(), title)
+		case title == Title(d.Workload()) || title == Title(d.TemplateSource()): // it is there for the runs of other workloads
+			continue
 		case slices.Contains(workloadKinds, kind):
 			workloads = append(workloads, written)
 		case slices.Contains(sharedKinds, kind):

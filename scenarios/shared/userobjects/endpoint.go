@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -47,7 +48,11 @@ type candidate struct {
 	Endpoint
 	// probe is the written readiness probe on its port, or nil.
 	probe *corev1.Probe
+	// isForOperators is set if the port's name says that it does not serve the application's clients.
+	isForOperators bool
 }
+
+var operatorPort = regexp.MustCompile(`metrics|prom|monitor|admin|manage|health|debug`)
 
 // chooseEndpoint sets the Endpoint, if a Service leads to the pods.
 func (s *Set) chooseEndpoint(request settingsfile.Request) error {
@@ -59,12 +64,15 @@ func (s *Set) chooseEndpoint(request settingsfile.Request) error {
 	if len(all) == 0 {
 		return nil
 	}
+	if request.Port == nil && slices.ContainsFunc(all, func(c candidate) bool { return !c.isForOperators }) {
+		all = slices.DeleteFunc(all, func(c candidate) bool { return c.isForOperators })
+	}
 	i := max(0, slices.IndexFunc(all, func(c candidate) bool { return c.probe != nil }))
 	if request.Port != nil {
 		i = slices.IndexFunc(all, func(c candidate) bool { return c.Port == *request.Port })
 	}
 	if i < 0 {
-		return fmt.Errorf("the settings send requests to port %d, but the Services of %s have only the ports %v; change request.port",
+		return fmt.Errorf("request.port is %d, but the Services of %s have only the ports %v; use one of them",
 			*request.Port, Title(s.Workload()), lists.Unique(lists.Map(all, func(c candidate) int { return c.Port })))
 	}
 	e, probe := all[i].Endpoint, ptr.Deref(ptr.Deref(all[i].probe, corev1.Probe{}).HTTPGet, corev1.HTTPGetAction{})
@@ -142,7 +150,7 @@ func (s *Set) candidatesOf(service *unstructured.Unstructured) (out []candidate)
 			}
 		}
 		if c.PodPort != 0 && cmp.Or(port.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP {
-			c.Protocol = protocolOf(port, ptr.Deref(c.probe, corev1.Probe{}))
+			c.Protocol, c.isForOperators = protocolOf(port, ptr.Deref(c.probe, corev1.Probe{})), operatorPort.MatchString(port.Name)
 			out = append(out, c)
 		}
 	}

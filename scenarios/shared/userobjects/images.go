@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // An ImageMap replaces images of the manifests. The zero value replaces none.
@@ -71,7 +72,8 @@ func (m imageMapping) matchesExactly(written string) bool {
 }
 
 func (m imageMapping) matches(written string) bool {
-	return m.matchesExactly(written) || splitImage(m.name) == imageName{repository: splitImage(written).repository}
+	tagged, _, _ := strings.Cut(written, "@")
+	return m.matchesExactly(written) || m.matchesExactly(tagged) || splitImage(m.name) == imageName{repository: splitImage(written).repository}
 }
 
 // resolve returns the image that runs in place of a written one.
@@ -92,7 +94,20 @@ func (m ImageMap) resolve(written string, isOlder bool) (string, error) {
 	return written, nil
 }
 
-// CheckUsed returns an error for a mapping that matched no image in any call of UseRealImages.
+// Replaces reports whether a mapping applies to an image of a pod template, and whether the older state keeps that image.
+func (m ImageMap) Replaces(template map[string]any) (isMapped, isNew bool) {
+	for _, c := range slices.Concat(tree.MapsAt(template, "spec", "initContainers"), tree.MapsAt(template, "spec", "containers")) {
+		written := tree.StringAt(c, "image")
+		now, err := m.resolve(written, false)
+		older, _ := m.resolve(written, true) // planning reports an error
+		if err == nil && now != written {
+			isMapped, isNew = true, isNew || now != older
+		}
+	}
+	return isMapped, isNew
+}
+
+// CheckUsed returns an error for a mapping that matched no image in any call of UseRealImages or Replaces.
 func (m ImageMap) CheckUsed() error {
 	for _, to := range m.mappings {
 		var seen []string
@@ -103,7 +118,7 @@ func (m ImageMap) CheckUsed() error {
 		if !slices.ContainsFunc(seen, to.matches) {
 			names := append(lists.Map(seen, func(image string) string { return splitImage(image).repository }), seen...)
 			names = slices.DeleteFunc(names, func(name string) bool { return name == splitImage(to.name).repository })
-			return fmt.Errorf("--map-image: no tested pod has the image %q%s (the images are: %s)", to.name, suggest.DidYouMean(to.name, names),
+			return fmt.Errorf("--map-image: no workload has the image %q%s (the images are: %s)", to.name, suggest.DidYouMean(to.name, names),
 				suggest.List(seen, 5))
 		}
 	}

@@ -40,6 +40,7 @@ var (
 	reasonLocalImage  = scenario.RoutineReason("the images come from the local container engine")
 	reasonRealVolume  = scenario.RoutineReason("the run binds each claim to a new, empty volume")
 	reasonHelperLabel = scenario.RoutineReason("the label tells the pods of a dependency from the tested ones")
+	reasonHookTime    = scenario.RoutineReason("commands are not recorded, so this notes how long the preStop hook takes")
 	reasonCPUShare    = scenario.RoutineReason("without a request, a pod gets no CPU time while the machine is busy")
 	reasonSmall       = judge.DecidesNothing("real pods must fit on this machine")
 	reasonOneNode     = judge.DecidesNothing("real pods may all run on one node; simulated pods test placement and policies")
@@ -141,6 +142,9 @@ func (s *Set) undo(o, written *unstructured.Unstructured, prefixes ...string) {
 		}
 		return isUndone
 	})
+	if i := s.indexOf(o, yamlpos.JoinPath(preStopPath)); i >= 0 {
+		s.Substitutions[i].Reason = reasonHookTime
+	}
 }
 
 const realPodCPU = "20m"

@@ -57,11 +57,12 @@ func TestRealPodsAreAsWrittenButFit(t *testing.T) {
 		"written node":   {"nodeName: a", "", "nodeName", "null"},
 		"strict spread":  {"topologySpreadConstraints: [{maxSkew: 1, topologyKey: a, whenUnsatisfiable: DoNotSchedule}]", "", "topologySpreadConstraints", "null"},
 		"pull secrets":   {"imagePullSecrets: [{name: a}]", "", "imagePullSecrets", "null"},
-		"init container": {"initContainers: [{name: a, image: a}]", "", "initContainers", "[{image:a,imagePullPolicy:Never,name:a}]"},
+		"init container": {"initContainers: [{name: a, image: a}]", "", "initContainers", "[{image:a,imagePullPolicy:Never,name:a,resources:{requests:{cpu:20m}}}]"},
+		"hook":           {"", "lifecycle: {preStop: {sleep: {seconds: 5}}}", "containers[0].lifecycle", "{preStop:{sleep:{seconds:5}}}"},
 		"volumes": {"volumes: [{name: a, nfs: {server: a, path: /}}, {name: b, persistentVolumeClaim: {claimName: c}}, {name: c, image: {reference: a}}]", "",
 			"volumes", "[{emptyDir:{},name:a},{name:b,persistentVolumeClaim:{claimName:c}},{emptyDir:{},name:c}]"},
 		"requests": {"", "resources: {requests: {cpu: 2, memory: 1Mi}, limits: {memory: 4Gi, ephemeral-storage: 9Gi, example.com/gpu: 1, cpu: $CPU}}",
-			"containers[0].resources", "{limits:{ephemeral-storage:9Gi,memory:4Gi},requests:{cpu:10m,ephemeral-storage:1Mi,memory:1Mi}}"},
+			"containers[0].resources", "{limits:{ephemeral-storage:9Gi,memory:4Gi},requests:{cpu:20m,ephemeral-storage:1Mi,memory:1Mi}}"},
 		"pod's requests": {"resources: {limits: {memory: 1Gi}}", "", "resources", "{limits:{memory:1Gi},requests:{memory:16Mi}}"},
 	} {
 		s := realSet(t, deployment("web", "", tt.pod, tt.container), RealImages{})
@@ -172,6 +173,7 @@ func TestEndpoint(t *testing.T) {
 		"no Service":   {text: plain, want: "<nil>"},
 		"probe's port": {text: probed + serviceFor("a", "web", "ports: [{port: 9090}]") + service("b"), want: "&{b 80 8080 app http GET /ready}"},
 		"first TCP":    {text: plain + serviceFor("a", "web", "ports: [{port: 53, protocol: UDP}, {port: 54}]"), want: "&{a 54 54 app  GET /}"},
+		"metrics":      {text: probed + serviceFor("a", "web", "ports: [{port: 8080, name: metrics}, {port: 80}]"), want: "&{a 80 80 app  GET /}"},
 		"gRPC":         {text: plain + serviceFor("a", "web", "ports: [{port: 90, name: grpc-api}]"), want: "&{a 90 90 app tcp GET /}"},
 		"unknown name": {text: plain + service("a"), want: "<nil>"},
 		"headless":     {text: probed + serviceFor("a", "web", "clusterIP: None, ports: [{port: 8080}]"), want: "&{reckon-requests 8080 8080 app http GET /ready}"},
