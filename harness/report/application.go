@@ -67,8 +67,19 @@ func applicationRemarks(v judge.Verdict) (out []remark) {
 const (
 	labelRealImages = "real images"
 	noRealAnswer    = "no run of your images got an answer"
-	settingsIntro   = "To use the measured times in check and in simulated runs, add to .reckon.yaml:"
+	settingsIntro   = "To use the measured times in check and in simulated runs, add these entries to .reckon.yaml:"
 )
+
+// missingRealAnswer returns why a test of the user's own images cannot pass, or "".
+func (v scorecardView) missingRealAnswer() string {
+	switch {
+	case v.HasUnstartedChange:
+		return "the changed application did not start, although the old one did"
+	case v.HasNoRealAnswer:
+		return noRealAnswer
+	}
+	return ""
+}
 
 // podsNotes says in words which pods answered a question.
 var podsNotes = map[scorecard.Pods]string{scorecard.RealPods: "Answered with real images.", scorecard.SimulatedPods: "Answered with simulated pods."}

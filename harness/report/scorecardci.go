@@ -153,8 +153,8 @@ func (v scorecardView) coverageSuite() junitSuite {
 	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(lines...)}}
 	if !v.HasAnswer() && (len(v.Rows) > 0 || v.baseline() == "") {
 		scope.Error = &junitMessage{Message: "no question got an answer", Type: string(scorecard.NotTested)}
-	} else if v.HasNoRealAnswer {
-		scope.Error = &junitMessage{Message: noRealAnswer, Type: string(scorecard.NotTested)}
+	} else if why := v.missingRealAnswer(); why != "" {
+		scope.Error = &junitMessage{Message: why, Type: string(scorecard.NotTested)}
 	} else if v.isUnfinished() || v.exit.Interrupted {
 		scope.Error = &junitMessage{Message: "the test did not finish", Type: string(scorecard.NotTested)}
 	}

@@ -142,8 +142,8 @@ func (v scorecardView) lead() lead {
 		out = lead{Label: "CAUTION", Tone: WordUnsafe, Sentence: joinWithAnd(v.reservations()) + "; --fail-on caution fails the test"}
 	case v.exit.Interrupted:
 		out.Label, out.Sentence = string(WordStopped), "the test was interrupted; it found no "+problem+" until then"
-	case v.HasNoRealAnswer:
-		out.Label, out.Sentence = "NOT TESTED", noRealAnswer
+	case v.missingRealAnswer() != "":
+		out.Label, out.Sentence = "NOT TESTED", v.missingRealAnswer()
 	case invalid > 0:
 		out = lead{Label: string(WordInvalid), Tone: WordInvalid, Sentence: "the test itself failed for " + count(invalid, "question")}
 	case open > 0:

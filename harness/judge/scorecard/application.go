@@ -23,6 +23,11 @@ func (r Run) measured() *judge.ApplicationResult {
 	return nil
 }
 
+// onlyOldSideStarted reports whether the application did not start in a run, and did in that of the old state.
+func (t judgedRun) onlyOldSideStarted() bool {
+	return t.hasNotStarted() && slices.ContainsFunc(t.oldRuns, func(old Run) bool { return old.measured() != nil })
+}
+
 // exposure returns for how many seconds the workload's own proxy may send requests to a pod that has stopped.
 // ok is false if the run does not tell.
 func (t judgedRun) exposure(a *judge.ApplicationResult) (sec float64, ok bool) {

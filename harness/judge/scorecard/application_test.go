@@ -108,6 +108,21 @@ func TestFillAnswersFromARealRun(t *testing.T) {
 	}
 }
 
+func TestAChangeThatDoesNotStartCannotPass(t *testing.T) {
+	crashed := realRun(0).with(func(v *judge.Verdict) { v.Application.NotStarted = "it crashed" })
+	for name, c := range map[string]struct {
+		old  Run
+		want bool
+	}{"the old side starts": {realRun(8), true}, "neither starts": {crashed, false}} {
+		e := realQuestion(QuestionChange, "real", PlannedApplication{})
+		e.Runs[1].OldCell = "old"
+		card := fill(Plan{Rows: []Row{rowOf("shop/cart", e)}}, []Run{runOf(held("stuck")), crashed, c.old.in("old")})
+		if card.HasUnstartedChange != c.want || card.Rows[0].Results[0].Answer != NotTested {
+			t.Errorf("%s: got %+v", name, card)
+		}
+	}
+}
+
 func allowingErrors(v *judge.Verdict) {
 	v.Guards[0] = judge.GuardResult{ID: "errors", Status: judge.StatusHeld, Limit: 5}
 }

@@ -36,6 +36,7 @@ func Fill(plan Plan, columns []Column, runs []Run) Scorecard {
 		if slices.ContainsFunc(realRuns, func(t judgedRun) bool { return t.Verdict == nil || t.outcome().Answer != NotTested }) {
 			card.HasNoRealAnswer = false
 		}
+		card.HasUnstartedChange = card.HasUnstartedChange || slices.ContainsFunc(realRuns, judgedRun.onlyOldSideStarted)
 	}
 	card.Problems = mergeByCause(harms)
 	return card

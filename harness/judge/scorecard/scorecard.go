@@ -59,6 +59,8 @@ type Scorecard struct {
 	Problems []Problem `json:"failures"`
 	// HasNoRealAnswer reports that the test ran the user's own images, and none of these runs tested anything.
 	HasNoRealAnswer bool `json:"noRealAnswer,omitempty"`
+	// HasUnstartedChange reports that the pods of a change did not start, although those of the old state did.
+	HasUnstartedChange bool `json:"unstartedChange,omitempty"`
 	// Columns describes all questions, in order.
 	Columns []Column `json:"-"`
 }

@@ -60,8 +60,8 @@ func (m *Manifest) OverridesForResume() plan.Overrides {
 func (m *Manifest) CheckPlanUnchanged(today *plan.Plan) error {
 	out := plansDiffer(m.Plan.Cells, today.Cells)
 	for _, c := range m.Cells() {
-		if len(out) > 0 {
-			break // Predictions are slow to compute, so stop at the first difference.
+		if len(out) > 0 || m.Test != nil {
+			break // Predictions are slow to compute, so stop at the first difference. A test has none.
 		}
 		key, err := SummarizePrediction(c)
 		if err != nil {

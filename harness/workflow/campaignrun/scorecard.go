@@ -158,7 +158,7 @@ func (t *TestResult) ExitCode() int {
 	if code == exit.CodePass && !card.HasAnswer() && !nothingChanged && !othersMayAnswer {
 		return exit.CodeUsage
 	}
-	if card.HasNoRealAnswer && slices.Contains([]int{exit.CodePass, exit.CodeInconclusive, exit.CodeInvalid}, code) {
+	if (card.HasNoRealAnswer || card.HasUnstartedChange) && slices.Contains([]int{exit.CodePass, exit.CodeInconclusive, exit.CodeInvalid}, code) {
 		return exit.CodeUsage
 	}
 	return code

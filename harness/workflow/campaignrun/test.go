@@ -94,9 +94,9 @@ func (x *Executor) resumeRealImageTest(ctx context.Context, c *campaign.Campaign
 		if err != nil {
 			return nil, err
 		}
-		o := c.Overrides
-		o.Resolver, o.Parallel = c.OverridesForResume().Resolver, cmp.Or(x.flags.Parallel, o.Parallel)
-		return plan.New(d, o, rolloutvalidation.Validator)
+		o := c.OverridesForResume()
+		o.RealTime, o.Parallel = c.Overrides.RealTime, cmp.Or(x.flags.Parallel, o.Parallel)
+		return plan.NewSkippingInvalid(d, o, rolloutvalidation.Validator, func(drills.Scenario, error) {}) // a missing cell is a difference
 	})
 	if err != nil {
 		c.Unlock()

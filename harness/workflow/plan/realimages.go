@@ -31,11 +31,15 @@ type RealImageOverrides struct {
 	StandInPaths []string `json:"with,omitempty"`
 }
 
-// Flags returns the arguments that have the same effect.
-func (o RealImageOverrides) Flags() []string {
+// FlagsFor returns the arguments that have the same effect on one cell.
+func (o RealImageOverrides) FlagsFor(cell Cell) []string {
 	out := []string{RealImagesFlag}
+	_, params, _ := cell.LoadScenario() // planning has validated the cell
 	for _, mapping := range o.ImageMappings {
-		out = append(out, "--map-image", mapping)
+		_, image, _ := strings.Cut(mapping, "=")
+		if slices.ContainsFunc(userobjects.SetsOf(params), func(s *userobjects.Set) bool { return slices.Contains(s.Images(), image) }) {
+			out = append(out, "--map-image", mapping)
+		}
 	}
 	for _, path := range o.StandInPaths {
 		out = append(out, "--with", path)

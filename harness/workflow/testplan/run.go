@@ -100,7 +100,7 @@ func flagsFor(cell plan.Cell, o plan.Overrides) (out []string) {
 		out = append(out, "--real-time")
 	}
 	if cell.RunsRealImages {
-		out = append(out, o.RealImageOverrides.Flags()...)
+		out = append(out, o.FlagsFor(cell)...)
 	}
 	for _, plugin := range o.Plugins {
 		if name, _, _ := strings.Cut(plugin, "="); cell.PluginPaths[name] != "" {

@@ -78,7 +78,7 @@ func (o observation) attribute() (suspects []suspect, doubtful int64) {
 		for _, f := range bin.Failures {
 			s := &suspects[slices.IndexFunc(suspects, func(s suspect) bool { return s.explains(f, bin.Span()) })]
 			if o.isDoubtful(f.Cause, bin.Span(), s) {
-				doubtful += f.Count
+				s.doubtful, doubtful = s.doubtful+f.Count, doubtful+f.Count
 			} else {
 				s.Failed += f.Count
 			}
@@ -109,14 +109,18 @@ func (o observation) isDoubtful(cause recording.Cause, sent series.Interval, s *
 // causes merges the suspects of all pods. Each cause is described by its worst pod.
 func (o observation) causes() (out []judge.ApplicationCause) {
 	suspects, _ := o.attribute()
-	found := lists.Filter(suspects, func(s suspect) bool { return s.Failed > 0 || s.isCaution })
+	found := lists.Filter(suspects, func(s suspect) bool { return s.Failed+s.doubtful > 0 || s.isCaution })
 	for _, same := range lists.GroupBy(found, func(s suspect) [2]string { return [2]string{string(s.Kind), s.Container} }) {
 		cause := slices.MaxFunc(same, func(x, y suspect) int { return cmp.Compare(x.badness, y.badness) }).ApplicationCause
 		cause.Failed = 0
 		for _, s := range same {
-			cause.Failed += s.Failed
+			if slices.ContainsFunc(same, func(s suspect) bool { return s.Failed > 0 }) { // the cause is then certain
+				cause.Failed += s.Failed + s.doubtful
+			}
 		}
-		out = append(out, cause)
+		if cause.Failed > 0 || slices.ContainsFunc(same, func(s suspect) bool { return s.isCaution }) {
+			out = append(out, cause)
+		}
 	}
 	slices.SortStableFunc(out, func(x, y judge.ApplicationCause) int { return cmp.Compare(y.Failed, x.Failed) })
 	return out

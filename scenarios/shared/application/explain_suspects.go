@@ -35,6 +35,8 @@ type suspect struct {
 	isCaution bool
 	// isIndirect is set if a request fails only if the proxy or the response is slow, as on a starved machine.
 	isIndirect bool
+	// doubtful counts the further failures in its period that this machine may have caused.
+	doubtful int64
 	// badness compares the suspects of one kind.
 	badness time.Duration
 }
@@ -91,7 +93,7 @@ func (o observation) startSuspects(p *podLife) []suspect {
 	} else if probe.TCPSocket != nil {
 		why = "the readiness probe tests only that a port is open"
 	}
-	return []suspect{{from: p.ready - slack, to: end + slack, badness: end - p.ready, isCaution: end-p.ready > time.Second,
+	return []suspect{{from: p.ready - slack, to: min(p.answered, p.gone, o.in.To) + slack, badness: end - p.ready, isCaution: end-p.ready > time.Second,
 		fails: func(f recording.Failure) bool { return isStatus(f) == (status != 0) || !isStatus(f) && probe == nil },
 		ApplicationCause: judge.ApplicationCause{Kind: judge.CauseReadyEarly, Sentence: what + ", because " + why + ".", Status: status,
 			Container: o.container.Name, Field: judge.FieldReadinessProbe,

@@ -197,7 +197,7 @@ func TestExplain(t *testing.T) {
 			r.update(12.2)
 			r.refuse(12.1, 12.8)
 			r.fail(12.8, 13.1, timedOut, fresh)
-		}, broken, "stopped-early=10", "stopped accepting requests 0.2 s after", "ready=2 answered=0.2 served=0.2 afterSignal=0.1 exit=0 drain"},
+		}, broken, "stopped-early=10", "stopped accepting requests 0.2 s after", "ready=2 answered=0.2 served=0.2 afterSignal=0.1 exit=0"},
 		{"nginx", probe, func(r *restart) {
 			r.update(12.2)
 			r.fail(12.1, 12.2, recording.CauseReset, fresh)
@@ -206,7 +206,7 @@ func TestExplain(t *testing.T) {
 		{"closes-sleep", probe + shellHook, func(r *restart) {
 			r.update(22.2)
 			r.observe(22.2, recording.ApplicationEvent{Resent: &recording.ResentRequest{}})
-		}, held, "", "kept-alive connections", "ready=2 answered=0.2 served=10.2 afterSignal=0.1 exit=0 ran drain"},
+		}, held, "", "kept-alive connections", "ready=2 answered=0.2 served=10.2 afterSignal=0.1 exit=0 ran"},
 		{"no-handler", probe, func(r *restart) {
 			r.start(12, 10.2, recording.CauseRefused)
 			r.stop(42.2, 43, exited("app", 137, "Error"))
@@ -217,7 +217,7 @@ func TestExplain(t *testing.T) {
 			r.event(12.3, reasonHookFailed, "app")
 			r.observe(59, recording.ApplicationEvent{Hook: &recording.HookFailure{PodUID: "old", Container: "app", MissingProgram: "/bin/sh"}})
 			r.refuse(12.3, 13)
-		}, broken, "hook-failed=7", "the image has no /bin/sh", "ready=2 answered=0.2 served=0.4 afterSignal=0.1 exit=0 failed drain"},
+		}, broken, "hook-failed=7", "the image has no /bin/sh", "ready=2 answered=0.2 served=0.4 afterSignal=0.1 exit=0 failed"},
 		{"no-probe", sleepHook, func(r *restart) {
 			r.start(10, 22, recording.CauseRefused)
 			r.stop(22.2, 23, exited("app", 0, "Completed"))

@@ -11,7 +11,6 @@ import (
 	"reckon.dev/reckon/harness/model/podstop"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -52,7 +51,11 @@ func (o observation) result() *judge.ApplicationResult {
 	}
 	out.ReadySec, out.AnsweredSec = worstSeconds(ready, slices.Max), worstSeconds(answered, slices.Max)
 	o.measureStops(out)
-	out.Shutdown, out.Caveats = string(o.shutdown(out)), o.caveats(out)
+	out.Caveats = o.caveats(out)
+	// Requests are short, so a run can show that a pod drops those in flight, but not that it finishes them.
+	if out.WasKilled || slices.ContainsFunc(out.Causes, func(c judge.ApplicationCause) bool { return c.Kind == judge.CauseCutAtExit }) {
+		out.Shutdown = string(podstop.Exit)
+	}
 	return out
 }
 
@@ -85,7 +88,7 @@ func (o observation) measureStops(out *judge.ApplicationResult) {
 		}
 		if _, hasFailed := p.hookFailures[name]; hasFailed {
 			out.Hook = judge.HookFailed
-		} else if sleep, isKnown := p.hookSleep(); out.Hook == "" && exit.at != never && (sleep > 0 || !isKnown) {
+		} else if out.Hook == "" && exit.at != never && !slices.ContainsFunc(deleted, (*podLife).lacksHook) {
 			out.Hook = judge.HookRan
 		}
 	}
@@ -95,6 +98,11 @@ func (o observation) measureStops(out *judge.ApplicationResult) {
 // hookSleep returns how long the preStop hook takes. If isKnown is false, it may take longer.
 func (p *podLife) hookSleep() (d time.Duration, isKnown bool) {
 	return podstop.ServingTime(p.annotations, podstop.Settings{Shutdown: podstop.Exit})
+}
+
+func (p *podLife) lacksHook() bool {
+	sleep, isKnown := p.hookSleep()
+	return sleep == 0 && isKnown
 }
 
 // signalTime returns when the container of a deleted pod got SIGTERM, or never if that is unknown.
@@ -112,20 +120,6 @@ func (p *podLife) signalTime(container string) time.Duration {
 	}
 }
 
-// shutdown returns what became of requests in flight. Only a pod that stops while it gets requests shows
-// that it finishes them.
-func (o observation) shutdown(r *judge.ApplicationResult) podstop.Shutdown {
-	resets := series.SumBins(o.set.OverlappingBins(driver.HTTPClient, o.in)).Failed(recording.CauseReset)
-	switch {
-	case r.WasKilled, slices.ContainsFunc(r.Causes, func(c judge.ApplicationCause) bool { return c.Kind == judge.CauseCutAtExit }):
-		return podstop.Exit
-	case r.ExitCode == nil || *r.ExitCode != 0 || resets > 0:
-	case o.hasResent(), *r.ServedSec < kubeProxy.Delay.Seconds():
-		return podstop.Drain
-	}
-	return ""
-}
-
 func (o observation) hasResent() bool {
 	return slices.ContainsFunc(o.set.ApplicationEvents, func(e recording.ApplicationEvent) bool { return e.Resent != nil && o.in.Contains(e.At()) })
 }
@@ -138,7 +132,8 @@ func (o observation) caveats(r *judge.ApplicationResult) (out []string) {
 		}
 	}
 	if o.hasResent() {
-		out = append(out, "pods closed kept-alive connections under requests, which the client sent again; a client that does not retry loses them")
+		out = append(out, "pods closed kept-alive connections under requests, which the client sent again; a client that does not retry loses them, "+
+			"unless pods first answer with `Connection: close`")
 	}
 	if r.IsStillServing {
 		out = append(out, "the requests ended before any deleted pod had stopped")

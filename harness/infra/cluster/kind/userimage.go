@@ -77,7 +77,8 @@ func (e engine) obtainImage(ctx context.Context, ref string) (localImage, error)
 	}
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		_, reason, _ := strings.Cut(err.Error(), exit.Error()+": ")
-		return localImage{}, &cluster.ImageError{Ref: ref, Reason: strings.TrimPrefix(reason, "Error response from daemon: ")}
+		return localImage{}, &cluster.ImageError{Ref: ref, Reason: fmt.Sprintf("%s does not have it and cannot pull it (%s); "+
+			"build it, or name another with --map-image", e.name, strings.TrimPrefix(reason, "Error response from daemon: "))}
 	}
 	return image, err
 }
