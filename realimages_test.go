@@ -100,16 +100,16 @@ func TestRealImagesOnRealPods(t *testing.T) {
 
 	rows := scoresOf(t, dir, reckon+" test all.yaml --real-images --question update --map-image hello="+image)
 	for name, want := range map[string]struct {
-		answers []scorecard.Answer
-		detail  string
+		answer scorecard.Answer
+		detail string
 	}{
-		"no-shell":   {[]scorecard.Answer{scorecard.Unsafe, scorecard.Caution}, "no /bin/sh"}, // kube-proxy can win the race
-		"sleeps":     {[]scorecard.Answer{scorecard.Safe}, "0 of "},
-		"no-program": {[]scorecard.Answer{scorecard.NotTested}, "/missing"},
-		"privileged": {[]scorecard.Answer{scorecard.NotTested}, "privileged"},
+		"no-shell":   {scorecard.Unsafe, "no /bin/sh"},
+		"sleeps":     {scorecard.Safe, "0 of "},
+		"no-program": {scorecard.NotTested, "/missing"},
+		"privileged": {scorecard.NotTested, "privileged"},
 	} {
-		if got := rows[name].Results; len(got) != 1 || !slices.Contains(want.answers, got[0].Answer) || !strings.Contains(got[0].Detail, want.detail) {
-			t.Errorf("%s: got %+v, want one of %v with %q", name, got, want.answers, want.detail)
+		if got := rows[name].Results; len(got) != 1 || got[0].Answer != want.answer || !strings.Contains(got[0].Detail, want.detail) {
+			t.Errorf("%s: got %+v, want %s with %q", name, got, want.answer, want.detail)
 		}
 	}
 	isLogged := false
@@ -204,17 +204,14 @@ func TestApplicationsOnRealPods(t *testing.T) {
 	const early, ready = judge.CauseStoppedEarly, judge.CauseReadyEarly
 	causes := map[string]judge.CauseKind{"apache": early, "closes": early, "closes-sleep": "", "gunicorn": early, "java": early, "nginx": early,
 		"no-handler": "", "no-probe": ready, "no-shell": judge.CauseHookFailed, "own-delay": "", "redis": early, "tcp-probe": ready}
-	rows, agreed := scoresOf(t, applications, command+" as-written --question update"), 0
+	rows := scoresOf(t, applications, command+" as-written --question update")
 	for name, cause := range causes {
 		if cause != "" && !hasCause(rows[name], cause) {
 			t.Errorf("%s: the cause %s is not in %+v", name, cause, rows[name].Application)
 		}
-		if (rows[name].Worst() == scorecard.Unsafe) == (cause != "") {
-			agreed++
+		if got := rows[name].Worst(); (got == scorecard.Unsafe) != (cause != "") || !got.IsDecided() {
+			t.Errorf("%s: %+v does not agree with kubectl", name, rows[name].Results)
 		}
-	}
-	if agreed < len(causes)-1 { // a loss at shutdown is a race
-		t.Errorf("%d of %d answers agree with kubectl: %+v", agreed, len(causes), rows)
 	}
 	for _, arguments := range []string{" fixed --question update", " canary shop"} {
 		for name, row := range scoresOf(t, applications, command+arguments) {

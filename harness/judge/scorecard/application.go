@@ -100,6 +100,14 @@ func (t judgedRun) isExposed(a *judge.ApplicationResult) bool {
 	return ok && sec > 0
 }
 
+// racesAnyProxy reports whether pods stop sooner than even kube-proxy is sure to notice. The answer must not depend on
+// who won in one run.
+func (t judgedRun) racesAnyProxy(a *judge.ApplicationResult) bool {
+	const kubeProxySec = 1 // its default minSyncPeriod
+	sec, _ := t.exposure(a)
+	return sec-t.Application.ProxyDelaySec+kubeProxySec > 0
+}
+
 // measuredHarms returns one harm for each cause that a run of the user's own images found.
 func (t judgedRun) measuredHarms() (out []harm) {
 	a := t.measured()
@@ -119,9 +127,13 @@ func (t judgedRun) measuredHarms() (out []harm) {
 		if c.Failed > 0 && t.Verdict.Requests != nil {
 			h.Sentence = capitalize(fmt.Sprintf("%s lost %d of %d requests. %s", cmp.Or(t.column.Event, "the run"), c.Failed, t.Verdict.Requests.Sent, c.Sentence))
 		}
-		isStated := c.Field == judge.FieldPreStop && c.Container == a.Container && t.Application.IsProxyDelayStated && t.isExposed(a)
+		isAboutStop := c.Field == judge.FieldPreStop && c.Container == a.Container && t.isExposed(a)
+		isStated, isRace := isAboutStop && t.Application.IsProxyDelayStated, isAboutStop && !isLossAllowed && t.racesAnyProxy(a)
+		if isRace && c.Failed == 0 {
+			h.Sentence += " No request failed in this run, but that depends on a race."
+		}
 		h.answer = answerFor(&f, t.hasOldCause(c))
-		if c.Failed > 0 && !isLossAllowed || isStated {
+		if c.Failed > 0 && !isLossAllowed || isStated || isRace {
 			h.magnitude = float64(1 + c.Failed)
 		} else if h.answer == Unsafe {
 			h.answer = Caution

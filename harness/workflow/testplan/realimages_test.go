@@ -74,7 +74,8 @@ func TestRealRuns(t *testing.T) {
 			q.Questions, q.Overrides.RealImages, q.Overrides.ImageMappings = c.questions, true, c.mappings
 			g := mustGenerate(t, q)
 			got := describeRealRuns(t, g)
-			if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(c.want))) {
+			slices.Sort(got)
+			if !slices.Equal(got, slices.Sorted(slices.Values(c.want))) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 			if len(g.Plan.Cells) < 2*len(got) && c.old == "" {
