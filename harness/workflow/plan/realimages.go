@@ -119,7 +119,7 @@ func (w parsedOverrides) checkRealImagesUsed(cells []Cell) error {
 	if !w.RealImages || slices.ContainsFunc(cells, func(c Cell) bool { return c.RunsRealImages }) {
 		return w.realImages.Images.CheckUsed()
 	}
-	return errors.New(RealImagesFlag + ": no run has images of yours; use the scenario deployment, statefulset or rollout, " +
+	return errors.New(RealImagesFlag + ": no run can use your images; use the scenario deployment, statefulset or rollout, " +
 		"and pass your manifest, as in --deployment PATH")
 }
 

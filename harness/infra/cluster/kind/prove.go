@@ -54,7 +54,7 @@ func (c *Cluster) ProveIsolation(ctx context.Context, trafficImage string) error
 	return nil
 }
 
-// findLeaks starts a pod on a node, and returns one line for each way out of the cluster.
+// findLeaks starts a pod on a node, and returns one line for each connection that left the cluster.
 func (c *Cluster) findLeaks(ctx context.Context, node, image string) (string, error) {
 	pods := c.client.CoreV1().Pods(metav1.NamespaceDefault)
 	pod, err := pods.Create(ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: "isolation-"}, Spec: corev1.PodSpec{
