@@ -13,19 +13,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"reckon.dev/reckon/harness/infra/poll"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-const (
-	// applicationLogDir, below LogDir, holds the output of the user's containers. It is not redacted.
-	applicationLogDir = "application"
-	maxApplicationLog = 4 << 20
-)
+const maxApplicationLog = 4 << 20
 
-// followApplicationLogs saves the output of each instance of the user's containers until the run ends. It ignores
-// errors, because no result depends on these files.
+// followApplicationLogs saves the output of each instance of the user's containers, including those of
+// dependencies, until the run ends. The output is not redacted. It ignores errors, because no result depends on it.
 func (s *podRuntime) followApplicationLogs() {
 	var saved sync.Map // by container ID
+	usersPods := metav1.ListOptions{LabelSelector: driver.HelperPodLabel + "!=" + clientPodRole}
 	for isLast := false; !isLast; {
 		isLast = poll.Sleep(s.watching, time.Second/2) != nil
 		// The end of the run does not cancel this, because a crash that ends it has the most useful output.
@@ -36,7 +34,7 @@ func (s *podRuntime) followApplicationLogs() {
 				saved.Delete(id)
 			}
 		}
-		pods, err := s.client.Kube.CoreV1().Pods(s.run.namespace).List(ctx, metav1.ListOptions{LabelSelector: "!" + driver.HelperPodLabel})
+		pods, err := s.client.Kube.CoreV1().Pods(s.run.namespace).List(ctx, usersPods)
 		for i := 0; err == nil && i < len(pods.Items); i++ {
 			pod := pods.Items[i]
 			for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
@@ -63,7 +61,7 @@ func (s *podRuntime) appendApplicationLog(ctx context.Context, pod string, optio
 		return err
 	}
 	defer stream.Close()
-	dir := filepath.Join(s.run.dir.FilePath(LogDir), applicationLogDir)
+	dir := s.run.dir.FilePath(judge.ApplicationLogDir)
 	_ = os.Mkdir(dir, 0o700) // if it is missing, OpenFile fails
 	file, err := os.OpenFile(filepath.Join(dir, pod+"."+options.Container+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {

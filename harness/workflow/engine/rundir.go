@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/bounded"
@@ -143,11 +144,12 @@ func CopyRun(ctx context.Context, from RunDir, results string, p RunPlan, now ti
 // copyLogs copies the regular files below from, if it exists. It skips symbolic links, which could
 // pull unrelated files into the results, and files above the size limit.
 func copyLogs(ctx context.Context, from, to string) error {
+	applicationLogs := filepath.Join(filepath.Dir(from), judge.ApplicationLogDir)
 	return filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
 		target := filepath.Join(to, strings.TrimPrefix(path, from))
 		switch {
 		case err != nil:
-		case entry.IsDir() && path == filepath.Join(from, applicationLogDir): // it may hold credentials
+		case entry.IsDir() && path == applicationLogs: // it may hold credentials
 			return filepath.SkipDir
 		case entry.IsDir():
 			err = os.MkdirAll(target, 0o755)

@@ -139,10 +139,14 @@ func (s *trafficSender) applicationClientPod(load driver.TrafficConfig, args []s
 	return pod
 }
 
+// clientPodRole is the value of driver.HelperPodLabel for a clientPod.
+const clientPodRole = "traffic"
+
 // clientPod returns a pod that runs the traffic program and is not part of the workload.
 func (r *run) clientPod(name, container, image string, args []string) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: name, Labels: map[string]string{driver.HelperPodLabel: "traffic"}},
+		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: name,
+			Labels: map[string]string{driver.HelperPodLabel: clientPodRole}},
 		Spec: corev1.PodSpec{
 			RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 			ActiveDeadlineSeconds:         new(int64(math.MaxInt32)), // puts the pod outside the scope of the user's quotas
