@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
+	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/requests"
 )
 
@@ -24,6 +25,11 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 	w.plugins.offerTo(params)
 	if err := w.loadParams(cell, s, params, from); err != nil {
 		return locateError(err, s, node, from)
+	}
+	if cell.RunsRealImages {
+		if err := params.(application.Runner).CheckRealImages(); err != nil {
+			return locateError(err, s, node, from)
+		}
 	}
 	if err := w.useRealImages(cell, params, from); err != nil {
 		return err

@@ -175,6 +175,9 @@ func (p *Params) needs() cluster.Capabilities {
 	return p.Script.shared().Needs(needs...)
 }
 
+// CheckRealImages implements application.Runner.
+func (p *Params) CheckRealImages() error { return p.Script.shared().CheckRealImages() }
+
 // CheckNodes implements scenario.NodeChecker.
 func (p *Params) CheckNodes(nodes, zones []string) error {
 	return p.Script.shared().CheckNodes(nodes, zones)

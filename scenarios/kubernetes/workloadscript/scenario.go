@@ -37,6 +37,9 @@ type ScriptParams struct {
 // AppliedObjects implements userobjects.Applier.
 func (p *ScriptParams) AppliedObjects() map[string]*userobjects.Set { return p.Manifests }
 
+// CheckRealImages implements application.Runner.
+func (p *ScriptParams) CheckRealImages() error { return p.Script.CheckRealImages() }
+
 // CheckNodes implements scenario.NodeChecker.
 func (p *ScriptParams) CheckNodes(nodes, zones []string) error {
 	return p.Script.CheckNodes(nodes, zones)

@@ -33,6 +33,8 @@ func (p *Params) ApplicationParams() *Params { return p }
 type Runner interface {
 	userobjects.Holder
 	ApplicationParams() *Params
+	// CheckRealImages returns an error if the script cannot run with them.
+	CheckRealImages() error
 }
 
 // UnpredictedReason is why a run of the user's images has no prediction.

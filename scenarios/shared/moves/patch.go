@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -105,6 +104,21 @@ func (s Script) CheckPatchTargets(initial *userobjects.Set, applied Manifests) e
 	return nil
 }
 
+// CheckRealImages returns an error for a patch that a run of the user's own images cannot apply. The values in a
+// patch are not stored, and only the images of manifests are loaded into the cluster.
+func (s Script) CheckRealImages() error {
+	for i, m := range s {
+		pod := tree.MapAt(m.Patch, "spec", "template", "spec")
+		containers := slices.Concat(tree.MapsAt(pod, "initContainers"), tree.MapsAt(pod, "containers"))
+		setsImage := slices.ContainsFunc(containers, func(c fields) bool { return c["image"] != nil })
+		if setsImage || userobjects.HasRedactedValues(m.Patch) {
+			return scriptError(i, "patch: with real images, a patch cannot set images, variables, commands, "+
+				"arguments or headers; put the change in a manifest, and use an apply move")
+		}
+	}
+	return nil
+}
+
 // describePatch returns a phrase such as "patch Service web spec.selector.app".
 func describePatch(patch fields) string {
 	target, changes := splitPatch(patch)
@@ -131,10 +145,6 @@ func (a Arguments) PatchTarget() (kind, name string) {
 
 // patch changes one object as `kubectl patch` does. A changed pod template gets the next version.
 func (t *Target) patch(ctx context.Context, m Move) error {
-	if t.Initial.RunsRealImages() && userobjects.HasRedactedValues(m.Patch) {
-		return errors.New("with real images, a patch cannot set variables, commands, arguments or headers, " +
-			"because their values are not stored; use an apply move")
-	}
 	o, holder, err := t.observeVersions(ctx)
 	if err != nil {
 		return err
