@@ -72,6 +72,9 @@ func scoresOf(t *testing.T, dir, command string) map[string]scorecard.Scores {
 	out := map[string]scorecard.Scores{}
 	for _, row := range card.Rows {
 		out[filepath.Base(row.Name)] = row
+		for _, r := range row.Results {
+			t.Logf("%s, %s: %s: %s %s", row.Name, r.Question, r.Answer, r.Detail, row.Assume)
+		}
 	}
 	return out
 }
@@ -203,7 +206,8 @@ func TestApplicationsOnRealPods(t *testing.T) {
 	run(t, applications, "./images")
 	const early, ready = judge.CauseStoppedEarly, judge.CauseReadyEarly
 	causes := map[string]judge.CauseKind{"apache": early, "closes": early, "closes-sleep": "", "gunicorn": early, "java": early, "nginx": early,
-		"no-handler": "", "no-probe": ready, "no-shell": judge.CauseHookFailed, "own-delay": "", "redis": early, "tcp-probe": ready}
+		"no-handler": "", "no-probe": ready, "no-shell": judge.CauseHookFailed, "own-delay": "", "redis": early, "tcp-probe": ready,
+		"fails-readiness": ""}
 	rows := scoresOf(t, applications, command+" as-written --question update")
 	for name, cause := range causes {
 		if cause != "" && !hasCause(rows[name], cause) {
@@ -212,6 +216,9 @@ func TestApplicationsOnRealPods(t *testing.T) {
 		if got := rows[name].Worst(); (got == scorecard.Unsafe) != (cause != "") || !got.IsDecided() {
 			t.Errorf("%s: %+v does not agree with kubectl", name, rows[name].Results)
 		}
+	}
+	if row := rows["fails-readiness"]; row.Worst() != scorecard.Safe || !strings.Contains(row.Assume, "shutdownDelay: 5s") {
+		t.Errorf("fails-readiness: got %+v and the settings %s", row.Results, row.Assume)
 	}
 	for _, arguments := range []string{" fixed --question update", " canary shop"} {
 		for name, row := range scoresOf(t, applications, command+arguments) {

@@ -2,7 +2,7 @@ package recording
 
 import "time"
 
-// CauseStatus means that a user's application responded with another status than in its steady state.
+// CauseStatus means that a user's application sent a complete response with another status than in its steady state.
 const CauseStatus Cause = "status"
 
 // An ApplicationEvent is what was observed of a user's application, beside the counts in Traffic.
@@ -12,6 +12,8 @@ type ApplicationEvent struct {
 	AtNS int64 `json:"atNS"`
 	// Steady is written once, before the first counted request.
 	Steady *SteadyResponse `json:"steady,omitempty"`
+	// Probe is written once if the requests are those of the readiness probe, because no other was named.
+	Probe *ProbeRequest `json:"probe,omitempty"`
 	// Pod is written whenever one pod's response to direct requests changes.
 	Pod *PodResponse `json:"pod,omitempty"`
 	// Resent is a request whose kept-alive connection the server closed before it began to respond. The client
@@ -39,6 +41,12 @@ type SteadyResponse struct {
 	Protocol Protocol `json:"protocol"`
 	// Statuses is empty for ProtocolTCP.
 	Statuses []int `json:"statuses,omitempty"`
+}
+
+// ProbeRequest describes the request of a readiness probe.
+type ProbeRequest struct {
+	// Path has no query.
+	Path string `json:"path"`
 }
 
 // PodResponse is the result of a request to a pod's own address.

@@ -235,6 +235,8 @@ type Failure struct {
 	// Target is the subset or Service that the client had picked, if the error names it. For a user's
 	// application, it is NewConnection or KeptAliveConnection.
 	Target string `json:"target,omitempty"`
+	// Status is set with CauseStatus, except in the recordings of earlier releases.
+	Status int `json:"status,omitempty"`
 	// FirstError is the first error message of this kind in the interval.
 	FirstError string `json:"text"`
 	Count      int64  `json:"n"`

@@ -489,6 +489,11 @@ func (b *builder) step(t time.Duration, s *recording.StepEvent) {
 // finish sorts object series by resourceVersion and samples by measurement time, and computes the
 // traffic, mesh and derived series.
 func (b *builder) finish() (*Set, error) {
+	for i := range b.defs {
+		if replay := b.replays[i]; replay != nil {
+			replay.sort()
+		}
+	}
 	b.finishTraffic()
 	b.finishMesh()
 	for i, s := range b.series {

@@ -20,6 +20,8 @@ type Replay struct {
 	// recording's steps, faults and end, but its series are incomplete. If Run is nil, Set.ChangesOf
 	// returns the changes instead.
 	Run func(changes []ObjectChange, set *Set) []*Series
+	// AmendTraffic, if set, may change set.Traffic before any series is computed from it.
+	AmendTraffic func(changes []ObjectChange, set *Set)
 }
 
 // ObjectChange is one write to an object, as passed to Replay.Run.
@@ -71,12 +73,16 @@ func (r *replayInput) add(t time.Duration, o *recording.Object, view *ObjectView
 	return nil
 }
 
-// finish runs the Replay and stores its series in set.
-func (r *replayInput) finish(set *Set) {
+// sort puts the changes in the order in which they were stored.
+func (r *replayInput) sort() {
 	slices.SortStableFunc(r.changes, func(a, b ObjectChange) int { return cmp.Compare(a.ResourceVersion, b.ResourceVersion) })
 	for i := len(r.changes) - 2; i >= 0; i-- {
 		r.changes[i].Time = min(r.changes[i].Time, r.changes[i+1].Time)
 	}
+}
+
+// finish runs the Replay on the sorted changes and stores its series in set.
+func (r *replayInput) finish(set *Set) {
 	if r.Run == nil {
 		if set.changes == nil {
 			set.changes = map[*Replay][]ObjectChange{}

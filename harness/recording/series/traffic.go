@@ -128,6 +128,8 @@ type TrafficBin struct {
 	recording.Traffic
 	// ReceivedAt is when the recorder received the bin.
 	ReceivedAt time.Duration
+	// AcceptedStatus is the status of failures that Replay.AmendTraffic has turned into responses, or 0.
+	AcceptedStatus int
 }
 
 // Span returns the interval that the bin covers.
@@ -214,6 +216,9 @@ func (b *builder) finishTraffic() {
 	}
 	tracks := map[track][]int{}
 	for i, d := range b.defs {
+		if replay := b.replays[i]; replay != nil && replay.AmendTraffic != nil {
+			replay.AmendTraffic(replay.changes, b.set)
+		}
 		if d.Traffic != nil {
 			key := track{d.Traffic.Client, d.Traffic.SlidingWindow, d.Traffic.OnTimeOnly, d.Traffic.Filter}
 			tracks[key] = append(tracks[key], i)

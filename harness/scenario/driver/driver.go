@@ -157,6 +157,17 @@ func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit ti
 	return end.expired(ctx, fmt.Errorf("waiting for %s to stop changing: %w within %s", resource, ErrNotReached, limit))
 }
 
+// LatestObjects returns the recorder's current objects of a resource in the run's namespace, sorted by name.
+func LatestObjects[T any](s *Driver, resource string) (out []T) {
+	for _, o := range s.Recorder.Objects(resource, s.Namespace) {
+		var object T
+		if json.Unmarshal(o.Body, &object) == nil {
+			out = append(out, object)
+		}
+	}
+	return out
+}
+
 // newestVersion returns the highest resource version of the recorded objects of the resources.
 func (s *Driver) newestVersion(resources ...string) (newest uint64) {
 	for _, resource := range resources {

@@ -24,7 +24,7 @@ import (
 
 // pods returns the recorder's current pods, sorted by name.
 func (r *scriptRun) pods() []corev1.Pod {
-	return workload.LatestRecordedObjects[corev1.Pod](r.Driver, recording.ResourcePods)
+	return driver.LatestObjects[corev1.Pod](r.Driver, recording.ResourcePods)
 }
 
 // countReady counts the pods that are ready and not terminating.
@@ -113,7 +113,7 @@ func (r *scriptRun) waitPDBsCurrent(ctx context.Context) error {
 }
 
 func (r *scriptRun) pdbs() []policyv1.PodDisruptionBudget {
-	return workload.LatestRecordedObjects[policyv1.PodDisruptionBudget](r.Driver, workload.ResourcePDBs)
+	return driver.LatestObjects[policyv1.PodDisruptionBudget](r.Driver, workload.ResourcePDBs)
 }
 
 func (r *scriptRun) arePDBsCurrent() bool {

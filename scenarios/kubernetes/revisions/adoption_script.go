@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -88,7 +89,7 @@ func (run *scriptRun) releasePod(ctx context.Context) error {
 
 // selectorLabel returns a label that the ReplicaSet's selector requires.
 func (run *scriptRun) selectorLabel() string {
-	for _, d := range workload.LatestRecordedObjects[appsv1.Deployment](run.Driver, recording.ResourceDeployments) {
+	for _, d := range driver.LatestObjects[appsv1.Deployment](run.Driver, recording.ResourceDeployments) {
 		if keys := slices.Sorted(maps.Keys(d.Spec.Selector.MatchLabels)); len(keys) > 0 {
 			return keys[0]
 		}

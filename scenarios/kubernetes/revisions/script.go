@@ -92,7 +92,7 @@ func ofVersion(version string) func(series.ObjectView) bool {
 
 // objects returns the current objects of a resource that satisfy match.
 func (run *scriptRun) objects(resource string, match func(series.ObjectView) bool) []series.ObjectView {
-	all := workload.LatestRecordedObjects[series.ObjectView](run.Driver, resource)
+	all := driver.LatestObjects[series.ObjectView](run.Driver, resource)
 	return slices.DeleteFunc(all, func(v series.ObjectView) bool { return !match(v) })
 }
 

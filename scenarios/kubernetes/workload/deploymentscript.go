@@ -128,10 +128,11 @@ func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
 }
 
 func (s *DeploymentScript) hasConverged() bool {
-	return !slices.ContainsFunc(LatestRecordedObjects[series.ObjectView](s.Driver, recording.ResourceReplicaSets), func(v series.ObjectView) bool {
+	latest := driver.LatestObjects[series.ObjectView]
+	return !slices.ContainsFunc(latest(s.Driver, recording.ResourceReplicaSets), func(v series.ObjectView) bool {
 		return !IsGenerationObserved(&v) || v.Status.Replicas != int(number(v.Spec.Replicas)) ||
 			v.Status.ReadyReplicas != v.Status.AvailableReplicas
-	}) && !slices.ContainsFunc(LatestRecordedObjects[series.ObjectView](s.Driver, recording.ResourcePods), func(v series.ObjectView) bool {
+	}) && !slices.ContainsFunc(latest(s.Driver, recording.ResourcePods), func(v series.ObjectView) bool {
 		return v.IsTerminating()
 	})
 }

@@ -11,14 +11,15 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // hasCurrentStatuses reports whether the ReplicaSets have counted their ready pods, and the Deployment
 // those of its ReplicaSets. On a busy machine, a controller can lag for longer than IdleTime.
 func (s *DeploymentScript) hasCurrentStatuses() bool {
-	sets := LatestRecordedObjects[appsv1.ReplicaSet](s.Driver, recording.ResourceReplicaSets)
-	return areStatusesCurrent(LatestRecordedObjects[appsv1.Deployment](s.Driver, recording.ResourceDeployments), sets,
-		LatestRecordedObjects[corev1.Pod](s.Driver, recording.ResourcePods))
+	sets := driver.LatestObjects[appsv1.ReplicaSet](s.Driver, recording.ResourceReplicaSets)
+	return areStatusesCurrent(driver.LatestObjects[appsv1.Deployment](s.Driver, recording.ResourceDeployments), sets,
+		driver.LatestObjects[corev1.Pod](s.Driver, recording.ResourcePods))
 }
 
 func areStatusesCurrent(deployments []appsv1.Deployment, sets []appsv1.ReplicaSet, pods []corev1.Pod) bool {

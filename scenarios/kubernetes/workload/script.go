@@ -2,7 +2,6 @@ package workload
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -109,7 +108,7 @@ func (s *Script) raiseHistoryLimit(ctx context.Context) error {
 		Spec struct{ RevisionHistoryLimit int }
 	}
 	limit := 0
-	for _, o := range LatestRecordedObjects[withLimit](s.Driver, s.resources[0]) {
+	for _, o := range driver.LatestObjects[withLimit](s.Driver, s.resources[0]) {
 		limit = max(limit, o.Spec.RevisionHistoryLimit)
 	}
 	return s.Patch(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel, limit+1)(ctx)
@@ -212,16 +211,4 @@ func (s *Script) waitObserved(ctx context.Context) error {
 
 func (s *Script) observedLastWrite(v *series.ObjectView) bool {
 	return int64(v.Metadata.Generation) >= s.lastGeneration && IsGenerationObserved(v)
-}
-
-// LatestRecordedObjects returns the recorder's current objects of a resource, sorted by name.
-func LatestRecordedObjects[T any](st *driver.Driver, resource string) []T {
-	var out []T
-	for _, o := range st.Recorder.Objects(resource, st.Namespace) {
-		var object T
-		if json.Unmarshal(o.Body, &object) == nil {
-			out = append(out, object)
-		}
-	}
-	return out
 }

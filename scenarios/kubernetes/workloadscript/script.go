@@ -176,7 +176,7 @@ func (r scriptRun) await(ctx context.Context, want podCounts) error {
 // has reports whether the current pods match want and none is terminating.
 func (r scriptRun) has(want podCounts) bool {
 	now := make(podCounts, len(r.versions))
-	for _, v := range workload.LatestRecordedObjects[series.ObjectView](r.Driver, recording.ResourcePods) {
+	for _, v := range driver.LatestObjects[series.ObjectView](r.Driver, recording.ResourcePods) {
 		if v.IsTerminating() {
 			return false
 		}

@@ -25,15 +25,17 @@ func Explain(out *judge.Prediction, objects *userobjects.Set, window series.Wind
 	lives := &series.Replay{Resources: []string{recording.ResourcePods, recording.ResourceEvents}, Decode: decodeLifeChange}
 	out.SeriesDefinitions = append(out.SeriesDefinitions,
 		series.Definition{Name: "application.pods", Description: "starts and stops of the application's pods", VariesByRun: true, Replay: lives})
-	observe := func(set *series.Set) observation {
-		o := observation{set: set, container: containerToMeasure(objects)}
+	read := func(changes []series.ObjectChange, set *series.Set) observation {
+		o := observation{set: set, container: containerToMeasure(objects), probe: probeOf(set)}
 		o.in, _ = set.ResolveWindow(window) // a run that ends early has a window until then
-		o.pods, o.noneReady = readPods(set.ChangesOf(lives), o.container.Name)
+		o.pods, o.noneReady = readPods(changes, o.container.Name)
 		for _, p := range o.pods {
-			o.stalls = append(o.stalls, p.addResponses(set)...)
+			o.stalls = append(o.stalls, p.addResponses(set, o.probe != nil)...)
 		}
 		return o
 	}
+	lives.AmendTraffic = func(changes []series.ObjectChange, set *series.Set) { read(changes, set).acceptStoppingPods() }
+	observe := func(set *series.Set) observation { return read(set.ChangesOf(lives), set) }
 	out.MeasureApplication = func(set *series.Set) *judge.ApplicationResult { return observe(set).result() }
 	if i := slices.IndexFunc(out.Guards, func(g judge.Guard) bool { return g.ID == judge.ErrorsGuard }); i >= 0 {
 		failed := out.Guards[i]
@@ -100,7 +102,8 @@ func (o observation) isDoubtful(cause recording.Cause, sent series.Interval, s *
 		return true
 	}
 	if cause != recording.CauseTimedOut {
-		return cause == recording.CauseClientLimit || isStarved && s.Kind == judge.CauseStoppedEarly && s.isIndirect
+		isAboutStop := s.Kind == judge.CauseStoppedEarly || s.Kind == judge.CauseShutdownStatus
+		return cause == recording.CauseClientLimit || isStarved && isAboutStop && s.isIndirect
 	}
 	isLate := slices.ContainsFunc(o.set.OverlappingBins(driver.HTTPClient, around), func(b series.TrafficBin) bool { return b.MaxSendDelay() >= slack })
 	return s.Kind == judge.CauseUnknown || isLate || isStarved && s.isIndirect

@@ -166,12 +166,22 @@ func (o observation) stopSuspects(p *podLife) (out []suspect) {
 			isCaution: served < kubeProxy.Delay && !hasHookFailed, isIndirect: served > kubeProxy.Delay+slack,
 			// Even a clean exit resets the connections that wait to be accepted.
 			fails: func(f recording.Failure) bool {
+				if isStatus(f) {
+					return o.probe == nil
+				}
 				return f.Cause != recording.CauseReset || f.Target == recording.NewConnection && exit.code == 0
 			},
 			ApplicationCause: judge.ApplicationCause{Kind: judge.CauseStoppedEarly, Container: name, Field: judge.FieldPreStop, Fix: status.Fix,
 				Sentence: fmt.Sprintf("Pods stopped accepting requests %s after their deletion, when kube-proxy may still send them some.", formatTime(served))}})
 	}
-	status.Fix += ". If only its health check fails on purpose, name another request in the settings"
+	switch {
+	case o.probe == nil:
+		status.Fix += ". If only its health check fails on purpose, name another request in the settings"
+	case stop.status == 0: // its responses have been accepted, so those that remain are from another pod
+		status.from = never
+	default: // it failed before its deletion, which a starved machine may have recorded late
+		status.isIndirect = true
+	}
 	return append(out, status, suspect{from: stop.From - reach, to: end, fails: isCut, isIndirect: true,
 		ApplicationCause: judge.ApplicationCause{Kind: judge.CauseCutAtExit, Container: name,
 			Sentence: fmt.Sprintf("Container %s cut the requests in flight when it exited.", name),

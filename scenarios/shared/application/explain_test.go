@@ -108,6 +108,26 @@ func (r *restart) fail(from, to float64, cause recording.Cause, target string) {
 	}
 }
 
+// answer makes one request in each tenth of a second of a period get an error status.
+func (r *restart) answer(from, to float64, status int, target string) {
+	r.fail(from, to, recording.CauseStatus, target)
+	for i := int(from*10 + 0.5); i < int(to*10+0.5); i++ {
+		r.failures[i][len(r.failures[i])-1].Status = status
+	}
+}
+
+func (r *restart) sendProbe() {
+	r.observe(0, recording.ApplicationEvent{Probe: &recording.ProbeRequest{Path: "/ready"}})
+}
+
+// failReadiness makes the old pod answer 503 from SIGTERM until it exits 5 s later.
+func (r *restart) failReadiness() {
+	r.respond(12.2, "old", recording.CauseStatus)
+	r.stop(17.2, 18, exited("app", 0, "Completed"))
+	r.answer(12.1, 13, 503, recording.NewConnection)
+	r.answer(13, 17.1, 503, recording.KeptAliveConnection)
+}
+
 func (r *restart) refuse(from, to float64) {
 	r.fail(from, to, recording.CauseRefused, recording.NewConnection)
 }
@@ -229,6 +249,72 @@ func TestExplain(t *testing.T) {
 			r.stop(22.2, 23, exited("app", 0, "Completed"))
 			r.fail(12, 22, recording.CauseStatus, fresh)
 		}, broken, "ready-early=100", "tests only that a port is open", "ready=2 answered=12 served=10.2 afterSignal=0.1 exit=0 ran"},
+		{"fails-readiness", probe, func(r *restart) {
+			r.sendProbe()
+			r.start(12, 12.2, recording.CauseStatus) // the kubelet saw the first good response before the client
+			r.failReadiness()
+		}, held, "", "only the readiness probe's path /ready was asked",
+			"ready=2 answered=2.2 served=5.2 afterSignal=5.1 exit=0"},
+
+		{"a stopping pod fails a request from the settings", probe, func(r *restart) {
+			r.start(12, 10.2, recording.CauseRefused)
+			r.failReadiness()
+		}, broken, "shutdown-status=50 stopped-early=0", "", "ready=2 answered=0.2 served=0.2 afterSignal=0.1 exit=0"},
+		{"a pod that is not ready fails its probe beside a stopping one", probe, func(r *restart) {
+			r.sendProbe()
+			r.pod(2, "other", "True", running, "")
+			r.start(30, 29, recording.CauseStatus)
+			r.failReadiness()
+		}, held, "", "", ""},
+		{"a pod is ready too early beside a stopping one", probe, func(r *restart) {
+			r.sendProbe()
+			r.start(12, 15, recording.CauseStatus)
+			r.failReadiness()
+		}, broken, "ready-early=35", "", ""},
+		{"a ready pod fails its probe beside a stopping one", probe, func(r *restart) {
+			r.sendProbe()
+			r.start(12, 10.2, recording.CauseRefused)
+			r.respond(16, "new", recording.CauseStatus)
+			r.respond(16.2, "new", "")
+			r.failReadiness()
+		}, broken, "unknown=29", "", ""},
+		{"a status that the stopping pod did not return", probe, func(r *restart) {
+			r.sendProbe()
+			r.start(12, 10.2, recording.CauseRefused)
+			r.failReadiness()
+			r.answer(13, 13.3, 500, fresh)
+		}, broken, "unknown=3", "", ""},
+		{"an error status while the stopping pod answers well", probe + sleepHook, func(r *restart) {
+			r.sendProbe()
+			r.update(22.2)
+			r.answer(13, 13.3, 503, recording.KeptAliveConnection)
+		}, broken, "unknown=3", "", ""},
+		{"a pod fails its probe before its deletion", probe, func(r *restart) {
+			r.sendProbe()
+			r.respond(10.5, "old", recording.CauseStatus)
+			r.update(20)
+			r.answer(10.5, 12, 503, fresh)
+		}, broken, "shutdown-status=15 stopped-early=0", "", ""},
+		{"a pod without a listener fails its probe on open connections", probe + sleepHook, func(r *restart) {
+			r.sendProbe()
+			r.start(12, 10.2, recording.CauseRefused)
+			r.stop(22.2, 30, exited("app", 0, "Completed"))
+			r.answer(22.1, 29, 503, recording.KeptAliveConnection)
+		}, held, "", "status 503 from a stopping pod", "ready=2 answered=0.2 served=10.2 afterSignal=0.1 exit=0 ran"},
+		{"error statuses that a pod without a listener cannot send", probe + sleepHook, func(r *restart) {
+			r.sendProbe()
+			r.start(12, 10.2, recording.CauseRefused)
+			r.stop(22.2, 30, exited("app", 0, "Completed"))
+			r.answer(25, 25.2, 503, fresh)
+			r.answer(40, 40.1, 503, recording.KeptAliveConnection)
+		}, broken, "unknown=3", "", ""},
+		{"a pod fails its probe and stops at once", probe, func(r *restart) {
+			r.sendProbe()
+			r.respond(12.2, "old", recording.CauseStatus)
+			r.update(12.4)
+			r.answer(12.1, 12.4, 503, fresh)
+			r.refuse(12.4, 13)
+		}, broken, "stopped-early=6", "", ""},
 
 		{"two causes", probe, func(r *restart) {
 			r.start(12, 22, recording.CauseStatus)

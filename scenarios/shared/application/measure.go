@@ -21,6 +21,8 @@ type observation struct {
 	in series.Interval
 	// container serves them.
 	container corev1.Container
+	// probe is nil unless they are those of its readiness probe.
+	probe     *recording.ProbeRequest
 	pods      []*podLife
 	noneReady []series.Interval
 	// stalls are the periods in which a pod was slow while the machine was starved.
@@ -130,6 +132,10 @@ func (o observation) caveats(r *judge.ApplicationResult) (out []string) {
 			out = append(out, fmt.Sprintf("status %d counted as a good response, because the application returned it from the start; "+
 				"the settings can name another request", slices.Max(e.Steady.Statuses)))
 		}
+	}
+	if status := o.stoppingStatus(); status != 0 {
+		out = append(out, fmt.Sprintf("only the readiness probe's path %s was asked, where status %d from a "+
+			"stopping pod shows that it still serves; the settings can name another request", o.probe.Path, status))
 	}
 	if o.hasResent() {
 		out = append(out, "pods closed kept-alive connections under requests, which the client sent again; a client that does not retry loses them, "+

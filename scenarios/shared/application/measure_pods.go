@@ -37,6 +37,9 @@ type podLife struct {
 	// answered is the time of the first good response to a direct request. outages are the periods without any.
 	answered time.Duration
 	outages  []outage
+	// failures has a period for each result of the direct requests other than a good response. With the probe's
+	// request, not all of them are outages.
+	failures []outage
 }
 
 type containerExit struct {
@@ -136,13 +139,19 @@ func (p *podLife) addState(c series.ObjectChange, pod *corev1.Pod, serving strin
 
 // addResponses reads the results of the direct requests. Another pod may have the address before or after this one.
 // Timeouts of a running pod on a starved machine say nothing about it, so their periods are returned instead.
-func (p *podLife) addResponses(set *series.Set) (stalls []series.Interval) {
+func (p *podLife) addResponses(set *series.Set, isProbe bool) (stalls []series.Interval) {
 	for _, e := range set.ApplicationEvents {
 		if e.Pod == nil || e.Pod.IP != p.ip || e.At() < p.created || e.At() > p.gone {
 			continue
 		}
 		if n := len(stalls); n > 0 {
 			stalls[n-1].To = min(stalls[n-1].To, e.At())
+		}
+		if n := len(p.failures); n > 0 {
+			p.failures[n-1].To = min(p.failures[n-1].To, e.At())
+		}
+		if e.Pod.Failure != "" {
+			p.failures = append(p.failures, outage{series.Interval{From: e.At(), To: p.gone}, e.Pod.Status})
 		}
 		isStarved := set.StarvedTime(series.Interval{From: e.At(), To: e.At() + reach}) >= reach/2
 		if e.Pod.Failure == recording.CauseTimedOut && isStarved && e.At() < p.deleted && p.ready < e.At()+reach {
@@ -152,6 +161,8 @@ func (p *podLife) addResponses(set *series.Set) (stalls []series.Interval) {
 		switch last := p.lastingOutage(); {
 		case e.Pod.Failure == "":
 			p.answered = min(p.answered, e.At())
+			fallthrough
+		case isProbe && e.Pod.Status != 0 && p.isStoppingAt(e.At()):
 			if last != nil {
 				last.To = e.At()
 			}
@@ -163,6 +174,9 @@ func (p *podLife) addResponses(set *series.Set) (stalls []series.Interval) {
 	}
 	return stalls
 }
+
+// isStoppingAt reports whether the pod had been deleted. It may learn that before the recorder does.
+func (p *podLife) isStoppingAt(at time.Duration) bool { return at >= p.deleted-slack }
 
 // lastingOutage returns the outage after which the pod did not answer again, or nil.
 func (p *podLife) lastingOutage() *outage {

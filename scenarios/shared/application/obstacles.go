@@ -3,7 +3,6 @@ package application
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -33,13 +32,13 @@ func watchStarts(ctx context.Context, st *driver.Driver) error {
 		if err := st.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
-		events := recorded[corev1.Event](st, recording.ResourceEvents)
+		events := driver.LatestObjects[corev1.Event](st, recording.ResourceEvents)
 		for _, e := range events {
 			if e.Reason == "FailedCreate" && strings.Contains(e.Message, "violates PodSecurity") {
 				return &NotStartedError{fmt.Sprintf("the pods of %s %s are refused: %s", e.InvolvedObject.Kind, e.InvolvedObject.Name, e.Message)}
 			}
 		}
-		for _, pod := range recorded[corev1.Pod](st, recording.ResourcePods) {
+		for _, pod := range driver.LatestObjects[corev1.Pod](st, recording.ResourcePods) {
 			isOwnedByWorkload := len(pod.OwnerReferences) > 0 && pod.OwnerReferences[0].Kind != "Job"
 			if !isOwnedByWorkload || pod.DeletionTimestamp != nil || cluster.IsPodReady(pod) {
 				delete(unreadySince, pod.UID)
@@ -51,17 +50,6 @@ func watchStarts(ctx context.Context, st *driver.Driver) error {
 			}
 		}
 	}
-}
-
-// recorded returns the objects of a resource in the run's namespace.
-func recorded[T any](st *driver.Driver, resource string) (out []T) {
-	for _, o := range st.Recorder.Objects(resource, st.Namespace) {
-		var object T
-		if json.Unmarshal(o.Body, &object) == nil {
-			out = append(out, object)
-		}
-	}
-	return out
 }
 
 // lastingFailure matches the Events after which waiting does not help: a probe whose path, port or program does not

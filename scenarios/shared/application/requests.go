@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -77,6 +78,11 @@ func (c *Client) start(ctx context.Context) error {
 		return fmt.Errorf("creating the Service %s: %w", podsService, err)
 	}
 	request := c.set.Request()
+	if c.set.SendsProbe() {
+		path, _, _ := strings.Cut(request.Path, "?")
+		event := recording.ApplicationEvent{Probe: &recording.ProbeRequest{Path: path}}
+		c.driver.Recorder.RecordExternal(recording.Record{Application: &event})
+	}
 	request.PodsService = podsService
 	request.OnPodResponse = func(r recording.PodResponse) { c.isAnswering.Store(r.IP, r.Failure == "") }
 	err = c.driver.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: endpoint.Service, Port: endpoint.Port,
@@ -103,7 +109,8 @@ func (c *Client) awaitAnswers(ctx context.Context) error {
 	}
 	err := c.driver.Poll(ctx, driver.Polling{Interval: pollInterval, Deadline: c.driver.Clock.Now().Add(answerLimit), Timeout: func() error { return nil }},
 		func() (bool, error) {
-			return !slices.ContainsFunc(recorded[corev1.Pod](c.driver, recording.ResourcePods), isSilent), nil
+			pods := driver.LatestObjects[corev1.Pod](c.driver, recording.ResourcePods)
+			return !slices.ContainsFunc(pods, isSilent), nil
 		})
 	return cmp.Or(err, c.driver.Sleep(ctx, catchUpDuration))
 }

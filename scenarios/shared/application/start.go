@@ -92,7 +92,8 @@ func startDependencies(ctx context.Context, st *driver.Driver, sets []*userobjec
 	return st.Poll(ctx, driver.Polling{Interval: pollInterval, Deadline: st.Clock.Now().Add(driver.MaxApplicationWait),
 		Timeout: func() error { return &NotStartedError{"the workloads that it needs did not become ready"} }},
 		func() (bool, error) {
-			all := slices.Concat(recorded[appsv1.Deployment](st, recording.ResourceDeployments), recorded[appsv1.Deployment](st, recording.ResourceStatefulSets))
+			all := slices.Concat(driver.LatestObjects[appsv1.Deployment](st, recording.ResourceDeployments),
+				driver.LatestObjects[appsv1.Deployment](st, recording.ResourceStatefulSets))
 			return !slices.ContainsFunc(all, isStarting), nil
 		})
 }

@@ -130,7 +130,8 @@ func (l *KEDALoad) current() (demand float64, generation int) {
 // Prometheus drops the values of a slow scrape, and KEDA would take that for no load.
 func (l *KEDALoad) serveTriggers(w http.ResponseWriter, _ *http.Request) {
 	demand, generation := l.current()
-	ready := lists.Count(l.countedPods(recorded[corev1.Pod](l.driver, recording.ResourcePods)), func(p PodLoad) bool { return p.IsReady })
+	pods := driver.LatestObjects[*corev1.Pod](l.driver, recording.ResourcePods)
+	ready := lists.Count(l.countedPods(pods), func(p PodLoad) bool { return p.IsReady })
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 	fmt.Fprintln(w, generationMetric, generation)
 	for i, t := range l.triggers {
@@ -154,7 +155,7 @@ func (l *KEDALoad) serveResources(w http.ResponseWriter, r *http.Request) {
 			load.Pods[i].Percent = int(100 * demand / float64(ready))
 		}
 	}
-	for _, h := range recorded[autoscalingv2.HorizontalPodAutoscaler](l.driver, ResourceHPAs) {
+	for _, h := range driver.LatestObjects[*autoscalingv2.HorizontalPodAutoscaler](l.driver, ResourceHPAs) {
 		readings = (&HPA{HorizontalPodAutoscaler: h}).readings(load)
 	}
 	metricsHandler{readings, load.Pods, l.driver.Clock}.ServeHTTP(w, r)

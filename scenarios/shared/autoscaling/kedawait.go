@@ -19,16 +19,6 @@ import (
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
-// recorded returns the latest recorded version of each object of a resource in the run's namespace.
-func recorded[T any](d *driver.Driver, resource string) (out []*T) {
-	for _, o := range d.Recorder.Objects(resource, d.Namespace) {
-		if v := new(T); json.Unmarshal(o.Body, v) == nil {
-			out = append(out, v)
-		}
-	}
-	return out
-}
-
 // scaleView holds the fields of a workload that its scale subresource has.
 type scaleView struct {
 	Spec struct{ Replicas *int }
@@ -68,8 +58,8 @@ type kedaState struct {
 }
 
 func (l *KEDALoad) observe() kedaState {
-	return kedaState{cmp.Or(recorded[conditionsView](l.driver, recording.ResourceScaledObjects)...),
-		cmp.Or(recorded[conditionsView](l.driver, ResourceHPAs)...), l.replicas()}
+	return kedaState{cmp.Or(driver.LatestObjects[*conditionsView](l.driver, recording.ResourceScaledObjects)...),
+		cmp.Or(driver.LatestObjects[*conditionsView](l.driver, ResourceHPAs)...), l.replicas()}
 }
 
 // fault returns why KEDA cannot scale the workload, or nil. needsMetrics makes it a fault that the HPA has

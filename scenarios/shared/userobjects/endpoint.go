@@ -43,6 +43,9 @@ func (s *Set) Request() driver.ApplicationRequest {
 	return driver.ApplicationRequest{Protocol: e.Protocol, Method: e.Method, Path: e.Path, Headers: headers, PodPort: e.PodPort}
 }
 
+// SendsProbe reports whether Request is that of an HTTP readiness probe, because the user named no other.
+func (s *Set) SendsProbe() bool { return s.withheld.of(requestTitle)["isProbe"] == true }
+
 // A candidate is a possible Endpoint.
 type candidate struct {
 	Endpoint
@@ -54,8 +57,9 @@ type candidate struct {
 
 var operatorPort = regexp.MustCompile(`metrics|prom|monitor|admin|manage|health|debug`)
 
-// chooseEndpoint sets the Endpoint, if a Service leads to the pods.
-func (s *Set) chooseEndpoint(request settingsfile.Request) error {
+// chooseEndpoint sets the Endpoint, if a Service leads to the pods. named may be nil.
+func (s *Set) chooseEndpoint(named *settingsfile.Request) error {
+	request := ptr.Deref(named, settingsfile.Request{})
 	var all []candidate
 	services, needsOwn := s.requestServices()
 	for _, service := range services {
@@ -80,7 +84,8 @@ func (s *Set) chooseEndpoint(request settingsfile.Request) error {
 	for _, name := range slices.Sorted(maps.Keys(request.Headers)) {
 		probe.HTTPHeaders = append(probe.HTTPHeaders, corev1.HTTPHeader{Name: name, Value: request.Headers[name]})
 	}
-	s.withhold(requestTitle, fields{"httpHeaders": toUnstructured(probe.HTTPHeaders)})
+	isProbe := named == nil && all[i].probe != nil && all[i].probe.HTTPGet != nil
+	s.withhold(requestTitle, fields{"httpHeaders": toUnstructured(probe.HTTPHeaders), "isProbe": isProbe})
 	if needsOwn {
 		e.Service = "reckon-requests"
 		selector := tree.MapAt(s.TemplateSource().Object, "spec", "selector", "matchLabels")

@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
@@ -84,7 +83,7 @@ func (s *Set) UseRealImages(options RealImages) error {
 		return err
 	}
 	s.ListRestoredValues()
-	return s.chooseEndpoint(ptr.Deref(options.Request, settingsfile.Request{}))
+	return s.chooseEndpoint(options.Request)
 }
 
 func (s *Set) addHost(service, namespace string) {

@@ -195,6 +195,25 @@ func TestEndpoint(t *testing.T) {
 	}
 }
 
+func TestSendsProbe(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		probe   string
+		request *settingsfile.Request
+		want    bool
+	}{
+		{"{httpGet: {port: 80, path: /ready}}", nil, true},
+		{"{httpGet: {port: 80, path: /ready}}", &settingsfile.Request{Path: "/ready"}, false},
+		{"{httpGet: {port: 9090}}", nil, false},
+		{"{tcpSocket: {port: 80}}", nil, false},
+	} {
+		text := deployment("web", "", "", "readinessProbe: "+tt.probe) + serviceFor("web", "web", "ports: [{port: 80}]")
+		if got := realSet(t, text, RealImages{Request: tt.request}).SendsProbe(); got != tt.want {
+			t.Errorf("%s with the request %v: got %t", tt.probe, tt.request, got)
+		}
+	}
+}
+
 func TestRequestHeadersAreNotStored(t *testing.T) {
 	t.Parallel()
 	text := deployment("web", "", "", "readinessProbe: {httpGet: {port: 80, httpHeaders: [{name: a, value: marker1}, {name: host, value: old}]}}") +

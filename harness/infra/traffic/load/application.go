@@ -151,9 +151,11 @@ func applicationFailure(err error) recording.Failure {
 // failureOf compares a result with the steady state.
 func (a *application) failureOf(r result) recording.Failure {
 	switch {
+	case r.failure.Cause != "" && (!r.isStream || !a.isStream): // the response is missing or incomplete
 	case r.status != 0 && !slices.Contains(a.steady.Statuses, r.status):
-		r.failure = recording.Failure{Cause: recording.CauseStatus, FirstError: fmt.Sprintf("HTTP status %d", r.status)}
-	case r.failure.Cause == "", r.isStream && a.isStream:
+		r.failure = recording.Failure{Cause: recording.CauseStatus, Status: r.status,
+			FirstError: fmt.Sprintf("HTTP status %d", r.status)}
+	default:
 		return recording.Failure{}
 	}
 	r.failure.Target = cmp.Or(r.connection, recording.NewConnection)

@@ -3,6 +3,7 @@ package load
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -204,15 +205,17 @@ func TestApplicationKeptAlive(t *testing.T) {
 		cause            recording.Cause
 		resent           int
 	}{
-		"graceful close":       {method: "POST", second: writeAndClose("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nok")},
-		"idle close":           {method: "POST"},
-		"GET is closed":        {method: "GET", second: writeAndClose(""), resent: 1},
-		"GET is reset":         {method: "GET", second: reset, resent: 1},
-		"POST is closed":       {method: "POST", second: writeAndClose(""), cause: recording.CauseReset},
-		"OPTIONS is closed":    {method: "OPTIONS", second: writeAndClose(""), cause: recording.CauseReset},
-		"cut header":           {second: writeAndClose("HTTP/1.1 200 OK\r\n"), cause: recording.CauseReset},
-		"cut body":             {second: writeAndClose(chunked), cause: recording.CauseReset},
-		"other status":         {second: writeAndClose("HTTP/1.0 404 " + secret + "\r\n\r\n"), cause: recording.CauseStatus},
+		"graceful close":    {method: "POST", second: writeAndClose("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nok")},
+		"idle close":        {method: "POST"},
+		"GET is closed":     {method: "GET", second: writeAndClose(""), resent: 1},
+		"GET is reset":      {method: "GET", second: reset, resent: 1},
+		"POST is closed":    {method: "POST", second: writeAndClose(""), cause: recording.CauseReset},
+		"OPTIONS is closed": {method: "OPTIONS", second: writeAndClose(""), cause: recording.CauseReset},
+		"cut header":        {second: writeAndClose("HTTP/1.1 200 OK\r\n"), cause: recording.CauseReset},
+		"cut body":          {second: writeAndClose(chunked), cause: recording.CauseReset},
+		"other status":      {second: writeAndClose("HTTP/1.0 404 " + secret + "\r\n\r\n"), cause: recording.CauseStatus},
+		"other status, cut": {second: writeAndClose("HTTP/1.1 503 No\r\nContent-Length: 2\r\n\r\nx"),
+			cause: recording.CauseReset},
 		"malformed":            {second: writeAndClose(secret + "\r\n"), cause: recording.CauseOther},
 		"interim response":     {second: writeAndClose("HTTP/1.1 103 Early Hints\r\n\r\n" + okResponse)},
 		"long body":            {second: stall("HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n" + strings.Repeat("x", maxApplicationBody))},
@@ -297,7 +300,7 @@ func TestApplicationConnectionMix(t *testing.T) {
 	}
 }
 
-// TestApplicationPodExits follows a pod that answers 503, recovers, leaves DNS and exits abruptly.
+// TestApplicationPodExits follows a pod that answers 503, recovers, leaves DNS, answers 503 again and exits abruptly.
 func TestApplicationPodExits(t *testing.T) {
 	t.Parallel()
 	var status, missedLookups atomic.Int64
@@ -326,11 +329,21 @@ func TestApplicationPodExits(t *testing.T) {
 	see(4, "")
 	isUnlisted.Store(true)
 	eventually(t, "a lookup", func() bool { return missedLookups.Load() > 1 })
+	status.Store(503)
+	see(5, "")
 	s.Close()
-	see(5, recording.CauseRefused)
+	see(6, recording.CauseRefused)
 	records := client.end()
+	for _, r := range records {
+		for _, f := range cmp.Or(r.Traffic, &recording.Traffic{}).Failures {
+			if (f.Cause == recording.CauseStatus) != (f.Status == 503) {
+				t.Errorf("wrong status in %+v", f)
+			}
+		}
+	}
 	got := strings.Replace(strings.Join(observations(records), ""), "reset", "refused", 1) // if a request was in flight
-	if want := "{http [200]}{127.0.0.1  0}{127.0.0.1 status 503}{127.0.0.1  0}{127.0.0.1 refused 0}"; got != want {
+	const goodThenFailing = "{127.0.0.1  0}{127.0.0.1 status 503}"
+	if want := "{http [200]}" + goodThenFailing + goodThenFailing + "{127.0.0.1 refused 0}"; got != want {
 		t.Errorf("observed %s, want %s", got, want)
 	}
 	if text, err := json.Marshal([]any{records, client.tap.StartMessage()}); err != nil || bytes.Contains(text, []byte(secret)) {

@@ -19,10 +19,11 @@ type outcome struct {
 	failure  recording.Failure
 }
 
-// failureKey groups the failed requests of one reporting interval by cause, version and target.
+// failureKey groups the failed requests of one reporting interval by cause, version, target and status.
 type failureKey struct {
 	cause           recording.Cause
 	version, target string
+	status          int
 }
 
 // bin counts the requests scheduled in one interval.
@@ -116,7 +117,7 @@ func (b *bins) end(x *bin, o outcome, latency time.Duration) {
 }
 
 func (x *bin) fail(f recording.Failure) {
-	key := failureKey{f.Cause, f.Version, f.Target}
+	key := failureKey{f.Cause, f.Version, f.Target, f.Status}
 	if x.failures[key] == nil {
 		f.Count = 0
 		x.failures[key] = &f
@@ -183,7 +184,8 @@ func (b *bins) line(x *bin) traffic.RequestInterval {
 		return cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.PodTemplateHash, b.PodTemplateHash), cmp.Compare(a.Pod, b.Pod))
 	})
 	slices.SortFunc(out.Failures, func(a, b recording.Failure) int {
-		return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Target, b.Target))
+		return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Target, b.Target),
+			cmp.Compare(a.Status, b.Status))
 	})
 	return out
 }

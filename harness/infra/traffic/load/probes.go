@@ -138,17 +138,15 @@ func (a *application) follow(ctx context.Context, ip string, listed *atomic.Poin
 	for listedAt := time.Now(); ctx.Err() == nil; {
 		at := time.Now()
 		r := a.exchange(ctx, a.fresh, a.steady.Protocol, net.JoinHostPort(ip, a.Application.PodPort), a.Timeout)
-		response := recording.PodResponse{IP: ip, Failure: a.failureOf(r).Cause}
-		if response.Failure == recording.CauseStatus {
-			response.Status = r.status
-		}
+		failure := a.failureOf(r)
+		response := recording.PodResponse{IP: ip, Failure: failure.Cause, Status: failure.Status}
 		if response != last && ctx.Err() == nil {
 			last = response
 			a.report(at, recording.ApplicationEvent{Pod: &response})
 		}
 		if slices.Contains(*listed.Load(), ip) {
 			listedAt = time.Now()
-		} else if response.Failure != "" || time.Since(listedAt) > followTime {
+		} else if failure.Cause != "" && failure.Status == 0 || time.Since(listedAt) > followTime {
 			return
 		}
 		_ = delay.Sleep(ctx, probeInterval-time.Since(at))
