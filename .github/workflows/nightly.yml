@@ -75,6 +75,7 @@ jobs:
         path: |
           results/nightly
           !results/nightly/runs/latest
+          !results/**/logs/application
         retention-days: 30
   # The checks that take too long for a pull request.
   tests:

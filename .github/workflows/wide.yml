@@ -40,4 +40,5 @@ jobs:
         path: |
           results/wide
           !results/wide/*/runs/latest
+          !results/**/logs/application
         retention-days: 30

@@ -33,7 +33,11 @@ jobs:
       env: {GOTOOLCHAIN: auto} # setup-go forbids the newer Go that a component may need
     - uses: actions/upload-artifact@v7
       if: always()
-      with: {name: 'shard-${{ strategy.job-index }}', path: results}
+      with:
+        name: shard-${{ strategy.job-index }}
+        path: |
+          results
+          !results/**/logs/application
   merge:
     needs: drill
     if: always()
@@ -46,4 +50,8 @@ jobs:
     - run: ~/.local/bin/reckon merge shards -o markdown >> "$GITHUB_STEP_SUMMARY"
     - uses: actions/upload-artifact@v7
       if: always()
-      with: {name: scorecard, path: results}
+      with:
+        name: scorecard
+        path: |
+          results
+          !results/**/logs/application

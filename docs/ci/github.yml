@@ -63,3 +63,4 @@ jobs:
           reckon-history
           results
           !results/**/runs/latest
+          !results/**/logs/application

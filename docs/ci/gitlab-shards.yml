@@ -24,11 +24,11 @@ drill:
   cache: {key: reckon-components, paths: [.cache/reckon/bin], when: always}
   script:
   - .reckon/bin/reckon test . --all --shard $SHARD --results shards/$CI_JOB_ID || test $? = 1 # the merge job reports failed runs
-  artifacts: {when: always, paths: [shards]}
+  artifacts: {when: always, paths: [shards], exclude: ["shards/**/logs/application/**/*"]}
 merge:
   image: golang:1.26
   stage: deploy
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule", when: always}]
   script:
   - .reckon/bin/reckon merge shards -o junit > junit.xml
-  artifacts: {when: always, paths: [results], reports: {junit: junit.xml}}
+  artifacts: {when: always, paths: [results], exclude: ["results/**/logs/application/**/*"], reports: {junit: junit.xml}}

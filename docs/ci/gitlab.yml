@@ -32,4 +32,5 @@ drill:
   artifacts:
     when: always
     paths: [reckon-history, results]
+    exclude: ["results/**/logs/application/**/*"]
     reports: {junit: [junit.xml, upgrade.xml]}

@@ -180,17 +180,14 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 func TestDiffsShowNoSecret(t *testing.T) {
 	const secret = "{stringData: {password: hunter2}, apiVersion: v1, kind: Secret, metadata: {name: s}}\n"
 	list := "apiVersion: v1\nkind: List\nitems:\n- " + strings.ReplaceAll(stoppingDeployment("a"), "\n", "\n  ") + "\n- " + secret
-	for _, c := range []struct {
-		text, flag string
-		hasDiff    bool
-	}{
-		{stoppingDeployment("a") + "---\n" + secret, "-ojson", true},
-		{stoppingDeployment("a") + "---\n" + secret, "--diff", true},
-		{list, "-ojson", false},
+	for _, c := range []struct{ text, flag string }{
+		{stoppingDeployment("a") + "---\n" + secret, "-ojson"},
+		{stoppingDeployment("a") + "---\n" + secret, "--diff"},
+		{list, "-ojson"},
 	} {
 		enterTree(t, map[string]string{"a.yaml": c.text})
 		_, stdout, _ := inProcess(t, "check", ".", c.flag)
-		if strings.Contains(stdout, "hunter2") || strings.Contains(stdout, "+++ b/a.yaml") != c.hasDiff {
+		if strings.Contains(stdout, "hunter2") || !strings.Contains(stdout, "+++ b/a.yaml") {
 			t.Errorf("%s:\n%s", c.flag, stdout)
 		}
 	}

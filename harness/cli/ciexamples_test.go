@@ -30,7 +30,7 @@ type githubWorkflow struct {
 type gitlabPipeline map[string]struct {
 	Variables struct{ GOTOOLCHAIN string }
 	Script    []string
-	Artifacts struct{ Paths []string }
+	Artifacts struct{ Paths, Exclude []string }
 }
 
 func readCIFile[T any](t *testing.T, path string) (file T) {
@@ -133,6 +133,45 @@ func TestNightlyJobsMayDownloadANewerGo(t *testing.T) {
 	}
 	if commands < 7 {
 		t.Errorf("found only %d commands", commands)
+	}
+}
+
+// The logs of a user's containers can hold anything.
+func TestNoJobUploadsContainerLogs(t *testing.T) {
+	t.Parallel()
+	examples, _ := filepath.Glob("../../docs/ci/*.yml") // the patterns are valid
+	workflows, _ := filepath.Glob("../../.github/workflows/*.yml")
+	uploads := 0
+	expect := func(file string, paths, excluded []string, suffix string) {
+		for _, path := range paths {
+			top, _, _ := strings.Cut(path, "/")
+			if strings.HasPrefix(path, "!") || top == "reckon-history" || path == ".reckon/bin" {
+				continue
+			}
+			uploads++
+			if want := top + "/**/logs/application" + suffix; !slices.Contains(excluded, want) && !slices.Contains(paths, "!"+want) {
+				t.Errorf("%s uploads %s, and does not exclude %s", file, path, want)
+			}
+		}
+	}
+	for _, path := range append(examples, workflows...) {
+		file := strings.TrimPrefix(path, "../../")
+		if strings.Contains(file, "gitlab") {
+			for _, job := range readCIFile[gitlabPipeline](t, file) {
+				expect(file, job.Artifacts.Paths, job.Artifacts.Exclude, "/**/*")
+			}
+			continue
+		}
+		for _, job := range readCIFile[githubWorkflow](t, file).Jobs {
+			for _, step := range job.Steps {
+				if strings.Contains(step.Uses, "upload-artifact") {
+					expect(file, strings.Fields(step.With.Path), nil, "")
+				}
+			}
+		}
+	}
+	if uploads < 8 {
+		t.Errorf("found only %d uploads", uploads)
 	}
 }
 

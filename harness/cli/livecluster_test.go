@@ -116,7 +116,7 @@ spec:
     metadata: {labels: {app: checkout}}
     spec:
       readinessGates: [{conditionType: ` + cluster.ReadinessGate + `}]
-      containers: [{name: app, image: "shop/checkout:1", env: [{name: TOKEN, value: hidden}]}]
+      containers: [{name: app, image: "shop/checkout:1", env: [{name: TOKEN, value: hushVariable}]}]
   strategy:
     canary:
       canaryService: checkout-canary

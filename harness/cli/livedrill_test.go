@@ -37,6 +37,7 @@ func TestDrillsOnExistingCluster(t *testing.T) {
 		t.Run("refusals", func(t *testing.T) { t.Parallel(); testRefusals(t, th) })
 		t.Run("interference", func(t *testing.T) { t.Parallel(); testInterference(t, th) })
 		t.Run("evictions", func(t *testing.T) { t.Parallel(); testEvictions(t, th) })
+		t.Run("values", func(t *testing.T) { t.Parallel(); watchMarkedCluster(t, th) })
 		steps, cuts := []int{3, 4}, []int{3}
 		if tier.Wide.Enabled() {
 			for name, script := range map[string]string{

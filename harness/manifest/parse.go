@@ -16,6 +16,7 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"reckon.dev/reckon/harness/util/parallel"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -476,6 +477,7 @@ func (d document) problem(file string, err error) Problem {
 			}
 		}
 	}
-	remark := Remark{fmt.Sprintf("%s:%d", file, d.line+line-1), strings.Join(strings.Fields(text), " ")}
+	text = redact.Message(strings.Join(strings.Fields(text), " "))
+	remark := Remark{fmt.Sprintf("%s:%d", file, d.line+line-1), text}
 	return newProblem(remark, d.text, err)
 }

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
@@ -58,7 +59,7 @@ func RejectedField(o Object) (field, reason string) {
 }
 
 // rejectedValue compares a value with its API type, and returns the path from there to the first fault.
-func rejectedValue(value any, t reflect.Type) (path []string, reason string) {
+func rejectedValue(value any, t reflect.Type, above ...string) (path []string, reason string) {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -68,7 +69,7 @@ func rejectedValue(value any, t reflect.Type) (path []string, reason string) {
 			break
 		}
 		for i, item := range value {
-			if path, reason := rejectedValue(item, t.Elem()); reason != "" {
+			if path, reason := rejectedValue(item, t.Elem(), above...); reason != "" {
 				return append([]string{strconv.Itoa(i)}, path...), reason
 			}
 		}
@@ -85,19 +86,19 @@ func rejectedValue(value any, t reflect.Type) (path []string, reason string) {
 			} else if below == nil {
 				continue
 			}
-			if path, reason := rejectedValue(value[name], below); reason != "" {
+			if path, reason := rejectedValue(value[name], below, append(above, name)...); reason != "" {
 				return append([]string{name}, path...), reason
 			}
 		}
 		return rejectedMapping(value, t)
 	}
-	return nil, rejectedLeaf(value, t)
+	return nil, rejectedLeaf(value, t, above)
 }
 
 var accessModes = []string{"ReadWriteOnce", "ReadWriteOncePod", "ReadOnlyMany", "ReadWriteMany"}
 
-// rejectedLeaf returns why a value is not of a type, or "".
-func rejectedLeaf(value any, t reflect.Type) string {
+// rejectedLeaf returns why a value is not of a type, or "". above holds the keys that lead to it.
+func rejectedLeaf(value any, t reflect.Type, above []string) string {
 	text, isText := value.(string)
 	_, isBool := value.(bool) // Kustomize reads yes and on as strings
 	want := strictyaml.DescribeType(t)
@@ -118,7 +119,7 @@ func rejectedLeaf(value any, t reflect.Type) string {
 	if json.Unmarshal(raw, reflect.New(t).Interface()) == nil || MayBeSubstituted(value) {
 		return ""
 	}
-	return fmt.Sprintf("the value is %.60s, expected %s", raw, want)
+	return fmt.Sprintf("the value is %.60s, expected %s", redact.Quote(above, string(raw)), want)
 }
 
 // MayBeSubstituted reports whether a value is a placeholder. YAML reads an unquoted {{ x }} as a map.

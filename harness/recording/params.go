@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/model/podstop"
+	"reckon.dev/reckon/harness/util/redact"
 )
 
 // ParamsWithoutNotes returns scenario parameters without the notes on the user's manifest. Use it to
 // compare parameters: the notes are text for people, and their wording differs between releases.
 func ParamsWithoutNotes(params json.RawMessage) json.RawMessage {
-	params = withoutPreStopNotes(params)
+	params = withoutLaterAdditions(params)
 	var fields, subject map[string]json.RawMessage
 	if json.Unmarshal(params, &fields) != nil || json.Unmarshal(fields["subject"], &subject) != nil {
 		return params
@@ -24,10 +25,10 @@ func ParamsWithoutNotes(params json.RawMessage) json.RawMessage {
 	return out
 }
 
-// withoutPreStopNotes removes podstop.PreStopAnnotation and its substitution, which earlier releases did
-// not add. They only restate a pod's lifecycle hook, and that is still compared.
-func withoutPreStopNotes(params json.RawMessage) json.RawMessage {
-	if !bytes.Contains(params, []byte(`"lifecycle"`)) {
+// withoutLaterAdditions removes what earlier releases did differently for the same manifests. They did not add
+// podstop.PreStopAnnotation, which only restates a pod's lifecycle hook, and they did not redact request headers.
+func withoutLaterAdditions(params json.RawMessage) json.RawMessage {
+	if !bytes.Contains(params, []byte(`"lifecycle"`)) && !bytes.Contains(params, []byte("eader")) {
 		return params
 	}
 	decoder := json.NewDecoder(bytes.NewReader(params))
@@ -36,25 +37,27 @@ func withoutPreStopNotes(params json.RawMessage) json.RawMessage {
 	if decoder.Decode(&tree) != nil {
 		return params
 	}
-	out, _ := json.Marshal(prunePreStopNotes(tree)) // valid JSON always encodes
+	redact.Requests(tree)
+	out, _ := json.Marshal(pruneNotes(tree)) // valid JSON always encodes
 	return out
 }
 
-func prunePreStopNotes(value any) any {
+func pruneNotes(value any) any {
 	switch value := value.(type) {
 	case []any:
 		for i := range value {
-			value[i] = prunePreStopNotes(value[i])
+			value[i] = pruneNotes(value[i])
 		}
 		return slices.DeleteFunc(value, func(item any) bool {
 			substitution, _ := item.(map[string]any)
 			field, _ := substitution["field"].(string)
-			return strings.HasSuffix(field, "["+podstop.PreStopAnnotation+"]")
+			return strings.HasSuffix(field, "["+podstop.PreStopAnnotation+"]") || redact.IsHeaderField(field)
 		})
 	case map[string]any:
 		delete(value, podstop.PreStopAnnotation)
+		delete(value, "headersFrom")
 		for key := range value {
-			value[key] = prunePreStopNotes(value[key])
+			value[key] = pruneNotes(value[key])
 			if inner, ok := value[key].(map[string]any); ok && len(inner) == 0 && (key == "annotations" || key == "metadata") {
 				delete(value, key)
 			}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/redact"
 )
 
 func TestParamsWithoutNotes(t *testing.T) {
@@ -15,6 +16,8 @@ func TestParamsWithoutNotes(t *testing.T) {
 		`{"pod":{"spec":{"lifecycle":1}},"list":[{"field":"a"}]}`:                     `{"list":[{"field":"a"}],"pod":{"spec":{"lifecycle":1}}}`,
 		`{"pod":{"metadata":{"annotations":{"reckon.dev/pre-stop":"5s"}},"spec":{"lifecycle":1}},` +
 			`"list":[{"field":"annotations[reckon.dev/pre-stop]"},{"field":"a"}]}`: `{"list":[{"field":"a"}],"pod":{"spec":{"lifecycle":1}}}`,
+		`{"headers":{"a":"b"},"headersFrom":"c","list":[{"field":"spec.headers"}]}`: `{"headers":{"a":"` +
+			redact.Placeholder("b") + `"},"list":[]}`,
 	} {
 		if got := string(recording.ParamsWithoutNotes([]byte(params))); got != want {
 			t.Errorf("%s: got %s, want %s", params, got, want)

@@ -11,6 +11,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/util/redact"
 )
 
 // A Hook describes what a container's preStop hook does. The zero value stands for no hook.
@@ -68,7 +70,8 @@ func HookOf(c corev1.Container) Hook {
 	}
 	command := handler.Exec.Command
 	if strings.Contains(strings.TrimSpace(command[0]), " ") {
-		return Hook{Then: Fails, Fault: fmt.Sprintf("no program is named %q", command[0]), Script: strings.Join(command, " ")}
+		fault := fmt.Sprintf("no program is named %q", redact.Command(command[0]))
+		return Hook{Then: Fails, Fault: fault, Script: strings.Join(command, " ")}
 	}
 	flag := slices.IndexFunc(command, scriptFlag.MatchString)
 	isShell := func(word string) bool {
@@ -118,7 +121,7 @@ func (h *Hook) run(words []string) {
 		}
 	case h.Then != Ends, strings.HasPrefix(words[0], "#"), slices.Contains([]string{"echo", "true", "exit", "set"}, program):
 	case stopCommand.MatchString(program + " " + strings.Join(words[1:], " ")):
-		h.Then, h.Fault = StopsServer, fmt.Sprintf("%q stops the server", strings.Join(words, " "))
+		h.Then, h.Fault = StopsServer, fmt.Sprintf("%q stops the server", redact.Command(strings.Join(words, " ")))
 	default:
 		h.Then = Unknown
 	}

@@ -1,38 +1,30 @@
 package render
 
 import (
-	"bytes"
-	"regexp"
+	"path/filepath"
 
-	"reckon.dev/reckon/harness/util/unidiff"
+	"reckon.dev/reckon/harness/util/redact"
 )
 
-// A document that matches both patterns may hold a Secret, also in a List or a template.
-var (
-	secretKind   = regexp.MustCompile(`kind["']?\s*:\s*["']?Secret\b`)
-	secretValues = regexp.MustCompile(`\b(data|stringData)["']?\s*:`)
-)
-
-// FileDiff returns a unified diff whose context ends at Secrets. It reports whether the diff must show a
-// line of a document with a Secret nevertheless.
-func FileDiff(name string, before, after []byte) (diff string, showsSecret bool) {
-	hidden, line := map[int]bool{}, 0
-	for document := range bytes.SplitSeq(before, []byte("\n---")) {
-		isSecret := bytes.Contains(document, []byte("Secret")) && secretKind.Match(document) && secretValues.Match(document)
-		for text := range bytes.SplitSeq(document, []byte("\n")) {
-			if isSecret && len(bytes.TrimSpace(text)) > 0 { // the separator's line is empty here
-				hidden[line] = true
-			}
-			line++
-		}
-	}
-	return unidiff.DiffHiding(name, string(before), string(after), hidden)
+// addDiff adds the edit of one file to a patch.
+func (s *Result) addDiff(p *Patch, file string, edited []byte) {
+	name, old := s.diffName(file), s.editableText(file)
+	reported, canShow := redact.Diff(name, old, edited, s.isValuesFile(file))
+	p.Diff += redact.Patch(name, old, edited)
+	p.reported += reported
+	p.showsValue = p.showsValue || !canShow
 }
 
-// ReportedDiff returns the diff, or "" if it would show a Secret. Reports end up in CI logs.
+// isValuesFile reports whether a file holds a chart's default values, or the values of a release.
+func (s *Result) isValuesFile(file string) bool {
+	_, isOfRelease := s.charts.releaseValues.Load(s.charts.repo.RealPath(file))
+	return isOfRelease || filepath.Base(file) == valuesFile && s.charts.isChart(filepath.Dir(file))
+}
+
+// ReportedDiff returns the diff without the values that must stay in the repository, or "" if that is impossible.
 func (p Patch) ReportedDiff() string {
-	if p.showsSecret {
+	if p.showsValue {
 		return ""
 	}
-	return p.Diff
+	return p.reported
 }

@@ -18,14 +18,16 @@ import (
 // A Patch is a change of the repository's files.
 type Patch struct {
 	// Diff is a unified diff. Its paths are relative to Options.BaseDir or, for files outside of it, to
-	// the top of their repository.
+	// the top of their repository. It may hold values, so reports use ReportedDiff.
 	Diff string
 	// SharedFiles are the changed files that other releases or overlays also use.
 	SharedFiles []string
 	// Objects are rendered from the changed files.
-	Objects     EditedObjects
-	changes     []fileChange
-	showsSecret bool
+	Objects EditedObjects
+	changes []fileChange
+	// reported and showsValue are for ReportedDiff.
+	reported   string
+	showsValue bool
 }
 
 // maxRendersPerPatch limits how many changes of existing lines TryEdits renders.
@@ -130,8 +132,7 @@ func (t *patchSearch) try(changes []fileChange, effects []Edit) (Patch, error) {
 		return Patch{}, errNoPatch
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		diff, showsSecret := FileDiff(t.diffName(name), t.editableText(name), files[name])
-		out.Diff, out.showsSecret = out.Diff+diff, out.showsSecret || showsSecret
+		t.addDiff(&out, name, files[name])
 		if slices.ContainsFunc(changes, func(c fileChange) bool { return c.file == name && c.shared }) {
 			out.SharedFiles = append(out.SharedFiles, name)
 		}

@@ -50,6 +50,8 @@ type chartCache struct {
 	files    map[*common.File]*file
 	same     map[digest]*file
 	archives map[digest]*chart.Chart
+	// releaseValues has the real path of each values file that was read for a release.
+	releaseValues sync.Map
 
 	mu sync.Mutex
 	// values caches the parsed values.yaml of each chart.

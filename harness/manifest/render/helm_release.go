@@ -14,6 +14,7 @@ import (
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/redact"
 )
 
 // rendering is one Helm release to render: a chart with its values, release name and namespace.
@@ -181,13 +182,27 @@ func (r *rendering) locateError(err error) error {
 		if innermost := strings.LastIndex(text, `" at <`); innermost >= 0 { // skips the chain of includes
 			text = text[innermost+len(`" `):]
 		}
-		located := &templateError{place, strings.TrimSpace(text)}
+		located := &templateError{place, r.withoutValues(strings.TrimSpace(text))}
 		if missingValue.MatchString(oneLine(err)) {
 			return missingValueError{located}
 		}
 		return located
 	}
-	return errors.New(text)
+	return errors.New(r.withoutValues(text))
+}
+
+// withoutValues removes the release's values from an error, into which a template or a schema may have put them.
+func (r *rendering) withoutValues(text string) string {
+	given, _ := mergeValues(r.values) // the caller has an error already
+	all, charts := []any{given}, []*chart.Chart{r.chart.chart}
+	var templates strings.Builder
+	for i := 0; i < len(charts); i++ {
+		all, charts = append(all, charts[i].Values), append(charts, charts[i].Dependencies()...)
+		for _, f := range charts[i].Templates {
+			templates.WriteString(charts[i].ChartFullPath() + "/" + f.Name + string(f.Data))
+		}
+	}
+	return redact.TemplateMessage(text, templates.String(), all...)
 }
 
 // templateFile returns the path in the repository of a template, given Helm's name for it.

@@ -81,6 +81,7 @@ func (p *planner) values(name string) (*values, error) {
 		return nil, fmt.Errorf("values file %s", oneLine(err))
 	}
 	v.isWholeFile = true
+	p.charts.releaseValues.Store(real, true)
 	v.reread = func(files replacedFiles) (*values, error) {
 		if v.encrypted != "" {
 			return nil, fmt.Errorf("%s is encrypted, so a diff would damage it", name)

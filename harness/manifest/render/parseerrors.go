@@ -47,7 +47,7 @@ func explainValuesError(err error, text []byte, firstLine int) error {
 	} else if strings.Contains(err.Error(), "json: cannot unmarshal") {
 		return errors.New("expected a mapping of values, such as replicas: 3")
 	}
-	return err
+	return errors.New(oneLine(err))
 }
 
 func isUTF16(text []byte) bool {

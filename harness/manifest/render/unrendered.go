@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/redact"
 )
 
 // A cause is a reason why sources are not rendered. See manifest.UnrenderedSource for its fields.
@@ -111,7 +112,8 @@ func (c cause) errorAt(field, format string, args ...any) *sourceError {
 
 func fileError(name string, err error) error { return fmt.Errorf("%s: %w", name, err) }
 
-func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
+// oneLine returns the error of a parser or a renderer as one line, without the input that it quotes.
+func oneLine(err error) string { return redact.Message(strings.Join(strings.Fields(err.Error()), " ")) }
 
 var causeAddOn = cause{manifest.RiskNone, "the chart of a cluster add-on is in another repository, and is not checked", ""}
 

@@ -21,6 +21,7 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
@@ -385,7 +386,7 @@ func (n Node) brief() string {
 	if err != nil || len(text) > longest {
 		return "a long value"
 	}
-	return string(text)
+	return redact.Quote(strings.Split(n.path, "."), string(text))
 }
 
 func (n Node) checkStruct(t reflect.Type) error {

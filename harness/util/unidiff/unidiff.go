@@ -19,15 +19,30 @@ const (
 
 // Diff returns the changes to one file, or "" if the texts are equal.
 func Diff(file, before, after string) string {
-	diff, _ := DiffHiding(file, before, after, nil)
+	diff, _ := DiffHiding(file, before, after, Hiding{IsHidden: func(int) bool { return false }})
 	return diff
 }
 
-// DiffHiding is like Diff, but the context ends at the hidden lines of before, which count from 0. It
-// reports whether one is shown anyway, because it changes or because Git needs a line below a change.
-func DiffHiding(file, before, after string, hidden map[int]bool) (diff string, showsHidden bool) {
+// Hiding selects the lines that a diff does not use as context.
+type Hiding struct {
+	// IsHidden takes the number of a line of the old text, which counts from 0.
+	IsHidden func(line int) bool
+	// MustApply shows a hidden line right below a change, because Git needs one there. Without it, such a hunk needs
+	// "git apply --unidiff-zero".
+	MustApply bool
+}
+
+// hiddenContext stands for the context of an insertion between hidden lines. Git would append a hunk that has no old
+// line to the end of the file; it refuses this one, unless it gets -C0.
+const hiddenContext = "(not shown)\n"
+
+// Changed holds the numbers of the lines that a diff removes from the old text, and adds to the new one.
+type Changed struct{ Removed, Added []int }
+
+// DiffHiding is like Diff, but the context ends at hidden lines.
+func DiffHiding(file, before, after string, h Hiding) (diff string, changed Changed) {
 	if before == after {
-		return "", false
+		return "", changed
 	}
 	a, b := slices.Collect(strings.Lines(before)), slices.Collect(strings.Lines(after))
 	// Matching takes quadratic time, so it sees only the part that differs.
@@ -44,16 +59,24 @@ func DiffHiding(file, before, after string, hidden map[int]bool) (diff string, s
 			codes = append(codes, difflib.OpCode{I1: head + c.I1, I2: head + c.I2, J1: head + c.J1, J2: head + c.J2})
 		}
 	}
+	for _, c := range codes {
+		for line := c.I1; line < c.I2; line++ {
+			changed.Removed = append(changed.Removed, line)
+		}
+		for line := c.J1; line < c.J2; line++ {
+			changed.Added = append(changed.Added, line)
+		}
+	}
 	var out strings.Builder
 	fmt.Fprintf(&out, "--- %s\n+++ %s\n", quote("a/"+file), quote("b/"+file))
 	context := minContext
 	extent := func(changes []difflib.OpCode) (from, to int) {
 		first, last := changes[0].I1, changes[len(changes)-1].I2
 		from, to = first, last
-		for from > max(0, first-context) && !hidden[from-1] {
+		for from > max(0, first-context) && !h.IsHidden(from-1) {
 			from--
 		}
-		for to < min(len(a), last+context) && (to == last || !hidden[to]) {
+		for to < min(len(a), last+context) && (to == last && h.MustApply || !h.IsHidden(to)) {
 			to++
 		}
 		return from, to
@@ -63,29 +86,32 @@ func DiffHiding(file, before, after string, hidden map[int]bool) (diff string, s
 		lines := strings.Join(a[from:to], "")
 		return strings.Index(before, lines) != strings.LastIndex(before, lines)
 	}
-	for context < maxContext && slices.ContainsFunc(hunks(codes, context, hidden), isAmbiguous) {
+	for context < maxContext && slices.ContainsFunc(hunks(codes, context, h), isAmbiguous) {
 		context += minContext
 	}
-	for _, changes := range hunks(codes, context, hidden) {
+	for _, changes := range hunks(codes, context, h) {
 		from, to := extent(changes)
+		if from == to && to < len(a) {
+			a[to] = hiddenContext
+			to++
+		}
 		writeHunk(&out, a, b, changes, from, to)
-		showsHidden = showsHidden || hasAny(hidden, from, to)
 	}
-	return out.String(), showsHidden
+	return out.String(), changed
 }
 
-func hasAny(lines map[int]bool, from, to int) bool {
-	for from < to && !lines[from] {
+func (h Hiding) hidesAny(from, to int) bool {
+	for from < to && !h.IsHidden(from) {
 		from++
 	}
 	return from < to
 }
 
 // hunks groups the changes whose context lines touch.
-func hunks(codes []difflib.OpCode, context int, hidden map[int]bool) (out [][]difflib.OpCode) {
+func hunks(codes []difflib.OpCode, context int, h Hiding) (out [][]difflib.OpCode) {
 	for len(codes) > 0 {
 		n := 1
-		for n < len(codes) && codes[n].I1-codes[n-1].I2 <= 2*context && !hasAny(hidden, codes[n-1].I2, codes[n].I1) {
+		for n < len(codes) && codes[n].I1-codes[n-1].I2 <= 2*context && !h.hidesAny(codes[n-1].I2, codes[n].I1) {
 			n++
 		}
 		out, codes = append(out, codes[:n]), codes[n:]

@@ -196,7 +196,7 @@ func differences(was, is diffSide, then, now manifest.Object) []findings.FieldCh
 	case now.Unstructured == nil:
 		return []findings.FieldChange{{Path: "the " + then.GetKind(), Old: findings.Present, New: is.absent}}
 	}
-	out := diffValues("", then.Object, now.Object)
+	out := diffValues("", redacted(then), redacted(now))
 	if a, b := bounds(was.Set, then), bounds(is.Set, now); a != b {
 		out = append(out, findings.FieldChange{Path: "the autoscaler's replica range", Old: cmp.Or(a, was.absent), New: cmp.Or(b, is.absent)})
 	}

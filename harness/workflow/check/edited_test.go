@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
@@ -33,14 +34,16 @@ func TestEditsNameTheChangedField(t *testing.T) {
 		{with("readinessProbe: {tcpSocket: {port: 80}}"), app, `containers[app].readinessProbe was removed: {"tcpSocket":{"port":80}}`},
 		{app, proxy + ", " + app, `containers[proxy] was added: {"image":"proxy:1","name":"proxy"}`},
 		{app + ", " + proxy, proxy + ", " + app, "the order of containers changed from app, proxy to proxy, app"},
-		{with("env: [{name: A, value: a}]"), with("env: [{name: A, value: b}]"), "containers[app].env[A].value changed from a to b"},
-		{with("env: [{name: A, value: a}, {name: A, value: b}]"), with("env: [{name: A, value: c}, {name: A, value: b}]"),
-			"containers[app].env[0].value changed from a to c"},
-		{with("args: [a, b, c]"), with("args: [a, x, b, c]"), "containers[app].args[1] was added: x"},
-		{with("args: [pause]"), app, `containers[app].args was removed: ["pause"]`},
-		{with("args: ['a b']"), with("args: ['a  b']"), `containers[app].args[0] changed from "a b" to "a \u0020b"`},
+		{with("env: [{name: A, value: a}]"), with("env: [{name: A, value: b}]"),
+			"containers[app].env[A].value changed from " + redact.Placeholder("a") + " to " + redact.Placeholder("b")},
+		{with("ports: [{name: a, protocol: TCP}, {name: a}]"), with("ports: [{name: a, protocol: UDP}, {name: a}]"),
+			"containers[app].ports[0].protocol changed from TCP to UDP"},
+		{with("args: [a, b, c]"), with("args: [a, x, b, c]"), "containers[app].args[1] was added: " + redact.Placeholder("x")},
+		{with("args: [pause]"), app, `containers[app].args was removed: ["` + redact.Placeholder("pause") + `"]`},
+		{with("workingDir: a b"), with("workingDir: a  b"), `containers[app].workingDir changed from "a b" to "a \u0020b"`},
 		{with("resources: {limits: {cpu: 1}}"), with("resources: {limits: {cpu: '1'}}"), `containers[app].resources.limits.cpu changed from 1 to "1"`},
-		{app, with("args: [" + strings.Repeat("é", 70) + "]"), `containers[app].args was added: ["` + strings.Repeat("é", 58) + "…"},
+		{app, with("securityContext: {seLinuxOptions: {user: " + strings.Repeat("é", 70) + "}}"),
+			`containers[app].securityContext was added: {"seLinuxOptions":{"user":"` + strings.Repeat("é", 33) + "…"},
 	} {
 		tree := func(containers string) fileTree {
 			return fileTree{"app.yaml": strings.Replace(cartWorkload("Rollout", "replicas: 2", "strategy: {canary: {}}"), app, containers, 1)}

@@ -9,10 +9,20 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
+
+// redacted returns the content of an object as a report may quote it.
+func redacted(o manifest.Object) map[string]any {
+	content := render.CloneObject(o).Object
+	redact.Object(content)
+	return content
+}
 
 // diffValues returns the innermost fields that differ between two values at path.
 func diffValues(path string, was, is any) (out []findings.FieldChange) {

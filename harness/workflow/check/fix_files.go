@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -117,8 +118,7 @@ func (p *FixPlan) Patch() string {
 	var out strings.Builder
 	for _, f := range p.Files {
 		name, _ := filepath.Rel(p.base, f.Path) // both are absolute
-		diff, _ := render.FileDiff(filepath.ToSlash(name), f.Old, f.New)
-		out.WriteString(diff)
+		out.WriteString(redact.Patch(filepath.ToSlash(name), f.Old, f.New))
 	}
 	return out.String()
 }

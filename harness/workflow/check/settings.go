@@ -218,6 +218,9 @@ func (q Request) noteUnusedExclusions(r *findings.Report, now *revision) {
 	}
 }
 
+// SettingsFile returns the path of the file that the Assumptions come from, or "".
+func (w Workload) SettingsFile() string { return w.revision.settings.Name }
+
 // AcceptReason returns why the workload's annotation or the settings file accepts a rule's findings, or "".
 func (w Workload) AcceptReason(rule findings.RuleID) string {
 	for id, reason := range findings.Acceptances(w.GetAnnotations()[findings.AcceptAnnotation]) {

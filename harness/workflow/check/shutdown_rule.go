@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/model/routers"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -189,7 +190,8 @@ func (s podShutdown) preStopFixes(o podOwner) []proposedFix {
 		}
 		handler = shellHandler(script)
 		seconds = int64(prestop.ReadScript(script).Sleep / time.Second)
-		fix.description, fix.cost = fmt.Sprintf("run %q with sh -c", script), "pods take longer to stop; the image needs a shell"
+		fix.description = fmt.Sprintf("run %q with sh -c", redact.Command(script))
+		fix.cost = "pods take longer to stop; the image needs a shell"
 	}
 	fix.edits = []render.Edit{{Object: o.templateSource, Field: preStopField(i), Value: handler}}
 	if s.hook.Then == prestop.Ends && s.hook.Script != "" { // the sleep action would need a newer cluster

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -92,7 +93,8 @@ func checkFailingHooks(o podOwner) (out []ruleFinding) {
 		}
 		f := newStopFinding(o, i, fmt.Sprintf("the preStop hook of container %s cannot start: %s", c.Name, hook.Fault), "run it with sh -c")
 		f.Variant = "failing-hook"
-		f.proposed = []proposedFix{{description: fmt.Sprintf("run %q with sh -c", hook.Script), cost: "the image needs a shell",
+		f.proposed = []proposedFix{{description: fmt.Sprintf("run %q with sh -c", redact.Command(hook.Script)),
+			cost:  "the image needs a shell",
 			edits: []render.Edit{{Object: o.templateSource, Field: preStopField(i), Value: shellHandler(hook.Script)}}}}
 		out = append(out, f)
 	}

@@ -180,7 +180,7 @@ func (t *logParser) conclude() {
 
 // recordLine records a log line and the samples derived from it.
 func (t *logParser) recordLine(at time.Duration, l line) {
-	t.facts.add(at, recording.Record{Log: &recording.Log{Component: scenario.ArgoRollouts, Line: l.text}})
+	t.facts.add(at, recording.Record{Log: &recording.Log{Component: scenario.ArgoRollouts, Line: redactor.Text(l.text)}})
 	// Once another revision is scaled up, unavailable pods no longer belong to the canary alone.
 	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] {
 		t.over = true

@@ -20,6 +20,7 @@ import (
 	recorder "reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 )
@@ -32,6 +33,9 @@ var resources = map[string]string{
 	"AnalysisRun": recording.ResourceAnalysisRuns, "Pod": recording.ResourcePods,
 	"Ingress": recording.ResourceIngresses, "EndpointSlice": series.EndpointSlices,
 }
+
+// redactor removes the values from imported objects and log lines.
+var redactor = redact.NewRedactor(nil, "")
 
 // readWatch converts kubectl's watch output into what `reckon watch` would have recorded.
 func readWatch(files []File, opts Options) (parsedInput, error) {
@@ -227,6 +231,7 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 	var compact bytes.Buffer
 	if err = json.Compact(&compact, raw); err == nil {
 		o.Body, err = trim(nil, compact.Bytes())
+		o.Body = redactor.Body(o.Resource, o.Body)
 	}
 	return append(out, o), err
 }

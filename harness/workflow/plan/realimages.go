@@ -4,16 +4,19 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
@@ -91,13 +94,18 @@ const replicasParam = "replicas"
 
 // useRealImages adapts the loaded manifests of such a cell, and keeps the values that its parameters must not hold.
 func (w parsedOverrides) useRealImages(cell *Cell, params any, from paramOrigins) error {
+	var request *application.Request
+	if runner, ok := params.(application.Runner); ok && runner.ApplicationParams().Request != nil {
+		request = runner.ApplicationParams().Request
+		runner.ApplicationParams().Request = request.Redacted()
+	}
 	if !cell.RunsRealImages {
 		return nil
 	}
 	sets, o := userobjects.SetsOf(params), w.realImages
-	if r := params.(application.Runner).ApplicationParams().Request; r != nil {
-		o.Request = &settingsfile.Request{Path: r.Path, Port: r.Port, Method: r.Method, Headers: r.Headers}
-		if err := o.Request.Check(from[application.RequestParam].Find(application.RequestParam)); err != nil {
+	if request != nil {
+		var err error
+		if o.Request, err = resolveRequest(*request, from[application.RequestParam]); err != nil {
 			return err
 		}
 	}
@@ -112,6 +120,35 @@ func (w parsedOverrides) useRealImages(cell *Cell, params any, from paramOrigins
 		cell.Withheld = append(cell.Withheld, set.Withheld())
 	}
 	return nil
+}
+
+// resolveRequest validates a request, and replaces the placeholders in its headers by the values of its settings file.
+// params is where the request was given.
+func resolveRequest(r application.Request, params strictyaml.Node) (*settingsfile.Request, error) {
+	at, settings := params.Find(application.RequestParam), &settingsfile.File{}
+	if r.HeadersFrom != "" {
+		path := manifest.ResolveDrillPath(params.Dir(), r.HeadersFrom)
+		var err error
+		settings, err = settingsfile.Load(settingsfile.Source{Path: path, File: path, Rules: lists.Strings(findings.RuleIDs())})
+		if err != nil {
+			return nil, at.Find("headersFrom").Errorf("%v", err)
+		}
+	}
+	out := &settingsfile.Request{Path: r.Path, Port: r.Port, Method: r.Method, Headers: maps.Clone(r.Headers)}
+	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
+		if !redact.IsRedacted(r.Headers[name]) {
+			continue
+		}
+		source, found := lists.Find(settings.Assume, func(a settingsfile.Assumption) bool {
+			return a.Request != nil && redact.Header(name, a.Request.Headers[name]) == r.Headers[name]
+		})
+		if !found {
+			return nil, at.Find("headers", name).Errorf("this is a placeholder, and %s does not have the value that it "+
+				"stands for; write the value here, or generate the drill again", cmp.Or(r.HeadersFrom, "the drill"))
+		}
+		out.Headers[name] = source.Request.Headers[name]
+	}
+	return out, out.Check(at)
 }
 
 // checkRealImagesUsed rejects flags that would have no effect on the cells.

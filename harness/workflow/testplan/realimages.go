@@ -3,6 +3,7 @@ package testplan
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge"
@@ -62,7 +63,12 @@ func (w *testedWorkload) realRun(topic string, script rolloutscript.Script) draf
 		w.lengthenPauses(r)
 	}
 	if request := w.Assumptions.Request; request != nil {
-		text, _ := json.Marshal(application.Request{Path: request.Path, Port: request.Port, Method: request.Method, Headers: request.Headers})
+		stored := application.Request{Path: request.Path, Port: request.Port, Method: request.Method,
+			Headers: request.Headers}.Redacted()
+		if !maps.Equal(stored.Headers, request.Headers) {
+			stored.HeadersFrom = w.SettingsFile()
+		}
+		text, _ := json.Marshal(stored)
 		r.params[application.RequestParam] = string(text)
 	}
 	if limit, isSet := w.limits[judge.ErrorsGuard]; isSet {

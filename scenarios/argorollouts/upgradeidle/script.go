@@ -64,6 +64,9 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if err != nil {
 		return err
 	}
+	if p.ManifestPath != "" {
+		f = redacted(f)
+	}
 	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
 	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Rollouts, states: objectCache{},
 		commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}

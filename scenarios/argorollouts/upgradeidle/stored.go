@@ -33,6 +33,11 @@ func store(f *manifest.Set) *StoredObjects {
 	return &StoredObjects{Dependencies: lists.Map(f.Dependencies, convert), Rollouts: lists.Map(f.Rollouts, convert)}
 }
 
+// redacted returns a set with the Dependencies and Rollouts of f, without their values.
+func redacted(f *manifest.Set) *manifest.Set {
+	return &manifest.Set{Dependencies: upgrades.Redacted(f.Dependencies), Rollouts: upgrades.Redacted(f.Rollouts)}
+}
+
 // plannedManifests returns a set whose Dependencies and Rollouts are those of the plan. It fails if they
 // are not stored and their files have changed.
 func (p *Params) plannedManifests() (*manifest.Set, error) {

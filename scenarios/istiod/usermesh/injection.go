@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/redact"
 )
 
 // proxyArgs returns the arguments of the workload's istio-proxy container, if it has one.
@@ -82,8 +84,8 @@ const dataplaneLabel = "istio.io/dataplane-mode"
 func (w *workload) proxyMetadata() map[string]string {
 	out := map[string]string{}
 	set := func(name, value string) {
-		if key, ok := strings.CutPrefix(name, "ISTIO_META_"); ok && value != "" && flagValue.MatchString(value) &&
-			!sensitiveName.MatchString(key) && !slices.Contains(identityMetadata, key) {
+		if key, ok := strings.CutPrefix(name, "ISTIO_META_"); ok && value != "" && redact.IsFeatureFlag(key, value) &&
+			!slices.Contains(identityMetadata, key) {
 			out[key] = value
 		}
 	}

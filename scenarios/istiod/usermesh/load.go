@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
@@ -93,6 +94,9 @@ func build(ctx context.Context, found *render.Mesh, o Options) (*Inventory, erro
 	l.orderObjects()
 	contents := lists.Map(l.Objects, func(o Object) any { return []any{o.Content.Object, o.Wave} })
 	l.Digest = "sha256:" + manifest.DigestOf(contents, l.Settings, l.Proxies, l.CRDs)
+	for _, o := range l.Objects { // after the digest, which must match that of a stored campaign
+		redact.Requests(o.Content.Object)
+	}
 	return l.Inventory, nil
 }
 

@@ -2,6 +2,7 @@ package usermesh
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -61,7 +63,7 @@ func istioAnnotations(all map[string]string) map[string]string {
 	for key, value := range all {
 		switch {
 		case key == proxyConfigAnnotation:
-			out[key] = redactYAML(value)
+			out[key] = redact.MeshConfigText(value)
 		case slices.Contains(ignoredAnnotations, key):
 		case strings.Contains(key, "istio.io/"), key == ingressClass, strings.HasPrefix(key, "service.kubernetes.io/topology"):
 			out[key] = value
@@ -91,7 +93,7 @@ func (l *loader) addConfiguration() {
 				if name == "RequestAuthentication" && replaceKeySets(specOf(content)) {
 					fetching = append(fetching, o.String())
 				}
-				if redact(content.Object) {
+				if redact.MeshConfig(content.Object) {
 					redacted = append(redacted, o.String())
 				}
 				l.add(content, o.Location())
@@ -200,4 +202,20 @@ func (l *loader) addNamespaces() {
 				Reason: "it is not in the manifests, so the mesh config's discoverySelectors cannot match its labels"})
 		}
 	}
+}
+
+// replaceKeySets gives each JWT rule an inline key set, because istiod would download it from the
+// issuer. The key's id is the address, so that a changed address is still a change.
+func replaceKeySets(spec fields) (found bool) {
+	for _, rule := range tree.MapsAt(spec, "jwtRules") {
+		if rule["jwks"] != nil {
+			continue
+		}
+		address := cmp.Or(tree.StringAt(rule, "jwksUri"), tree.StringAt(rule, "jwks_uri"), tree.StringAt(rule, "issuer"))
+		address, _, _ = strings.Cut(address, "?")
+		delete(rule, "jwksUri")
+		delete(rule, "jwks_uri")
+		rule["jwks"], found = fmt.Sprintf(`{"keys":[{"kty":"RSA","kid":%q,"e":"AQAB","n":"AQAB"}]}`, address), true
+	}
+	return found
 }

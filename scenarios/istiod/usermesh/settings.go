@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -71,7 +72,7 @@ func (l *loader) loadSettings(ctx context.Context, releases []render.IstioReleas
 		}
 	}
 	for _, content := range []fields{s.Values, s.MeshConfig} {
-		redact(content)
+		redact.MeshConfig(content)
 	}
 	return nil
 }
@@ -146,19 +147,15 @@ func (l *loader) fromValues(values fields, location string) Settings {
 	return Settings{Values: values, Sources: []string{location}}
 }
 
-var (
-	// processVariable matches variables that describe istiod's pod or its Go runtime.
-	processVariable = regexp.MustCompile(`^(GO[A-Z]+|LD_.*|KUBECONFIG|REVISION|PILOT_CERT_PROVIDER|CA_TRUSTED_NODE_ACCOUNTS)$`)
-	// flagValue matches switches, numbers, durations and lists of words, but no address or path.
-	flagValue = regexp.MustCompile(`^([\w,-]{0,64}|[\d.]{1,6}[a-z]{0,2})$`)
-)
+// processVariable matches variables that describe istiod's pod or its Go runtime.
+var processVariable = regexp.MustCompile(`^(GO[A-Z]+|LD_.*|KUBECONFIG|REVISION|PILOT_CERT_PROVIDER|CA_TRUSTED_NODE_ACCOUNTS)$`)
 
 // keepsVariable reports whether one of istiod's variables is a feature flag. Others may be credentials.
 func (l *loader) keepsVariable(name, value, location string) bool {
 	isSwitch := value == "true" || value == "false"
 	switch {
 	case processVariable.MatchString(name) && !isSwitch:
-	case isSwitch || flagValue.MatchString(value) && !sensitiveName.MatchString(name):
+	case redact.IsFeatureFlag(name, value):
 		return true
 	default:
 		l.Notes = append(l.Notes,

@@ -58,6 +58,9 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if f.Digest != p.Inventory.Digest {
 		return upgrades.ManifestsChangedError(p.ManifestsPath)
 	}
+	if p.ManifestsPath != "" {
+		f.Objects = upgrades.Redacted(f.Objects)
+	}
 	w := &workload.Script{Driver: st}
 	waitIdle := func(ctx context.Context) error { return p.waitIdle(ctx, st) }
 	w.AddStep(upgrades.StepDeploy, func(ctx context.Context) error { return upgrades.CreateObjects(ctx, st, f.Objects) })

@@ -3,9 +3,12 @@
 package application
 
 import (
+	"maps"
+
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -18,12 +21,23 @@ type Params struct {
 	Request       *Request `json:"request,omitempty" asked:"yes" doc:"with --real-images, the request to send, as {path, port, method, headers}; by default that of the readiness probe"`
 }
 
-// A Request is a settingsfile.Request that keeps the values of its headers in JSON.
+// A Request is a settingsfile.Request as a parameter. Planning replaces the values of its headers by placeholders.
 type Request struct {
 	Path    string            `json:"path,omitempty"`
 	Port    *int              `json:"port,omitempty"`
 	Method  string            `json:"method,omitempty"`
 	Headers map[string]string `json:"headers,omitempty"`
+	// HeadersFrom names the settings file that has the values for the placeholders in Headers.
+	HeadersFrom string `json:"headersFrom,omitempty"`
+}
+
+// Redacted returns a copy with placeholders in place of the headers' values.
+func (r Request) Redacted() *Request {
+	r.Headers = maps.Clone(r.Headers)
+	for name, value := range r.Headers {
+		r.Headers[name] = redact.Header(name, value)
+	}
+	return &r
 }
 
 // ApplicationParams implements Runner.

@@ -19,6 +19,8 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 )
 
 const pods = "pods"
@@ -50,6 +52,16 @@ func NewEmptyObject(version, kind, namespace, name string) *unstructured.Unstruc
 	out.SetNamespace(namespace)
 	out.SetName(name)
 	return out
+}
+
+// Redacted returns copies of the user's objects without their values. A run creates those, because the plan and the
+// recording hold what it creates.
+func Redacted(objects []manifest.Object) []manifest.Object {
+	return lists.Map(objects, func(o manifest.Object) manifest.Object {
+		o.Unstructured = o.DeepCopy()
+		redact.Object(o.Object)
+		return o
+	})
 }
 
 // CreateObjects creates the objects, along with any missing namespaces and anything else that their pods

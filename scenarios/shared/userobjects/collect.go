@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
@@ -36,7 +37,7 @@ func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set
 		}
 		own := o.DeepCopy()
 		own.SetNamespace("")
-		dropManifestCopies(own.Object)
+		redact.DropManifestCopies(own.Object)
 		s.Objects = append(s.Objects, own)
 		if ignored := manifest.IgnoredFieldsOf(o); ignored.Paths != nil {
 			if s.Ignored == nil {
@@ -92,6 +93,7 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 		s.Replace(o, "apiVersion", served, reason)
 	}
 	s.replaceUnrenderedLabels(o)
+	s.redactHeaders(o)
 	if layout := routelayout.OfKind(o.GetKind()); layout.ServiceKey != "" && !layout.IsRunnable {
 		s.Remove(o, reasonUnknownRoute)
 	}
@@ -136,7 +138,7 @@ func (s *Set) replaceUnrenderedLabels(o *unstructured.Unstructured) {
 		labels := tree.MapAt(o.Object, at...)
 		for _, key := range slices.Sorted(maps.Keys(labels)) {
 			if value, _ := labels[key].(string); validLabelValue(value) != value {
-				s.Replace(o, yamlpos.JoinPath(append(at, key)), Placeholder(value),
+				s.Replace(o, yamlpos.JoinPath(append(at, key)), redact.Placeholder(value),
 					judge.DecidesNothing("the value is a placeholder, and not a valid label value"))
 			}
 		}
@@ -145,7 +147,7 @@ func (s *Set) replaceUnrenderedLabels(o *unstructured.Unstructured) {
 
 func validLabelValue(value string) string {
 	if manifest.HasPlaceholder(value) && len(validation.IsValidLabelValue(value)) > 0 {
-		return Placeholder(value)
+		return redact.Placeholder(value)
 	}
 	return value
 }

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -133,7 +134,7 @@ func (d *dependencyFinder) add(written manifest.Object, reason judge.Reason) *un
 		return field != "name" && field != "labels" && field != "annotations"
 	})
 	delete(o.Object, "status")
-	dropManifestCopies(o.Object)
+	redact.DropManifestCopies(o.Object)
 	d.forgetSubstitutions(o)
 	d.Objects = slices.DeleteFunc(d.Objects, func(old *unstructured.Unstructured) bool { return Title(old) == Title(o) })
 	d.Objects = slices.Insert(d.Objects, len(d.Objects)-1, o)

@@ -12,11 +12,9 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 )
-
-// noValue stands for a value of which a run knows nothing.
-const noValue = "redacted"
 
 var (
 	// keptSecretTypes are the types for which the API server accepts any value, and no controller adds one.
@@ -36,12 +34,12 @@ func (s *Set) redactConfig(o *unstructured.Unstructured) {
 	keys, _ := written.Keys()
 	data := fields{}
 	for key := range keys {
-		value := noValue
+		value := redact.NoValue
 		if o.GetKind() == "ConfigMap" || o.Object["immutable"] == true {
-			value = Placeholder([]string{values[key], tree.StringAt(o.Object, "binaryData", key)})
+			value = redact.Placeholder([]string{values[key], tree.StringAt(o.Object, "binaryData", key)})
 		}
 		if manifest.HasPlaceholder(key) && len(validation.IsConfigMapKey(key)) > 0 {
-			key = Placeholder(key)
+			key = redact.Placeholder(key)
 		}
 		data[key] = encodeValue(o, value)
 	}
@@ -83,7 +81,7 @@ func (s *Set) generateNeeds(needs []manifest.Need) {
 		o := s.Find(need.Kind, need.Name)
 		isEmpty[o] = isEmpty[o] || o.Object["data"] == nil
 		if isEmpty[o] && len(validation.IsConfigMapKey(need.Key)) == 0 {
-			data := fields{need.Key: encodeValue(o, noValue)}
+			data := fields{need.Key: encodeValue(o, redact.NoValue)}
 			maps.Copy(data, tree.MapAt(o.Object, "data"))
 			s.Redact(o, "data", data, ReasonMissing)
 		}

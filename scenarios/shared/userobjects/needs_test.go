@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -99,8 +100,8 @@ func TestUnknownValuesBecomeOnesThatTheClusterAccepts(t *testing.T) {
 		"quota":     {limits + quota, kindQuota, "spec.hard", "{persistentvolumeclaims:1,requests.storage:3Gi}"},
 		"size":      {limits + coreObject(kindClaim, "c", "spec: {resources: {requests: {storage: '${SIZE}'}}}"), kindClaim, size, "2Gi"},
 		"written":   {limits + coreObject(kindClaim, "c", "spec: {resources: {requests: {storage: 1Gi}}}"), kindClaim, size, "1Gi"},
-		"class":     {coreObject(kindClaim, "c", "spec: {storageClassName: '${C}'}"), kindClaim, "spec.storageClassName", Placeholder("${C}")},
-		"key":       {coreObject("ConfigMap", "c", "data: {'${K}': x}"), "ConfigMap", "data", "{" + Placeholder("${K}") + ":"},
+		"class":     {coreObject(kindClaim, "c", "spec: {storageClassName: '${C}'}"), kindClaim, "spec.storageClassName", redact.Placeholder("${C}")},
+		"key":       {coreObject("ConfigMap", "c", "data: {'${K}': x}"), "ConfigMap", "data", "{" + redact.Placeholder("${K}") + ":"},
 		"real key":  {coreObject("ConfigMap", "c", "data: {DB_HOST: x}"), "ConfigMap", "data", "{DB_HOST:"},
 	} {
 		if got := summarize(Get(collectFirst(t, web+tt.others).Find(tt.kind, "c"), tt.field)); !strings.HasPrefix(got, tt.want) {

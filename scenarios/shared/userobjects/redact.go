@@ -1,11 +1,7 @@
 package userobjects
 
 import (
-	"crypto/sha256"
-	"fmt"
-	"maps"
-	"regexp"
-	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -14,29 +10,21 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/model/podstop"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
-)
-
-// literalLists are the fields of containers, probes, hooks and analyses whose values may be credentials.
-var literalLists = []string{"env", "command", "args", "httpHeaders"}
-
-var (
-	digestPattern = regexp.MustCompile(`^redacted-[0-9a-f]{4}$`)
-	// manifestCopy matches the annotations in which kubectl, kapp, Fleet and some operators store a whole object.
-	manifestCopy = regexp.MustCompile(`/last-applied(-configuration)?$|^kapp\.k14s\.io/original|^objectset\.rio\.cattle\.io/applied$`)
-	// An analysis argument may set a metric's count, limit or interval, which the controller validates.
-	countOrDuration = regexp.MustCompile(`^([0-9]{0,4}|([0-9.]{1,5}(ms|s|m|h))+)$`)
 )
 
 // RedactLiterals replaces the literal values that may be credentials in an object or a patch, in
 // place. A short digest takes their place, so that a changed value still changes the pod template.
 func RedactLiterals(o map[string]any) {
-	dropManifestCopies(o)
+	redact.DropManifestCopies(o)
 	if value := preStopAnnotation(o); value != "" {
 		setValue(o, preStopPath, value)
 	}
-	findLiteralLists(tree.Node{Value: o["spec"]}, func(path []string, items []any) { redactItems(path[len(path)-1], items, nil) })
+	spec := tree.Node{Value: o["spec"]}
+	redact.FindLists(spec, func(path []string, items []any) { redact.Items(path, items) })
+	redact.Headers(spec, func(path []string, value any) { setValue(spec.Value, path, toUnstructured(value)) })
 }
 
 // redactLiterals is like RedactLiterals, and lists the changes.
@@ -47,27 +35,26 @@ func (s *Set) redactLiterals(o *unstructured.Unstructured, keptArgs []string) {
 	if value := preStopAnnotation(o.Object); value != "" {
 		s.Replace(o, yamlpos.JoinPath(preStopPath), value, judge.ReasonPreStop)
 	}
-	findLiteralLists(tree.Node{Path: []string{"spec"}, Value: o.Object["spec"]}, func(path []string, items []any) {
+	redact.FindLists(tree.Node{Path: []string{"spec"}, Value: o.Object["spec"]}, func(path []string, items []any) {
 		items = toUnstructured(items).([]any)
-		redactItems(path[len(path)-1], items, keptArgs)
+		redact.Items(path, items, keptArgs...)
 		s.Redact(o, yamlpos.JoinPath(path), items, judge.ReasonRedacted)
+	})
+}
+
+// redactHeaders replaces the values of the headers that a route or a canary step sets or matches.
+func (s *Set) redactHeaders(o *unstructured.Unstructured) {
+	redact.Headers(tree.Node{Path: []string{"spec"}, Value: o.Object["spec"]}, func(path []string, value any) {
+		s.Redact(o, yamlpos.JoinPath(path), value, judge.ReasonRedacted)
 	})
 }
 
 // HasRedactedValues reports whether RedactLiterals has replaced a value of a container in an object or a patch.
 func HasRedactedValues(o map[string]any) (found bool) {
-	findLiteralLists(tree.Node{Value: tree.Field(o, "spec", "template")}, func(_ []string, items []any) {
+	redact.FindLists(tree.Node{Value: tree.Field(o, "spec", "template")}, func(_ []string, items []any) {
 		found = found || !restoreItems(items, nil, nil)
 	})
 	return found
-}
-
-// dropManifestCopies removes the annotations that repeat an object with its literal values, at any depth.
-func dropManifestCopies(o map[string]any) {
-	for node := range tree.All(o) {
-		parent, _ := node.(fields)
-		maps.DeleteFunc(tree.MapAt(parent, "annotations"), func(name string, _ any) bool { return manifestCopy.MatchString(name) })
-	}
 }
 
 var preStopPath = []string{"spec", "template", "metadata", "annotations", podstop.PreStopAnnotation}
@@ -83,37 +70,26 @@ func preStopAnnotation(o map[string]any) string {
 	return podstop.FormatPreStop(prestop.Delay(&pod))
 }
 
-func findLiteralLists(n tree.Node, visit func(path []string, items []any)) {
-	if items, isList := n.Value.([]any); isList && len(n.Path) > 0 && slices.Contains(literalLists, n.Path[len(n.Path)-1]) {
-		visit(n.Path, items)
-		return
-	}
-	for _, child := range n.Children() {
-		findLiteralLists(child, visit)
-	}
-}
-
-// redactItems redacts a list of strings, or of names and values.
-func redactItems(list string, items []any, keptArgs []string) {
-	for i, item := range items {
-		named, ok := item.(fields)
-		if !ok {
-			items[i] = Placeholder(item)
-			continue
-		}
-		value := named["value"]
-		isKept := list == "args" && (countOrDuration.MatchString(fmt.Sprint(value)) || slices.Contains(keptArgs, fmt.Sprint(named["name"])))
-		if value != nil && !isKept {
-			named["value"] = Placeholder(value)
+// NewRedactor returns a Redactor for the values that the sets have in a run's namespace.
+func NewRedactor(sets []*Set, namespace string) *redact.Redactor {
+	// What a recording's header has is no secret, and neither is the name of a program.
+	public, values := namespace+encode(sets), []string{}
+	for _, s := range sets {
+		for _, written := range s.withheld.byTitle {
+			config, _ := configValues(*written)
+			for _, value := range config {
+				values = append(values, s.moveHosts(value, namespace))
+			}
+			for key := range *written {
+				for i, item := range tree.ListAt(*written, key) {
+					value, _ := literalOf(item).(string)
+					if i == 0 && strings.HasSuffix(key, ".command") && !strings.ContainsAny(value, " \n") {
+						public += " " + value
+					}
+					values = append(values, s.moveHosts(value, namespace))
+				}
+			}
 		}
 	}
-}
-
-// Placeholder returns a placeholder for value. A placeholder stays the same, because stored patches are
-// decoded again.
-func Placeholder(value any) string {
-	if text, _ := value.(string); digestPattern.MatchString(text) {
-		return text
-	}
-	return fmt.Sprintf("redacted-%.2x", sha256.Sum256([]byte(encode(value))))
+	return redact.NewRedactor(values, public)
 }

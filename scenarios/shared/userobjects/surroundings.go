@@ -17,6 +17,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -115,7 +116,7 @@ func (s *Set) standInFor(peer manifest.Peer, template fields) *unstructured.Unst
 		ports := lists.Map(c.Ports, func(p corev1.ContainerPort) corev1.ContainerPort {
 			return corev1.ContainerPort{Name: p.Name, ContainerPort: p.ContainerPort, Protocol: p.Protocol}
 		})
-		return corev1.Container{Name: c.Name, Image: noValue, Ports: ports, RestartPolicy: c.RestartPolicy,
+		return corev1.Container{Name: c.Name, Image: redact.NoValue, Ports: ports, RestartPolicy: c.RestartPolicy,
 			Resources: corev1.ResourceRequirements{Requests: c.Resources.Requests, Limits: c.Resources.Limits},
 			SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false), RunAsNonRoot: new(true),
 				Capabilities:   &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},

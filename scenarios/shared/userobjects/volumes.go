@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -31,7 +32,7 @@ func (s *Set) adaptClaims(disks []string) {
 	for _, o := range s.Objects {
 		for _, claim := range claimPrefixes(o) {
 			if class := Get(o, claim+"spec.storageClassName"); manifest.HasPlaceholder(class) {
-				s.Replace(o, claim+"spec.storageClassName", Placeholder(class), reasonUnrenderedClaim)
+				s.Replace(o, claim+"spec.storageClassName", redact.Placeholder(class), reasonUnrenderedClaim)
 			}
 			s.Replace(o, claim+"spec.volumeName", nil, reasonVolumes)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -52,7 +53,7 @@ func (w Withheld) of(title string) fields { return *cmp.Or(w.byTitle[title], new
 // of its index, which changes if another container is left out.
 func findContainerLists(o *unstructured.Unstructured, visit func(key string, items []any)) {
 	for _, c := range containersOf(o) {
-		findLiteralLists(tree.Node{Path: []string{tree.StringAt(c, "name")}, Value: c}, func(path []string, items []any) {
+		redact.FindLists(tree.Node{Path: []string{tree.StringAt(c, "name")}, Value: c}, func(path []string, items []any) {
 			visit(strings.Join(path, "."), items)
 		})
 	}
@@ -63,14 +64,11 @@ func containersOf(o *unstructured.Unstructured) []fields {
 	return slices.Concat(tree.MapsAt(pod, "initContainers"), tree.MapsAt(pod, "containers"))
 }
 
-// dataFields hold the values of a ConfigMap or Secret. A later one overrides an earlier one.
-var dataFields = []string{"binaryData", "data", "stringData"}
-
 // configValues returns the decoded values of a ConfigMap or Secret. It leaves out those that are encrypted or
 // malformed, and then reports that the result is not complete.
 func configValues(written fields) (values map[string]string, isComplete bool) {
 	values, isComplete = map[string]string{}, true
-	for _, field := range dataFields {
+	for _, field := range redact.DataFields {
 		for key, value := range tree.MapAt(written, field) {
 			text, isText := value.(string)
 			isValid := (isText || value == nil) && !strings.HasPrefix(text, "ENC[") && len(validation.IsConfigMapKey(key)) == 0
@@ -126,10 +124,10 @@ func (s *Set) restore(o *unstructured.Unstructured, namespace string, images map
 func restoreItems(items, written []any, move func(string) string) bool {
 	for i, item := range items {
 		placeholder, _ := literalOf(item).(string)
-		if !digestPattern.MatchString(placeholder) {
+		if !redact.IsPlaceholder(placeholder) {
 			continue
 		}
-		if i >= len(written) || Placeholder(literalOf(written[i])) != placeholder {
+		if i >= len(written) || redact.Placeholder(literalOf(written[i])) != placeholder {
 			return false
 		}
 		value := literalOf(written[i])

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/redact"
 )
 
 func toBase64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
@@ -103,10 +104,10 @@ func TestDependenciesGetTheirValues(t *testing.T) {
 func TestValuesWithTheSameDigestStayApart(t *testing.T) {
 	t.Parallel()
 	seen, second := map[string]string{}, "v0"
-	for i := 1; seen[Placeholder(second)] == ""; i++ {
-		seen[Placeholder(second)], second = second, fmt.Sprint("v", i)
+	for i := 1; seen[redact.Placeholder(second)] == ""; i++ {
+		seen[redact.Placeholder(second)], second = second, fmt.Sprint("v", i)
 	}
-	want := "[" + seen[Placeholder(second)] + "," + second + "]"
+	want := "[" + seen[redact.Placeholder(second)] + "," + second + "]"
 	s := collectFirst(t, deployment("web", "", "", "args: "+want))
 	s.Application = &Application{}
 	if got := summarize(Get(resolved(t, s).Workload(), podSpec+".containers[0].args")); got != want {

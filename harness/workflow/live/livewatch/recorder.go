@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 )
 
@@ -60,7 +61,7 @@ func (s Site) StartRecording(ctx context.Context, path string, onFault func(erro
 	}
 	t.Recorder, err = recorder.New(recorder.Config{
 		Writer: t.writer, REST: s.Access.RESTConfig(), Resources: chosen, Clock: s.Clock, StartTime: begun,
-		StartTimeout: startLimit, OnFault: onFault,
+		StartTimeout: startLimit, OnFault: onFault, Redact: recorder.RedactWith(redact.NewRedactor(nil, "")),
 	})
 	if err != nil {
 		return nil, errors.Join(err, t.file.Close())

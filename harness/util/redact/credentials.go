@@ -1,4 +1,4 @@
-package usermesh
+package redact
 
 import (
 	"cmp"
@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/util/tree"
-	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 var (
@@ -19,6 +18,8 @@ var (
 	referenceName = regexp.MustCompile(`^(imagePullSecret|privateKey|httpCookie)$`)
 	urlUserInfo   = regexp.MustCompile(`(://)[^/@\s:]+:[^/@\s]+@`)
 	bearerToken   = regexp.MustCompile(`\b(Bearer|Basic) [\w.~+/=-]{16,}`)
+	// flagValue matches switches, numbers, durations and lists of words, but no address or path.
+	flagValue = regexp.MustCompile(`^([\w,-]{0,64}|[\d.]{1,6}[a-z]{0,2})$`)
 	// symmetricKey matches the secret of a symmetric JSON Web Key.
 	symmetricKey = regexp.MustCompile(`("k"\s*:\s*")[^"]+`)
 )
@@ -26,15 +27,16 @@ var (
 // valueFields hold the value of a header, a matcher or one of Envoy's data sources.
 var valueFields = []string{"value", "exact", "inline_string", "inlineString"}
 
-// redact replaces the strings that look like credentials by digests, and reports whether it found any.
-// Equal values stay equal, so that a header still matches and a changed value is still a change.
-func redact(content fields) (found bool) {
+// MeshConfig replaces the strings that look like credentials in an object or the settings of a service mesh, in
+// place, and reports whether it found any. Other values stay, because they decide what the proxies get.
+func MeshConfig(content map[string]any) (found bool) {
 	replace := func(m fields, key string) {
 		if text, ok := m[key].(string); ok && text != "" && !strings.HasPrefix(text, "%") { // %REQ(...)% is a command
-			m[key], found = userobjects.Placeholder(text), true
+			m[key], found = Placeholder(text), true
 		}
 	}
-	walk(content, func(m fields) {
+	for node := range tree.All(content) {
+		m, _ := node.(fields)
 		name := cmp.Or(tree.StringAt(m, "name"), tree.StringAt(m, "key"))
 		for _, holder := range []fields{m, tree.MapAt(m, "string_match")} {
 			for _, field := range valueFields {
@@ -57,54 +59,43 @@ func redact(content fields) (found bool) {
 				}
 			}
 			if text, ok := value.(string); ok {
-				m[key] = redactText(text)
+				m[key] = replaceLogins(text)
 				if m[key] != text {
 					found = true
 				}
 			}
 		}
-	})
+	}
 	return found
 }
 
-// redactText replaces the credentials that can be recognized inside a URL, a script or a key set.
-func redactText(text string) string {
+// replaceLogins replaces the credentials that can be recognized inside a URL, a script or a key set.
+func replaceLogins(text string) string {
 	for _, rule := range []struct {
 		pattern *regexp.Regexp
 		format  string
 	}{{urlUserInfo, "%s%s@"}, {bearerToken, "%s %s"}, {symmetricKey, "%s%s"}} {
 		text = rule.pattern.ReplaceAllStringFunc(text, func(match string) string {
-			return fmt.Sprintf(rule.format, rule.pattern.FindStringSubmatch(match)[1], userobjects.Placeholder(match))
+			return fmt.Sprintf(rule.format, rule.pattern.FindStringSubmatch(match)[1], Placeholder(match))
 		})
 	}
 	return text
 }
 
-// redactYAML is like redact for an annotation that holds YAML.
-func redactYAML(text string) string {
+// MeshConfigText is like MeshConfig for an annotation that holds YAML.
+func MeshConfigText(text string) string {
 	var content fields
 	if yaml.Unmarshal([]byte(text), &content) != nil {
-		return userobjects.Placeholder(text) // still not a mapping
+		return Placeholder(text) // still not a mapping
 	}
-	if !redact(content) {
+	if !MeshConfig(content) {
 		return text
 	}
 	out, _ := yaml.Marshal(content) // it was read from YAML
 	return string(out)
 }
 
-// replaceKeySets gives each JWT rule an inline key set, because istiod would download it from the
-// issuer. The key's id is the address, so that a changed address is still a change.
-func replaceKeySets(spec fields) (found bool) {
-	for _, rule := range tree.MapsAt(spec, "jwtRules") {
-		if rule["jwks"] != nil {
-			continue
-		}
-		address := cmp.Or(tree.StringAt(rule, "jwksUri"), tree.StringAt(rule, "jwks_uri"), tree.StringAt(rule, "issuer"))
-		address, _, _ = strings.Cut(address, "?")
-		delete(rule, "jwksUri")
-		delete(rule, "jwks_uri")
-		rule["jwks"], found = fmt.Sprintf(`{"keys":[{"kty":"RSA","kid":%q,"e":"AQAB","n":"AQAB"}]}`, address), true
-	}
-	return found
+// IsFeatureFlag reports whether a variable of a controller only selects its behavior, so that a run may keep it.
+func IsFeatureFlag(name, value string) bool {
+	return value == "true" || value == "false" || flagValue.MatchString(value) && !sensitiveName.MatchString(name)
 }

@@ -1,4 +1,4 @@
-package userobjects
+package redact
 
 import (
 	"bytes"
@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-// A Redactor removes withheld values and the application's output from what a cluster reports.
+// A Redactor removes the user's values and the application's output from what a cluster reports.
 type Redactor struct{ values *strings.Replacer }
 
 var (
@@ -33,27 +33,14 @@ var (
 		`exec format error|strconv\.Atoi: parsing "[\w-]+"|port "[\w-]+" not found`)
 )
 
-// NewRedactor returns a Redactor for the values that the sets have in a run's namespace.
-func NewRedactor(sets []*Set, namespace string) *Redactor {
-	// What a recording's header has is no secret, and neither is the name of a program.
-	public, values := namespace+encode(sets), []string{}
-	for _, s := range sets {
-		for _, written := range s.withheld.byTitle {
-			config, _ := configValues(*written)
-			for _, value := range config {
-				values = append(values, s.moveHosts(value, namespace))
-			}
-			for key := range *written {
-				for i, item := range tree.ListAt(*written, key) {
-					value, _ := literalOf(item).(string)
-					if i == 0 && strings.HasSuffix(key, ".command") && !strings.ContainsAny(value, " \n") {
-						public += " " + value
-					}
-					values = append(values, s.moveHosts(value, namespace))
-				}
-			}
-		}
-	}
+// NewRedactor returns a Redactor that also recognizes values inside messages, unless they are a part of public.
+func NewRedactor(values []string, public string) *Redactor {
+	return newRedactor(values, public, distinctive.MatchString)
+}
+
+// newRedactor is like NewRedactor. isDistinctive selects the values that it also replaces without quotes.
+func newRedactor(values []string, public string, isDistinctive func(string) bool) *Redactor {
+	values = slices.Clone(values)
 	for _, value := range values {
 		values = append(append(values, valuePart.FindAllString(value, -1)...), strings.Split(value, "\n")...)
 	}
@@ -64,9 +51,9 @@ func NewRedactor(sets []*Set, namespace string) *Redactor {
 		if len(value) < 6 || strings.Contains(public, value) {
 			continue
 		}
-		pairs = append(pairs, `"`+value+`"`, `"`+noValue+`"`, base64.StdEncoding.EncodeToString([]byte(value)), noValue)
-		if distinctive.MatchString(value) {
-			pairs = append(pairs, value, noValue, strings.Trim(encode(value), `"`), noValue)
+		pairs = append(pairs, `"`+value+`"`, `"`+NoValue+`"`, base64.StdEncoding.EncodeToString([]byte(value)), NoValue)
+		if isDistinctive(value) {
+			pairs = append(pairs, value, NoValue, strings.Trim(encode(value), `"`), NoValue)
 		}
 	}
 	return &Redactor{strings.NewReplacer(pairs...)}
@@ -77,7 +64,7 @@ func (r *Redactor) Text(text string) string {
 	if strings.HasPrefix(text, "{") && json.Valid([]byte(text)) {
 		return string(r.redactJSON([]byte(text), func(key string) bool { return key != "time" }, false))
 	}
-	return r.values.Replace(objectDump.ReplaceAllString(text, "$1: "+noValue))
+	return r.values.Replace(objectDump.ReplaceAllString(text, "$1: "+NoValue))
 }
 
 // Body redacts an object of a resource, such as "pods", or a patch or a Status. Of its other strings, only
@@ -93,23 +80,24 @@ func (r *Redactor) redactJSON(body []byte, isText func(key string) bool, holdsDa
 	if decoder.Decode(&root) != nil {
 		return nil
 	}
+	Requests(root)
 	for node := range tree.All(root) {
 		m, _ := node.(fields)
-		dropManifestCopies(fields{"annotations": m["annotations"]})
+		DropManifestCopies(fields{"annotations": m["annotations"]})
 		if ended := tree.MapAt(m, "terminated"); ended["message"] != nil && ended["reason"] != "StartError" {
-			ended["message"] = keepFailure("output "+noValue, tree.StringAt(ended, "message"))
+			ended["message"] = keepFailure("output "+NoValue, tree.StringAt(ended, "message"))
 		}
 		for key, value := range m {
 			items, isList := value.([]any)
 			text, isString := value.(string)
 			switch {
 			case isList && slices.Contains(literalLists, key):
-				redactItems("", items, nil)
+				replaceItems("", items, nil, func(value any) any { return Placeholder(value) })
 			case key == "value" && m["op"] != nil && (holdsData || literalPointer.MatchString(tree.StringAt(m, "path"))):
-				m[key] = noValue
-			case holdsData && slices.Contains(dataFields, key):
+				m[key] = NoValue
+			case holdsData && slices.Contains(DataFields, key):
 				for name := range tree.MapAt(m, key) {
-					tree.MapAt(m, key)[name] = noValue
+					tree.MapAt(m, key)[name] = NoValue
 				}
 			case isString && isText(key):
 				m[key] = r.Text(keepFailure(outputPrefix.FindString(text), text))

@@ -1,0 +1,2 @@
+assume:
+- request: {path: /ping, headers: {Authorization: Bearer hushSettingsHeader}}

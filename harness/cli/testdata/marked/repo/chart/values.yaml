@@ -1,0 +1,3 @@
+user: hushDefaultAbove
+replicas: 1
+password: hushDefaultBelow

@@ -1,0 +1,4 @@
+kind: hushValuesAbove
+replicas: 1
+# hushValuesComment
+password: hushValuesBelow
