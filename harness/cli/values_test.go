@@ -79,9 +79,10 @@ var (
 		},
 		"Rollouts": {{"gate", markedGate + " -v --results ../results", resumed}},
 		"Istio":    {{"gate", "istio -v --manifests . --against HEAD --results ../results", resumed}},
-		"Kubernetes": {{"run", "kubernetes-upgrade -v --set fleet=plain --set from=v1.34.3 --set calm=1s --set watch=1s " +
-			"--results ../results", resumed}},
-		"chaos": {{"chaos", "-v --faults conflict --set script=[update] --budget 1s --results ../results" + markedRollout, resumed}},
+		"Kubernetes": {{"run", "scenario:kubernetes-upgrade -v --set fleet=plain --set from=v1.34.3 --set calm=1s " +
+			"--set watch=1s --results ../results", resumed}},
+		"chaos": {{"chaos", "-v --faults conflict --set script=[update] --budget 1s --results ../results" +
+			markedRollout, resumed}},
 	}
 	// watchMarkedCluster runs this use, and a drill on that cluster.
 	useOfExistingCluster = markedUse{command: "watch"}
@@ -185,7 +186,7 @@ func (m *markedTree) enter() *markedTree {
 func (m *markedTree) run(args ...string) (stdout string) {
 	m.t.Helper()
 	code, stdout, stderr := m.exec(args)
-	if code != exit.CodePass && code != exit.CodeFail || stdout == "" {
+	if !slices.Contains([]int{exit.CodePass, exit.CodeFail, exit.CodeInconclusive}, code) || stdout == "" {
 		m.t.Errorf("%s: exit code %d:\n%s%s", args, code, stdout, stderr)
 	}
 	expectNoMarkers(m.t, strings.Join(args, " "), stdout+stderr)

@@ -12,8 +12,8 @@ import (
 // where that is possible.
 func Patch(name string, before, after []byte) string {
 	old := newFile(before, false)
-	isHidden := func(i int) bool { return old.line(i).class == secretLine }
-	diff, _ := unidiff.DiffHiding(name, string(before), string(after), unidiff.Hiding{IsHidden: isHidden, MustApply: true})
+	hiding := unidiff.Hiding{IsHidden: func(i int) bool { return old.line(i).class == secretLine }, MustApply: true}
+	diff, _ := unidiff.DiffHiding(name, string(before), string(after), hiding)
 	return diff
 }
 
@@ -36,7 +36,8 @@ func Diff(name string, before, after []byte, holdsValues bool) (diff string, ok 
 	hidden = slices.DeleteFunc(hidden, old.showsElsewhere)
 	lines, isMasked := slices.Collect(strings.Lines(diff)), map[byte]bool{}
 	for i := 2; i < len(lines); i++ { // below the names of the files
-		if sign, masked := lines[i][0], mask(lines[i][1:], hidden); (sign == '-' || sign == '+') && masked != lines[i][1:] {
+		sign, masked := lines[i][0], mask(lines[i][1:], hidden)
+		if (sign == '-' || sign == '+') && masked != lines[i][1:] {
 			lines[i], isMasked[sign] = string(sign)+masked, true
 		}
 	}

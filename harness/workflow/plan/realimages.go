@@ -128,8 +128,9 @@ func resolveRequest(r application.Request, params strictyaml.Node) (*settingsfil
 	at, settings := params.Find(application.RequestParam), &settingsfile.File{}
 	if r.HeadersFrom != "" {
 		path := manifest.ResolveDrillPath(params.Dir(), r.HeadersFrom)
+		source := settingsfile.Source{Path: path, File: path, Rules: lists.Strings(findings.RuleIDs())}
 		var err error
-		settings, err = settingsfile.Load(settingsfile.Source{Path: path, File: path, Rules: lists.Strings(findings.RuleIDs())})
+		settings, err = settingsfile.Load(source)
 		if err != nil {
 			return nil, at.Find("headersFrom").Errorf("%v", err)
 		}
