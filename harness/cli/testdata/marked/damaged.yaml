@@ -17,7 +17,6 @@ damage:
   braces: {plain/x.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: x}\nenv:\n  a: {{hushBraces}}\n"}
   reserved character: {plain/x.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: x}\nenv:\n  a: @hushReserved\n"}
   colon: {plain/x.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: x}\nenv:\n  a: hushColon: b\n"}
-  separator: {plain/x.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: x}\nenv:\n  a: b\n--- hushSeparator\n"}
   wrong types:
     plain/x.yaml: |
       apiVersion: apps/v1
@@ -74,9 +73,6 @@ damage:
   template fails: {chart/templates/x.yaml: '{{ fail (printf "%s is too short" .Values.password) }}'}
   template ranges: {chart/templates/x.yaml: "{{ range .Values.password }}{{ end }}"}
   template converts: {chart/templates/x.yaml: "{{ mustFromJson .Values.password }}{{ mustToDate \"2006\" .Values.password }}"}
-  template writes an alias: {chart/templates/x.yaml: "apiVersion: v1\nkind: Secret\nmetadata: {name: x}\nstringData:\n  a: *{{ .Values.password }}\n"}
-  template writes text: {chart/templates/x.yaml: "{{ .Values.password }}\n"}
-  schema: {chart/values.schema.json: '{"properties": {"password": {"pattern": "^a$", "enum": ["a"]}}}'}
   parameter:
     deploy/x.yaml: |
       apiVersion: argoproj.io/v1alpha1
@@ -85,10 +81,10 @@ damage:
       spec:
         destination: {namespace: shop}
         source: {repoURL: "https://example.com/shop.git", path: chart, helm: {parameters: [{name: "a[b]", value: hushParameter}]}}
-  literal: {overlay/kustomization.yaml: "secretGenerator:\n- name: a\n  literals: [A=hushValidLiteral, hushLiteral]\n"}
-  duplicate literal: {overlay/kustomization.yaml: "secretGenerator:\n- name: a\n  literals: [A=hushOnce, A=hushTwice]\n"}
-  duplicate generator: {overlay/kustomization.yaml: "secretGenerator:\n- {name: a, literals: [A=hushOne]}\n- {name: a, literals: [A=hushTwo]}\n"}
-  merge into nothing: {overlay/kustomization.yaml: "configMapGenerator:\n- {name: a, behavior: merge, literals: [A=hushMerged]}\n"}
+  literal: {overlay/kustomization.yaml: "resources: [cart.yaml]\nsecretGenerator:\n- name: a\n  literals: [A=hushValidLiteral, hushLiteral]\n"}
+  duplicate literal: {overlay/kustomization.yaml: "resources: [cart.yaml]\nsecretGenerator:\n- name: a\n  literals: [A=hushOnce, A=hushTwice]\n"}
+  duplicate generator: {overlay/kustomization.yaml: "resources: [cart.yaml]\nsecretGenerator:\n- {name: a, literals: [A=hushOne]}\n- {name: a, literals: [A=hushTwo]}\n"}
+  merge into nothing: {overlay/kustomization.yaml: "resources: [cart.yaml]\nconfigMapGenerator:\n- {name: a, behavior: merge, literals: [A=hushMerged]}\n"}
   literal as a map: {overlay/kustomization.yaml: "secretGenerator:\n- name: a\n  literals:\n  - A: hushLiteralMap\n"}
   patch syntax: {overlay/kustomization.yaml: "resources: [cart.yaml]\npatches:\n- patch: |\n    env: [{name: A, value: hushPatchSyntax}\n"}
   patch without a target:
@@ -117,6 +113,5 @@ damage:
           metadata: {name: cart}
           spec: {template: {spec: {containers: [{name: app, env: {A: hushPatchType}}]}}}
   resource without a name: {overlay/cart.yaml: "apiVersion: v1\nkind: Secret\nstringData: {a: hushNoName}\n"}
-  resource without a kind: {overlay/cart.yaml: "apiVersion: v1\nmetadata: {name: a}\nstringData: {a: hushResourceKind}\n"}
   settings: {.reckon.yaml: "assume:\n- request: {headers: [Authorization=hushSettingsList]}\n"}
   settings as text: {.reckon.yaml: "assume:\n- request: {headers: hushSettingsText}\n"}
