@@ -372,7 +372,6 @@ func watchMarkedCluster(t *testing.T, th *liveCluster) {
 			Args:      []v1alpha1.AnalysisRunArgument{{Name: "a", Value: "hushAnalysisArg"}}}}
 	})
 	s.grantAndTrust("template", append([]string{"plan"}, s.drillArgs("staged-rollback")...)...)
-	s.grant("watch", "-n", s.namespace)
 	m := &markedTree{t: t, dir: t.TempDir(), exec: func(args []string) (int, string, string) {
 		c := s.start(args...)
 		code := c.wait()
