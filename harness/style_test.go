@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -131,4 +132,40 @@ func TestStyleChecksCanFail(t *testing.T) {
 			t.Errorf("%s: hides an effect: %t; %d branches; want %+v", body, hides, countBranches(file), want)
 		}
 	}
+}
+
+// Upstream's parser never returns from a value such as 1e-999999999.
+func TestOnlyOnePackageParsesQuantities(t *testing.T) {
+	t.Parallel()
+	inOwnPackage := 0
+	eachFile(t, func(positions *token.FileSet, file *ast.File, isTest bool) {
+		for n := range ast.Preorder(file) {
+			switch {
+			case isTest || !parsesQuantity(n):
+			case file.Name.Name == "quantity":
+				inOwnPackage++
+			default:
+				t.Errorf("%s: use package quantity, which refuses extreme values", positions.Position(n.Pos()))
+			}
+		}
+	})
+	if inOwnPackage != 2 {
+		t.Errorf("found %d uses in package quantity, want 2", inOwnPackage)
+	}
+}
+
+// parsesQuantity reports whether a node parses a quantity, or converts an object that may have one. MustParse
+// may get a literal, or the constant realPodCPU.
+func parsesQuantity(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.SelectorExpr:
+		name := types.ExprString(n)
+		return n.Sel.Name == "ParseQuantity" || n.Sel.Name == "FromUnstructured" && name != "quantity.FromUnstructured"
+	case *ast.CallExpr:
+		if types.ExprString(n.Fun) == "resource.MustParse" {
+			_, isLiteral := n.Args[0].(*ast.BasicLit)
+			return !isLiteral && types.ExprString(n.Args[0]) != "realPodCPU"
+		}
+	}
+	return false
 }

@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
-	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/live/trust"
@@ -49,13 +50,14 @@ const (
 // resumeFlags holds --resume, whose optional value names the campaign to continue.
 type resumeFlags struct {
 	value string
-	// planFlags cannot be combined with --resume, because the saved campaign already determines them.
-	planFlags []string
+	// usableFlags names the command's own flags that have an effect on a resumed campaign. Every other one is
+	// refused, so that a new flag is never silently overridden by the saved plan.
+	usableFlags []string
 }
 
-func (f *resumeFlags) add(cmd *cobra.Command, usage string, planFlags []string) {
-	// A resumed campaign ignores --requests, and scripts may pass it. It needs --real-images again.
-	f.planFlags = lists.Filter(planFlags, func(name string) bool { return name != "requests" && name != realImagesFlag })
+// add registers --resume. usable names the flags that only this command accepts with it.
+func (f *resumeFlags) add(cmd *cobra.Command, usage string, usable ...string) {
+	f.usableFlags = append([]string{resumeFlag, "results", "output", "parallel", "source"}, usable...)
 	cmd.Flags().StringVar(&f.value, resumeFlag, "", usage)
 	cmd.Flag(resumeFlag).NoOptDefVal = campaign.LatestAlias
 }
@@ -63,9 +65,16 @@ func (f *resumeFlags) add(cmd *cobra.Command, usage string, planFlags []string) 
 // campaignName returns the name of the campaign to continue, from the value of --resume or from the
 // command's argument.
 func (f *resumeFlags) campaignName(cmd *cobra.Command, args []string) (string, error) {
-	switch i := slices.IndexFunc(f.planFlags, cmd.Flags().Changed); {
-	case i >= 0:
-		return "", fmt.Errorf("--%s cannot be combined with --%s: it reuses the saved plan", resumeFlag, f.planFlags[i])
+	var refused []string
+	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
+		if flag.Changed && !slices.Contains(f.usableFlags, flag.Name) {
+			refused = append(refused, "--"+flag.Name)
+		}
+	})
+	switch {
+	case len(refused) > 0:
+		return "", fmt.Errorf("--%s cannot be combined with %s: it reuses the saved plan", resumeFlag,
+			strings.Join(refused, ", "))
 	case f.value == "":
 		return "", fmt.Errorf("--%s: the campaign is missing", resumeFlag)
 	case len(args) == 0:

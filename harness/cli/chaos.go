@@ -66,12 +66,10 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 			return a.printChaos(result, f.output)
 		},
 	}
-	planFlags := declareFlags(cmd, func(cmd *cobra.Command) {
-		addWorkloadFlags(cmd, &f.Overrides)
-		addRealTimeFlag(cmd, &f.RealTime)
-		cmd.Flags().StringVar(&f.shard, "shard", "", "run one shard of the cases, such as 2/8; \"reckon merge\" combines the shards")
-		f.pods.add(cmd)
-	})
+	addWorkloadFlags(cmd, &f.Overrides)
+	addRealTimeFlag(cmd, &f.RealTime)
+	cmd.Flags().StringVar(&f.shard, "shard", "", "run one shard of the cases, such as 2/8; \"reckon merge\" combines the shards")
+	f.pods.add(cmd)
 	cmd.MarkFlagsMutuallyExclusive("rollout", "deployment", "statefulset")
 	addChaosFlags(cmd, &sweep, "")
 	f.cluster.addFiles(cmd)
@@ -79,7 +77,7 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, fmt.Sprintf("number of parallel runs (default %d)", chaos.DefaultParallel))
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit")
-	f.resume.add(cmd, resumeUsage, append([]string{"faults", "seed"}, planFlags...))
+	f.resume.add(cmd, resumeUsage, "from", "kubeconfig", "trust", "budget", requireCompleteFlag)
 	completeBy(cmd, resumeFlag, completeCampaigns(&f.results, cobra.ShellCompDirectiveNoFileComp))
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		return cmp.Or(f.check(), checkParallel(cmd, f.Parallel), f.pods.check(cmd.Flags().Changed))
@@ -108,6 +106,10 @@ func addChaosFlags(cmd *cobra.Command, o *campaign.ChaosOptions, prefix string) 
 
 func (a *app) chaos(cmd *cobra.Command, args []string, f *campaignFlags, o campaign.ChaosOptions) (chaos.Result, error) {
 	ctx := cmd.Context()
+	name, err := f.resume.campaignName(cmd, args)
+	if err != nil && cmd.Flags().Changed(resumeFlag) {
+		return chaos.Result{}, exit.UsageError(err)
+	}
 	x, err := a.newExecutor(f)
 	if err != nil {
 		return chaos.Result{}, exit.UsageError(err)
@@ -119,10 +121,6 @@ func (a *app) chaos(cmd *cobra.Command, args []string, f *campaignFlags, o campa
 			return chaos.Result{}, err
 		}
 		return chaos.Start(ctx, x, m)
-	}
-	name, err := f.resume.campaignName(cmd, args)
-	if err != nil {
-		return chaos.Result{}, exit.UsageError(err)
 	}
 	var changed chaos.ResumeOptions
 	if cmd.Flags().Changed("budget") {

@@ -20,10 +20,9 @@ type gateFlags struct {
 	recorded, results, output string
 	settingsFile              string
 	resume                    resumeFlags
-	// overrideFlags names the flags that change the drill. istioPlanFlags determine the runs of an Istio
-	// gate, and istioDecisionFlags only its result.
-	overrideFlags, istioPlanFlags, istioDecisionFlags []string
-	allowNotRun                                       bool
+	// istioPlanFlags determine the runs of an Istio gate, and istioDecisionFlags only its result.
+	istioPlanFlags, istioDecisionFlags []string
+	allowNotRun                        bool
 }
 
 // defaultBaselines is the directory of the committed recordings of each release.
@@ -92,9 +91,7 @@ gate.
 	setFlagGroup(cmd, istioFlags, f.istioDecisionFlags...)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html", "junit", "sarif")
-	ownPlanFlags := []string{"drill", "fleet", "baselines", "recorded", "search", "chaos", "faults", "budget", "seed", "manifests",
-		"settings-file", requireCompleteFlag}
-	f.resume.add(cmd, resumeUsage, slices.Concat(f.overrideFlags, ownPlanFlags, f.istioPlanFlags))
+	f.resume.add(cmd, resumeUsage, append([]string{"from", "allow-not-run"}, f.istioDecisionFlags...)...)
 	return cmd
 }
 
@@ -153,10 +150,8 @@ func newGatePlan(a *app) *cobra.Command {
 // command returns a command with the arguments and flags that `gate` and `plan gate` share.
 func (f *gateFlags) command(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "gate COMPONENT OLD NEW", Args: gateArgs, ValidArgsFunction: completeGate}
-	f.overrideFlags = declareFlags(cmd, func(cmd *cobra.Command) {
-		addOverrideFlags(cmd, &f.Overrides)
-		addRealTimeFlag(cmd, &f.RealTime)
-	})
+	addOverrideFlags(cmd, &f.Overrides)
+	addRealTimeFlag(cmd, &f.RealTime)
 	a.addSourceFlag(cmd)
 	cmd.Flags().StringVar(&f.Drill, "drill", "",
 		"drill file, built-in drill or scenario to run on both versions (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")

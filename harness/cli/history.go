@@ -34,11 +34,11 @@ so recordings can expire.
 
 The exit code does not depend on the results. To notify only on a change, test
 the field "changed" of -o json. Every output lists the input that was skipped,
-such as a damaged line.
+such as a damaged line. A damaged plan.json or verdict.json causes a warning.
 
 ` + exitCodes{
 			exit.CodePass:  "the history was written, whether or not something changed",
-			exit.CodeUsage: "invalid arguments, a PATH has no campaign, or a file cannot be used",
+			exit.CodeUsage: "invalid arguments, no campaign, or an unusable file such as campaign.json",
 		}.help(),
 		Example: examples("reckon history", "reckon history results --summary history.jsonl -o html=history.html"),
 		RunE: func(cmd *cobra.Command, paths []string) error {

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/api/resource"
 
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/job"
 )
@@ -65,7 +65,7 @@ func (f *jobFlags) check(given func(flag string) bool) error {
 		return nil
 	}
 	local := []string{"context", "shard", "junit", "ginkgo", "source", "from"}
-	cpu, err := resource.ParseQuantity(f.cpu)
+	cpu, err := quantity.Parse(f.cpu)
 	f.MilliCPU = cpu.MilliValue()
 	switch i := slices.IndexFunc(local, given); {
 	case i >= 0:

@@ -1,19 +1,18 @@
 package cli
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -102,14 +101,23 @@ func campaignPages(dir string) (out []string) {
 
 // warnIfVerdictChanged prints a warning if the results of v differ from those stored in dir.
 func (a *app) warnIfVerdictChanged(dir string, v judge.Verdict) {
-	old, err := bounded.ReadFile(engine.RunDir(dir).FilePath(engine.VerdictFile), engine.MaxJSONSize)
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
-	var stored judge.Verdict
-	if err == nil && (json.Unmarshal(old, &stored) != nil || !stored.HasSameResults(v) || countBroken(stored) != countBroken(v)) {
+	stored, ok := a.readStoredVerdict(engine.RunDir(dir))
+	if ok && (!stored.HasSameResults(v) || countBroken(stored) != countBroken(v)) {
 		progress.PrintError(a.Err, fmt.Sprintf("%s: the new verdict differs from the one in %s", dir, engine.VerdictFile))
 	}
+}
+
+// readStoredVerdict returns the verdict of a run, if it has one, and warns of the run's damaged files. The
+// recording is enough to judge that run, but not to show its campaign.
+func (a *app) readStoredVerdict(dir engine.RunDir) (v judge.Verdict, ok bool) {
+	_, planErr := dir.ReadPlan()
+	v, verdictErr := dir.ReadVerdict()
+	for _, err := range []error{planErr, verdictErr} {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			progress.PrintError(a.Err, "warning: "+err.Error())
+		}
+	}
+	return v, verdictErr == nil
 }
 
 // countBroken returns the number of broken guards, including those that a stored verdict does not have yet.
@@ -128,13 +136,15 @@ a directory below RESULTS/campaigns, that test's.
 
 ` + exitCodes{
 			exit.CodePass:    "the report was printed, whatever the result of the run",
-			exit.CodeUsage:   "invalid arguments or input",
-			exit.CodeInvalid: "the recording is missing, truncated or modified",
+			exit.CodeUsage:   "invalid arguments or input, such as a damaged campaign.json",
+			exit.CodeInvalid: "a recording is unusable, or a test has a damaged plan.json or verdict.json",
 		}.help(),
 		Example: examples("reckon report results/runs/latest -o html > run.html", "reckon report results -o markdown"),
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if m, results := storedTest(args[0]); m != nil {
+			if m, results, err := campaign.FindTest(args[0]); err != nil && !errors.Is(err, syscall.ENOTDIR) {
+				return exit.UsageError(err)
+			} else if m != nil {
 				return a.printStoredTest(m, results, output)
 			}
 			if err := checkRunDir(args[0]); err != nil {
@@ -144,6 +154,7 @@ a directory below RESULTS/campaigns, that test's.
 			if err != nil {
 				return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot use the recording: %w", err)}
 			}
+			a.readStoredVerdict(engine.RunDir(args[0]))
 			switch output {
 			case "html":
 				return report.WriteRunHTML(a.Out, run)

@@ -71,7 +71,8 @@ changes with "reckon plan" and the same flags, then pass its hash to --plan.
 			return a.startRun(cmd, args[0], f)
 		},
 	}
-	f.resume.add(cmd, resumeUsage, declareFlags(cmd, f.addPlanFlags))
+	f.addPlanFlags(cmd)
+	f.resume.add(cmd, resumeUsage, "from", "kubeconfig", "trust", "allow-drift", "fail-on", "keep", "ginkgo", realImagesFlag)
 	f.cluster.addFiles(cmd)
 	f.rbac.add(cmd)
 	addAllowDriftFlag(cmd, &f.allowDrift)

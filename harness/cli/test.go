@@ -86,7 +86,9 @@ To build the image for --on, run:
 			return a.test(cmd, args, f)
 		},
 	}
-	f.run.resume.add(cmd, "finish an interrupted test, given by its ID (default: the latest)", declareFlags(cmd, f.addPlanFlags))
+	f.addPlanFlags(cmd)
+	f.run.resume.add(cmd, "finish an interrupted test, given by its ID (default: the latest)",
+		"kubeconfig", "trust", realImagesFlag)
 	a.addSourceFlagWithoutAlias(cmd)
 	addOutputsFlag(cmd, &f.outputs, campaignrun.ScorecardFormats)
 	addResultsFlag(cmd, &f.run.results)
@@ -303,20 +305,6 @@ func (a *app) writeScorecard(t *campaignrun.TestResult, outputs []output) error 
 		}
 	}
 	return nil
-}
-
-// storedTest returns the test in a campaign directory, or the latest test in a results directory.
-// It returns nil if there is none.
-func storedTest(dir string) (m *campaign.Manifest, results string) {
-	m, results, ok := campaign.ReadManifestInDir(dir)
-	if !ok {
-		m, _ = campaign.FindLatestTest(dir) // dir may be that of a run
-		results = dir
-	}
-	if m == nil || m.Test == nil {
-		return nil, ""
-	}
-	return m, results
 }
 
 // printStoredTest prints a scorecard for `reckon report`, whose exit code is 0 whatever the result.

@@ -188,7 +188,7 @@ func TestAScorecardIsStoredInEveryFormat(t *testing.T) {
 func TestReportFindsATestThatADrillHasFollowed(t *testing.T) {
 	t.Parallel()
 	results := recordedTest(t, rollbackSheet(nil), 0)
-	test, err := campaign.FindLatestTest(results)
+	test, _, err := campaign.FindTest(results)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 
@@ -117,7 +118,8 @@ func (f *Set) shareOf(u *QuotaUsage, w Object, peers []Peer) QuotaShare {
 			left = PlusTimes(PlusTimes(left, u.Used[name], -1), each, u.Replicas[w.String()])
 		}
 		if each.Sign() > 0 {
-			out.Pods = min(out.Pods, int(left.MilliValue()/each.MilliValue()))
+			// A division of the MilliValues would overflow above 8Pi.
+			out.Pods = sort.Search(out.Pods, func(n int) bool { return left.Cmp(PlusTimes(each, each, n)) < 0 })
 		}
 		for _, peer := range peers {
 			left = PlusTimes(left, chargeOf(peer.Object)[name], peer.Replicas)

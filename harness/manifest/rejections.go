@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/tree"
@@ -105,6 +106,9 @@ func rejectedLeaf(value any, t reflect.Type, above []string) string {
 	switch t {
 	case reflect.TypeFor[resource.Quantity]():
 		want = "a quantity such as 2, 500m or 4Gi"
+		if quantity.IsExtreme(value) {
+			return fmt.Sprintf("the value is %.60q, expected %s", value, quantity.Expected)
+		}
 	case reflect.TypeFor[intstr.IntOrString]():
 		want = "an integer or a string"
 	case reflect.TypeFor[corev1.PersistentVolumeAccessMode]():

@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -73,12 +77,12 @@ func (e *TypeError) Mismatch() string {
 // ConvertUnstructured converts an unstructured object to its API type. Unlike the standard converter, it names
 // the field that has the wrong type, in a TypeError.
 func ConvertUnstructured(object map[string]any, into any) error {
-	if err := checkExponents(object); err != nil {
-		return err
-	}
-	err := runtime.DefaultUnstructuredConverter.FromUnstructured(object, into)
+	err := quantity.FromUnstructured(object, into)
 	if err == nil {
 		return nil
+	}
+	if extreme, ok := errors.AsType[*quantity.ExtremeError](err); ok {
+		return &TypeError{Field: extreme.Field, Got: "string " + strconv.Quote(extreme.Text), Want: quantity.Expected}
 	}
 	raw, _ := json.Marshal(object) // anything read from YAML can be marshalled
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(raw, into)); ok {
@@ -91,26 +95,12 @@ func ConvertUnstructured(object map[string]any, into any) error {
 	return err
 }
 
-var (
-	// quantityLists are the fields that map resources to quantities. Elsewhere, 1e2345 may be a commit hash.
-	quantityLists = []string{"hard", "requests", "limits", "overhead", "min", "max", "default", "defaultRequest", "maxLimitRequestRatio"}
-	hugeExponent  = regexp.MustCompile(`^\s*[+-]?[0-9.]*[eE][+-]?0*[1-9][0-9]{3,}\s*$`)
-)
-
-// checkExponents refuses a quantity such as 1e999999999, because parsing or comparing it computes every digit.
-func checkExponents(object map[string]any) error {
-	for node := range tree.All(object) {
-		parent, _ := node.(map[string]any)
-		for _, list := range quantityLists {
-			quantities, _ := parent[list].(map[string]any)
-			for name, value := range quantities {
-				if text, _ := value.(string); hugeExponent.MatchString(text) {
-					return &TypeError{Field: list + "." + name, Got: text, Want: "a quantity with an exponent below 1000"}
-				}
-			}
-		}
-	}
-	return nil
+// CheckQuantities returns an error if an object, or a patch of one, has a quantity that would stall an API server.
+func CheckQuantities(object map[string]any) error {
+	// A Deployment stands for every kind with a pod template.
+	return quantity.Check(object, (*appsv1.Deployment)(nil), (*appsv1.StatefulSet)(nil), (*corev1.Pod)(nil),
+		(*corev1.PersistentVolumeClaim)(nil), (*corev1.ResourceQuota)(nil), (*corev1.LimitRange)(nil),
+		(*autoscalingv2.HorizontalPodAutoscaler)(nil), (*v1alpha1.AnalysisRun)(nil))
 }
 
 // isHelmTemplate reports whether an object is an unrendered template. Outside a directory of templates,

@@ -17,6 +17,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -130,6 +131,9 @@ func closest(text string, names []string) string {
 // wrongType returns the field for whose type the API server rejects a part of a template, and a
 // message that is empty if there is none.
 func wrongType(fields map[string]any, at string, into any) (Cause, string) {
+	if extreme, ok := errors.AsType[*quantity.ExtremeError](quantity.Check(fields, into)); ok {
+		return Cause{Field: at + "." + extreme.Field}, "is " + extreme.Text + ", expected " + quantity.Expected
+	}
 	var mismatch *json.UnmarshalTypeError
 	if text, err := json.Marshal(fields); err != nil || !errors.As(json.Unmarshal(text, into), &mismatch) {
 		return Cause{}, ""

@@ -8,10 +8,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/harness/util/quantity"
 )
 
 const (
@@ -32,7 +33,7 @@ func (k *kubelet) provision(ctx context.Context, pod *corev1.Pod) error {
 			continue
 		}
 		var claim corev1.PersistentVolumeClaim
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &claim); err != nil {
+		if err := quantity.FromUnstructured(o.Object, &claim); err != nil {
 			return err
 		}
 		volume := volumeFor(&claim)

@@ -4,7 +4,6 @@ package campaign
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,7 +16,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/filelock"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -246,13 +244,14 @@ func resume(results, name, subcommand string) (*Campaign, error) {
 }
 
 // ReadManifestInDir reads the manifest in the campaign directory path and returns the enclosing results
-// directory. ok is false if there is no valid manifest.
-func ReadManifestInDir(path string) (m *Manifest, results string, ok bool) {
-	m, err := read(filepath.Join(path, ManifestFile))
-	if err != nil {
-		return nil, "", false
+// directory. m is nil if path has no manifest.
+func ReadManifestInDir(path string) (m *Manifest, results string, err error) {
+	file := filepath.Join(path, ManifestFile)
+	if _, err := os.Lstat(file); err != nil {
+		return nil, "", nil
 	}
-	return m, filepath.Dir(filepath.Dir(filepath.Clean(path))), true
+	m, err = read(file)
+	return m, filepath.Dir(filepath.Dir(filepath.Clean(path))), err
 }
 
 // Find reads the manifest of a campaign without locking it. name is a campaign ID, LatestAlias, or a
@@ -316,21 +315,21 @@ func List(results string) ([]*Manifest, error) {
 }
 
 func read(file string) (*Manifest, error) {
-	raw, err := bounded.ReadFile(file, engine.MaxJSONSize)
-	if err != nil {
-		return nil, err
-	}
 	stored := &storedManifest{}
 	m := &stored.Manifest
-	if err := cmp.Or(json.Unmarshal(raw, stored), stored.unpack()); err != nil {
+	err := cmp.Or(engine.ReadStoredJSON(file, stored), stored.unpack())
+	if m.Format != "" && m.Format != ManifestFormat {
+		return nil, fmt.Errorf("%s has the format %q, expected %s: it was written by another version of reckon; "+
+			"use that version, or delete its directory", file, m.Format, ManifestFormat)
+	}
+	if err == nil && m.Format == "" {
+		err = errors.New("format is missing")
+	}
+	if err == nil {
+		err = m.validate()
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote, or delete its directory", file, err)
-	}
-	if m.Format != ManifestFormat {
-		return nil, fmt.Errorf("%s has the format %q, expected %s: it was written by another version of reckon",
-			file, m.Format, ManifestFormat)
-	}
-	if err := m.validate(); err != nil {
-		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote", file, err)
 	}
 	return m, nil
 }

@@ -118,7 +118,7 @@ func LoadDurations(results string) *DurationHistory {
 		if err != nil {
 			continue
 		}
-		if v, err := readVerdict(dir); err == nil && IsFinalOutcome(v.Outcome) {
+		if v, err := dir.ReadVerdict(); err == nil && IsFinalOutcome(v.Outcome) {
 			d.Add(p.Cell, time.Duration(v.DurationSec*float64(time.Second)))
 		}
 	}

@@ -61,13 +61,10 @@ func FindMergeInputs(paths []string) ([]MergeInput, error) {
 
 // FindBelow returns the campaign in the directory path, or else those below it that keep accepts.
 func FindBelow(path string, keep func(*Manifest) bool) ([]MergeInput, error) {
-	if m, results, ok := ReadManifestInDir(path); ok {
-		return []MergeInput{{m, results}}, nil
-	}
-	file := filepath.Join(path, ManifestFile)
-	if _, err := os.Lstat(file); err == nil {
-		_, err := read(file)
+	if m, results, err := ReadManifestInDir(path); err != nil {
 		return nil, err
+	} else if m != nil {
+		return []MergeInput{{m, results}}, nil
 	}
 	var out []MergeInput
 	err := filepath.WalkDir(path, func(at string, entry fs.DirEntry, err error) error {

@@ -2,7 +2,6 @@ package campaign
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,7 +11,6 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -117,7 +115,7 @@ func IndexRuns(results string) (RunIndex, error) {
 		p, err := dir.ReadPlan()
 		if err != nil {
 			// A run that was killed at startup has neither a plan nor a verdict.
-			if v, noVerdict := readVerdict(dir); noVerdict == nil || !errors.Is(err, fs.ErrNotExist) {
+			if v, noVerdict := dir.ReadVerdict(); noVerdict == nil || !errors.Is(err, fs.ErrNotExist) {
 				damaged = append(damaged, DamagedRun{err, dir, slot{v.Cell, v.Repetition}})
 			}
 			continue
@@ -142,7 +140,8 @@ func (x RunIndex) Verdicts(campaignID string, c plan.Cell) (verdicts []judge.Ver
 		unreadable = cmp.Or(unreadable, r.unreadable)
 		started, _, _ := strings.Cut(campaignID, "-") // the names of campaigns and runs begin with their time
 		for _, d := range x.Damaged {
-			if r.dir == "" && d.slot == (slot{c.Name, n}) && filepath.Base(string(d.dir)) >= started {
+			mayBeThisRun := d.slot == slot{c.Name, n} || d.slot == slot{}
+			if r.dir == "" && mayBeThisRun && filepath.Base(string(d.dir)) >= started {
 				unreadable = cmp.Or(unreadable, d.Err)
 			}
 		}
@@ -189,11 +188,11 @@ func (m *Manifest) selectRuns(results string) ([]storedRun, error) {
 // the last with any verdict. The result has no directory if none has a verdict.
 func selectRun(attempts []engine.RunDir) (out storedRun) {
 	for _, dir := range attempts {
-		switch v, err := readVerdict(dir); {
+		switch v, err := dir.ReadVerdict(); {
 		case err == nil:
 			out.dir, out.verdict = dir, v
 		case out.unreadable == nil && !errors.Is(err, fs.ErrNotExist):
-			out.unreadable = fmt.Errorf("cannot read %s of run %s: %w", engine.VerdictFile, filepath.Base(string(dir)), err)
+			out.unreadable = err
 		}
 		if IsFinalOutcome(out.verdict.Outcome) && !out.verdict.NeedsRepeat {
 			break
@@ -231,12 +230,12 @@ func findCompleted(dirs []engine.RunDir) (run *CompletedRun, again string, err e
 }
 
 func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
-	v, err := readVerdict(dir)
+	v, err := dir.ReadVerdict()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, "it was interrupted, or its verdict could not be written", nil
 	case err != nil:
-		return nil, fmt.Sprintf("its verdict cannot be read: %v", err), nil
+		return nil, fmt.Sprintf("its verdict cannot be read: %v", errors.Unwrap(err)), nil
 	case v.Outcome == judge.Invalid:
 		return nil, "it was invalid: " + strings.Join(v.Reasons, "; "), nil
 	case v.NeedsRepeat:
@@ -266,21 +265,6 @@ type verdictChangedError struct{ dir engine.RunDir }
 
 func (e *verdictChangedError) Error() string {
 	return fmt.Sprintf("the current models change the verdict of %s; run `reckon judge` on it for details", e.dir)
-}
-
-func readVerdict(dir engine.RunDir) (judge.Verdict, error) {
-	var v judge.Verdict
-	text, err := bounded.ReadFile(dir.FilePath(engine.VerdictFile), engine.MaxJSONSize)
-	if err != nil {
-		return v, err
-	}
-	if err := json.Unmarshal(text, &v); err != nil {
-		return v, err
-	}
-	if !IsFinalOutcome(v.Outcome) && v.Outcome != judge.Invalid {
-		return v, fmt.Errorf("its outcome is %q, expected pass, fail, inconclusive or invalid", v.Outcome)
-	}
-	return v, nil
 }
 
 // completeReports writes the reports if a run was killed before it wrote all of them.

@@ -42,9 +42,24 @@ func askTheSame(a, b *TestSpec) bool {
 	return len(a.Scorecard.Unread) == len(b.Scorecard.Unread) && slices.EqualFunc(a.Scorecard.Rows, b.Scorecard.Rows, sameRow)
 }
 
-// FindLatestTest reads the manifest of the newest campaign that `reckon test` started.
-func FindLatestTest(results string) (*Manifest, error) {
-	return find(results, LatestAlias, testSubcommand)
+// FindTest reads the manifest of the test in a campaign's directory, or of the newest test in a results
+// directory, and returns the results directory. m is nil if there is no test.
+func FindTest(dir string) (m *Manifest, results string, err error) {
+	m, results, err = ReadManifestInDir(dir)
+	all := []*Manifest{m}
+	if m == nil && err == nil {
+		results = dir
+		all, err = List(dir)
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	for _, m := range slices.Backward(all) {
+		if m.Test != nil {
+			return m, results, nil
+		}
+	}
+	return nil, "", nil
 }
 
 // ResumeTest is like Resume for a campaign that `reckon test` started.

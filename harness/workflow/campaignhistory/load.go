@@ -153,17 +153,21 @@ func (l *loader) withoutShards(all []campaign.MergeInput) []campaign.MergeInput 
 
 func (l *loader) recordCampaigns(all []campaign.MergeInput) ([]*history.Record, error) {
 	indexes := map[string]campaign.RunIndex{}
+	var warnings []string
 	for _, dir := range lists.Unique(lists.Map(all, func(c campaign.MergeInput) string { return c.ResultsDir })) {
 		var err error
 		if indexes[dir], err = campaign.IndexRuns(dir); err != nil {
 			return nil, err
 		}
 		for _, run := range indexes[dir].Damaged {
-			l.warn(fmt.Sprintf("a run was skipped: %v; restore the file, or delete its directory", run.Err))
+			warnings = append(warnings, run.Err.Error())
 		}
 	}
-	records, errs := make([]*history.Record, len(all)), make([]error, len(all))
-	parallel.For(len(all), func(i int) { records[i], errs[i] = recordCampaign(all[i], indexes[all[i].ResultsDir]) })
+	records, damaged, errs := make([]*history.Record, len(all)), make([][]error, len(all)), make([]error, len(all))
+	parallel.For(len(all), func(i int) { records[i], damaged[i], errs[i] = recordCampaign(all[i], indexes[all[i].ResultsDir]) })
+	for _, text := range lists.Unique(append(warnings, lists.Map(slices.Concat(damaged...), error.Error)...)) {
+		l.warn(text)
+	}
 	return records, errors.Join(errs...)
 }
 

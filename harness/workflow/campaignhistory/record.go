@@ -2,7 +2,6 @@ package campaignhistory
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,7 +15,6 @@ import (
 	"reckon.dev/reckon/harness/judge/chaos"
 	"reckon.dev/reckon/harness/judge/history"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/campaign"
@@ -31,25 +29,39 @@ type recordBuilder struct {
 	runs     campaign.RunIndex
 	// setupIndex holds the position of each of Setups, by its text.
 	setupIndex map[string]int
+	// unreadableByCell has an entry for each cell whose runs were read. It is nil if no file was damaged.
+	unreadableByCell map[string]error
 }
 
-// recordCampaign summarizes a campaign from its stored verdicts. It reads no recording.
-func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (*history.Record, error) {
-	b := &recordBuilder{manifest: c.Manifest, runs: runs, setupIndex: map[string]int{}, Record: history.Record{
-		Format: history.RecordFormat, ID: c.ID, Began: c.StartTime.UTC(), Drill: drillName(c.Manifest), Dir: c.Dir(c.ResultsDir)}}
+// recordCampaign summarizes a campaign from its stored verdicts. It reads no recording. damaged describes
+// the files of its runs that cannot be read.
+func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (r *history.Record, damaged []error, err error) {
+	b := &recordBuilder{manifest: c.Manifest, runs: runs, setupIndex: map[string]int{}, unreadableByCell: map[string]error{},
+		Record: history.Record{Format: history.RecordFormat, ID: c.ID, Began: c.StartTime.UTC(), Drill: drillName(c.Manifest),
+			Dir: c.Dir(c.ResultsDir)}}
 	switch {
 	case c.Test != nil:
-		return &b.Record, b.addTest()
+		err = b.addTest()
 	case c.Gate != nil:
-		return &b.Record, b.addGate()
+		err = b.addGate()
 	case c.Chaos != nil:
-		return &b.Record, b.addSweep()
+		err = b.addSweep()
+	default:
+		for _, cell := range c.Cells() {
+			out, verdicts := b.recordCell(cell)
+			b.add(out, setupOf(c.Manifest, cell, verdicts))
+		}
 	}
 	for _, cell := range c.Cells() {
-		out, verdicts := b.recordCell(cell)
-		b.add(out, setupOf(c.Manifest, cell, verdicts))
+		unreadable, wasRead := b.unreadableByCell[cell.Name]
+		if !wasRead { // a stored scorecard or decision stands for it
+			_, _, unreadable = runs.Verdicts(c.ID, cell)
+		}
+		if unreadable != nil {
+			damaged = append(damaged, unreadable)
+		}
 	}
-	return &b.Record, nil
+	return &b.Record, damaged, err
 }
 
 func (b *recordBuilder) add(c history.CellRecord, s history.Setup) {
@@ -86,6 +98,7 @@ var resultsWorstFirst = []history.Result{history.Unsafe, history.Invalid, histor
 // recordCell combines the repetitions of a cell, and also returns their verdicts.
 func (b *recordBuilder) recordCell(cell plan.Cell) (history.CellRecord, []judge.Verdict) {
 	verdicts, dirs, unreadable := b.runs.Verdicts(b.ID, cell)
+	b.unreadableByCell[cell.Name] = unreadable
 	out := history.CellRecord{Result: history.Safe}
 	out.Name, out.Variant = splitName(cell)
 	out.Params, _ = digestParams(cell)
@@ -192,13 +205,7 @@ func overallResult(name string, outcome judge.Outcome) history.CellRecord {
 // readResult decodes a file of the campaign's directory. It leaves into unchanged if the file is missing.
 func (b *recordBuilder) readResult(name string, into any) error {
 	path := filepath.Join(b.Dir, name)
-	text, err := bounded.ReadFile(path, engine.MaxJSONSize)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(text, into); err != nil {
+	if err := engine.ReadStoredJSON(path, into); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s: %w; restore or delete the file", path, err)
 	}
 	return nil

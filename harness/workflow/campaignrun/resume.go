@@ -66,6 +66,10 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 	if c.Overrides.RealImages && !x.flags.RealImages {
 		return nil, nil, exit.UsageError(fmt.Errorf("%s %s runs your own images; add %s to allow that", c.Noun(), c.ID, plan.RealImagesFlag))
 	}
+	if !c.Overrides.RealImages && x.flags.RealImages {
+		return nil, nil, exit.UsageError(fmt.Errorf("%s %s was not started with %s; omit the flag to resume with the saved plan",
+			c.Noun(), c.ID, plan.RealImagesFlag))
+	}
 	p, err := replan(c)
 	if err != nil {
 		if ctx.Err() == nil {

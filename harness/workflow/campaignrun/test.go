@@ -69,7 +69,7 @@ func (x *Executor) ResumeTest(ctx context.Context, name string) error {
 	if err != nil {
 		return exit.WrapResumeError(err)
 	}
-	if c.Overrides.RealImages {
+	if c.Overrides.RealImages || x.flags.RealImages {
 		return x.resumeRealImageTest(ctx, c)
 	}
 	x.progress.Printf("continuing with the manifests as they were at %s", c.StartTime.UTC().Format("2006-01-02 15:04 MST"))

@@ -9,11 +9,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -62,8 +62,8 @@ func clusterIPsDiffer(was, now any) bool {
 }
 
 func shrinks(was, now any) bool {
-	from, fromErr := resource.ParseQuantity(fmt.Sprint(was))
-	to, toErr := resource.ParseQuantity(fmt.Sprint(now))
+	from, fromErr := quantity.Parse(was)
+	to, toErr := quantity.Parse(now)
 	return fromErr == nil && toErr == nil && to.Cmp(from) < 0
 }
 

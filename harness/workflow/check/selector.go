@@ -8,10 +8,10 @@ import (
 	"golang.org/x/mod/semver"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -67,7 +67,7 @@ func selectorOf(o manifest.Object) string {
 
 func parseSelector(written map[string]any) (labels.Selector, error) {
 	var selector metav1.LabelSelector
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(written, &selector); err != nil {
+	if err := quantity.FromUnstructured(written, &selector); err != nil {
 		return nil, err
 	}
 	return metav1.LabelSelectorAsSelector(&selector)

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -183,22 +182,6 @@ func copyFile(ctx context.Context, from, to string) error {
 		err = out.Sync()
 	}
 	return errors.Join(err, out.Close())
-}
-
-// ReadPlan reads plan.json.
-func (d RunDir) ReadPlan() (RunPlan, error) {
-	var p RunPlan
-	raw, err := bounded.ReadFile(d.FilePath(PlanFile), MaxJSONSize)
-	if err != nil {
-		return p, err
-	}
-	if err := json.Unmarshal(raw, &p); err != nil {
-		return p, fmt.Errorf("%s: %w", d.FilePath(PlanFile), err)
-	}
-	if p.Name == "" {
-		return p, fmt.Errorf("%s: the name of the run is missing", d.FilePath(PlanFile))
-	}
-	return p, nil
 }
 
 // UpdateLatestSymlink points the symlink results/runs/latest to the directory. It replaces the link

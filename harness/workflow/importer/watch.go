@@ -16,6 +16,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/recording"
 	recorder "reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/recording/series"
@@ -223,6 +224,11 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 	o := recording.Object{Change: change, Resource: resources[v.Kind], Namespace: v.Metadata.Namespace, Name: v.Metadata.Name}
 	if o.ResourceVersion, err = strconv.ParseUint(v.Metadata.ResourceVersion, 10, 64); err != nil {
 		return nil, fmt.Errorf("%s %s has no resourceVersion", v.Kind, o.Name)
+	}
+	var content map[string]any
+	_ = json.Unmarshal(raw, &content) // it was decoded above
+	if err := manifest.CheckQuantities(content); err != nil {
+		return nil, fmt.Errorf("%s %s: %w", v.Kind, o.Name, err)
 	}
 	trim := recorder.TrimUserObject // both drop the environment of containers, which may hold secrets
 	if o.Resource == recording.ResourcePods {

@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
@@ -95,7 +96,7 @@ func (j *Job) get(ctx context.Context) (*batchv1.Job, error) {
 		return nil, err
 	}
 	out := &batchv1.Job{}
-	return out, runtime.DefaultUnstructuredConverter.FromUnstructured(found.Object, out)
+	return out, quantity.FromUnstructured(found.Object, out)
 }
 
 // removeLimit is how long Remove waits for the Job and its pods to disappear. It covers several

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
@@ -16,6 +17,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/application"
 	"reckon.dev/reckon/scenarios/shared/requests"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // finalizeCell validates the parameters, shortens their times unless realTime is set, stores them in
@@ -55,6 +57,9 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 		}
 		return node.Errorf("%v", err)
 	}
+	if err := checkQuantities(params); err != nil {
+		return locateError(err, s, node, from)
+	}
 	if err := cmp.Or(checkParams(s, params, ModelVersions(cell.Versions)), checkPodCapacity(cell, s, params)); err != nil {
 		return locateError(workload.LocateFieldError(params, rolloutspec.WithManifestLocation(params, err)), s, node, from)
 	}
@@ -89,6 +94,22 @@ func (w parsedOverrides) finalizeCell(cell *Cell, s scenario.Scenario, params an
 		expected += clusterOverhead(cell.Provider)
 	}
 	cell.ExpectedDurationSec = expected.Seconds()
+	return nil
+}
+
+// checkQuantities rejects the user's objects if one of them would stall the run's API server.
+func checkQuantities(params any) error {
+	for _, set := range userobjects.SetsOf(params) {
+		objects := set.Objects
+		if set.RunsRealImages() {
+			objects = slices.Concat(objects, set.Application.Dependencies)
+		}
+		for _, o := range objects {
+			if err := manifest.CheckQuantities(o.Object); err != nil {
+				return fmt.Errorf("%s: %w", userobjects.Title(o), err)
+			}
+		}
+	}
 	return nil
 }
 

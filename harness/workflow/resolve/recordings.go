@@ -106,7 +106,9 @@ func (s source) dirs() ([]engine.RunDir, error) {
 		return EmbeddedRecordings(), nil
 	}
 	in := cmp.Or(s.results, DefaultResultsDir)
-	if m, of, ok := campaign.ReadManifestInDir(s.path); ok {
+	if m, of, err := campaign.ReadManifestInDir(s.path); err != nil {
+		return nil, err
+	} else if m != nil {
 		return campaignRunDirs(m, of)
 	}
 	if info, err := os.Stat(s.path); err != nil || !info.IsDir() {

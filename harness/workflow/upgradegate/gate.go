@@ -127,6 +127,7 @@ func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string,
 		if f.HasNothingNewer() {
 			return nil, errors.New("the gate has no runs")
 		}
+		f.Parallel = cmp.Or(given.Parallel, f.Parallel)
 		f.addDecisionOptions(&given)
 		if p, err = f.Plan(ctx); err != nil {
 			return nil, err

@@ -12,7 +12,6 @@ import (
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
@@ -20,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/routers"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -353,7 +353,7 @@ func read(f *manifest.Set, ro manifest.Object, simulatesPingPong bool) (*ParsedR
 	if flaw := manifest.InvalidReason(ro); flaw != "" {
 		return nil, errors.New(flaw)
 	}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(ro.Object, &r.typed); err != nil {
+	if err := quantity.FromUnstructured(ro.Object, &r.typed); err != nil {
 		return nil, err
 	}
 	if s := r.typed.Spec.Strategy; (s.Canary == nil) == (s.BlueGreen == nil) {

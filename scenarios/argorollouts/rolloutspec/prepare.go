@@ -10,11 +10,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/quantity"
 )
 
 // readinessGate is the pod readiness gate through which the script controls readiness.
@@ -76,7 +76,7 @@ func (r *manifestReader) prepareTemplate(ro *v1alpha1.Rollout) error {
 		return fmt.Errorf("spec.workloadRef: Deployment %s was not found; include it in the same manifests as the Rollout", ref.Name)
 	}
 	workload := &appsv1.Deployment{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, workload); err != nil {
+	if err := quantity.FromUnstructured(o.Object, workload); err != nil {
 		return fmt.Errorf("spec.workloadRef: Deployment %s: %w", ref.Name, err)
 	}
 	workload.ObjectMeta = metav1.ObjectMeta{Name: workload.Name}

@@ -5,13 +5,12 @@ import (
 	"math"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/resource"
-
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
@@ -113,7 +112,7 @@ func triggerDefinition() series.Definition {
 			if len(v.Status.CurrentMetrics) == 0 {
 				return series.Value{}, false
 			}
-			q, err := resource.ParseQuantity(v.Status.CurrentMetrics[0].External.Current.AverageValue)
+			q, err := quantity.Parse(v.Status.CurrentMetrics[0].External.Current.AverageValue)
 			return series.Number(q.AsApproximateFloat64()), err == nil
 		})
 }

@@ -6,9 +6,8 @@ import (
 	"reflect"
 	"strconv"
 
-	"k8s.io/apimachinery/pkg/api/resource"
-
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/quantity"
 )
 
 // differences returns the live value of each declared field that has changed, by path. As in Argo CD's
@@ -50,8 +49,8 @@ func isSameScalar(declared, live any) bool {
 	if a == b {
 		return true
 	}
-	quantity, err := resource.ParseQuantity(a)
-	return err == nil && quantity.String() == b
+	parsed, err := quantity.Parse(a)
+	return err == nil && parsed.String() == b
 }
 
 // copyField gives the field at path the value that it has in from, and returns the changed value of to.

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/mergepatch"
 	"reckon.dev/reckon/harness/util/suggest"
@@ -70,6 +71,9 @@ func checkPatchedSpec(changes *object) error {
 		if n, ok := value.(float64); !ok || n != math.Trunc(n) || n < 0 || n > MaxReplicas {
 			return fmt.Errorf("patch: spec.replicas: expected a whole number from 0 to %d", MaxReplicas)
 		}
+	}
+	if err := manifest.CheckQuantities(changes.Object); err != nil {
+		return fmt.Errorf("patch: %w", err)
 	}
 	plugins := []string{"spec.strategy.canary.trafficRouting.plugins"}
 	for _, step := range userobjects.Items(changes, "spec.strategy.canary.steps") {

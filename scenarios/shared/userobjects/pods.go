@@ -1,13 +1,11 @@
 package userobjects
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -16,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -139,8 +138,8 @@ func exceededCapacity(o *unstructured.Unstructured, replicas int64) string {
 			maps.Copy(amounts, of)
 		}
 		for name, amount := range amounts {
-			if quantity, err := resource.ParseQuantity(fmt.Sprint(amount)); err == nil {
-				requested[name] += quantity.AsApproximateFloat64() * float64(replicas)
+			if each, err := quantity.Parse(amount); err == nil {
+				requested[name] += each.AsApproximateFloat64() * float64(replicas)
 			}
 		}
 	}

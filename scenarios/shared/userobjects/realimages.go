@@ -18,6 +18,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -162,7 +163,7 @@ func (s *Set) shrinkResources(o *unstructured.Unstructured, path string, contain
 	}
 	for _, list := range []string{"requests", "limits"} {
 		for _, name := range slices.Sorted(maps.Keys(tree.MapAt(resources, list))) {
-			amount, err := resource.ParseQuantity(fmt.Sprint(tree.Field(resources, list, name)))
+			amount, err := quantity.Parse(tree.Field(resources, list, name))
 			each, isKnown := maxRequests[name]
 			highest := manifest.PlusTimes(resource.Quantity{}, each, containers)
 			isRequest := list == "requests" || tree.Field(resources, "requests", name) == nil // a limit is the default request

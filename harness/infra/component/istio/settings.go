@@ -17,13 +17,13 @@ import (
 	release "helm.sh/helm/v4/pkg/release/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/infra/component"
 	"reckon.dev/reckon/harness/infra/component/helm"
 	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -71,7 +71,7 @@ func (s *settings) readChart(ctx context.Context, assets string, values map[stri
 		data, _, _ := unstructured.NestedStringMap(o.Object, "data")
 		switch {
 		case o.GetKind() == "Deployment":
-			err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &istiod)
+			err = quantity.FromUnstructured(o.Object, &istiod)
 		case o.GetKind() == "ConfigMap" && data["mesh"] != "":
 			err = errors.Join(yaml.Unmarshal([]byte(data["mesh"]), &s.mesh), yaml.Unmarshal([]byte(data["meshNetworks"]), &s.networks))
 		}
