@@ -20,6 +20,8 @@ import (
 type timeline struct {
 	*userobjects.Set
 	rules requestmetrics.Rules
+	// Unless skipsFrom is 0, a timer that has that much left after skipsAfter counts only as skipsAfter.
+	skipsFrom, skipsAfter time.Duration
 }
 
 // values returns the texts that a field can have, one for each value of the argument that it refers to.
@@ -114,8 +116,8 @@ func (t timeline) templatesAt(analysis string) (out []*unstructured.Unstructured
 // analysisLength returns how long the analysis at a path takes if it passes.
 func (t timeline) analysisLength(analysis string) (longest time.Duration) {
 	for _, m := range metricsOf(t.templatesAt(analysis)...) {
-		interval := t.duration(m.template, m.path+".interval")
-		longest = max(longest, t.duration(m.template, m.path+".initialDelay")+time.Duration(max(t.number(m, "count")-1, 0))*interval)
+		delay, interval := t.duration(m.template, m.path+".initialDelay"), t.duration(m.template, m.path+".interval")
+		longest = max(longest, t.waited(delay)+time.Duration(max(t.number(m, "count")-1, 0))*t.waited(interval))
 	}
 	return longest
 }
@@ -126,7 +128,7 @@ func (t timeline) analysisLength(analysis string) (longest time.Duration) {
 func (t timeline) approvalDelay() (longest time.Duration) {
 	for _, m := range metricsOf(t.templatesAt(canaryPath + ".analysis")...) {
 		window, _ := t.queryWindow(m)
-		wait := max(t.duration(m.template, m.path+".initialDelay"), window)
+		wait := max(t.waited(t.duration(m.template, m.path+".initialDelay")), window)
 		longest = max(longest, wait+time.Duration(t.number(m, "failureLimit")+1)*t.duration(m.template, m.path+".interval"))
 	}
 	return longest
@@ -139,10 +141,10 @@ func (t timeline) isIndefinitePause(step string) bool {
 // updateLength returns how long an update takes if it is promoted.
 func (t timeline) updateLength() time.Duration {
 	ro := t.Workload()
-	total := t.analysisLength(blueGreenPath+".prePromotionAnalysis") + t.duration(ro, blueGreenPath+".autoPromotionSeconds") +
-		t.analysisLength(blueGreenPath+".postPromotionAnalysis")
+	total := t.analysisLength(blueGreenPath+".prePromotionAnalysis") +
+		t.waited(t.duration(ro, blueGreenPath+".autoPromotionSeconds")) + t.analysisLength(blueGreenPath+".postPromotionAnalysis")
 	for _, step := range userobjects.Items(ro, canaryPath+".steps") {
-		experiment := t.duration(ro, step+".experiment.duration")
+		experiment := t.waited(t.duration(ro, step+".experiment.duration"))
 		for _, analysis := range userobjects.Items(ro, step+".experiment.analyses") {
 			experiment = max(experiment, t.analysisLength(analysis))
 		}

@@ -205,6 +205,7 @@ func (p *Params) objectsToApply() *userobjects.Set {
 	if p.ChosenSpeedup > 0 {
 		capIdleDelays(s)
 	}
+	s.Substitutions = append(s.Substitutions, p.skippedWaits()...)
 	return s
 }
 

@@ -1,66 +1,107 @@
 package analysis
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
-// minSkippedTime is the shortest part of a pause that is worth skipping, in real time.
-const minSkippedTime = 2 * time.Second
+// The shortest waits that are worth skipping, in real time: the rest of a pause in faster time, and any other.
+const minSkippedPause, minSkippedWait = 2 * time.Second, 20 * time.Second
+
+// skipsWaits reports whether the script may skip time in which nothing can change.
+func (p *Params) skipsWaits() bool { return p.Speedup > 1 || p.ChosenSpeedup > 0 }
+
+func (p *Params) shortestSkippedPause() time.Duration {
+	if p.SimulatedSecondsPerSecond() == 1 {
+		return minSkippedWait
+	}
+	return minSkippedPause
+}
 
 // skippablePause returns how long a step pauses, and after how long nothing can change in it any more. Both
-// are in real time, and are 0 unless the script skips the rest of the step.
+// are in real time, and are 0 unless the script is expected to skip the rest of the step.
 func (p *Params) skippablePause(step int32) (length, settledAfter time.Duration) {
-	k, t, canary := time.Duration(p.SimulatedSecondsPerSecond()), p.timeline(), p.rollout().Spec.Strategy.Canary
-	if k == 1 || canary == nil {
+	k, t, canary := time.Duration(p.SimulatedSecondsPerSecond()), p.skippingTimeline(), p.rollout().Spec.Strategy.Canary
+	if !p.skipsWaits() || canary == nil {
 		return 0, 0
 	}
 	length, settledAfter = t.duration(t.Workload(), fmt.Sprintf("%s.steps[%d].pause.duration", canaryPath, step))/k, idlePeriod
 	if canary.Analysis != nil && step >= ptr.Deref(canary.Analysis.StartingStep, 0) {
-		d, ok := t.backgroundSettleTime()
+		d, ok := t.settleTime(metricsOf(t.templatesAt(canaryPath + ".analysis")...))
 		if !ok || p.ReadsPodHealth { // restarts keep changing
 			return 0, 0
 		}
 		settledAfter += d / k
 	}
-	if length-settledAfter < minSkippedTime {
+	if length-settledAfter < p.shortestSkippedPause() {
 		return 0, 0
 	}
 	return length, settledAfter
 }
 
-// backgroundSettleTime returns how long after a change of the weight each background metric has measured only
-// that weight. It returns false if a metric ends after enough successes, or reads totals that keep growing.
-func (t timeline) backgroundSettleTime() (longest time.Duration, ok bool) {
-	for _, m := range metricsOf(t.templatesAt(canaryPath + ".analysis")...) {
+// settleTime returns how long after a change of the weight each endless metric has measured only that weight.
+// It returns false if one of them never settles.
+func (t timeline) settleTime(metrics []metricField) (longest time.Duration, ok bool) {
+	for _, m := range metrics {
 		if m.get("count") != nil { // the script waits until it has ended
 			continue
 		}
-		window, lookback := t.queryWindow(m)
-		interval := t.duration(m.template, m.path+".interval")
-		if interval == 0 || m.get("consecutiveSuccessLimit") != nil || window == 0 && !m.isScripted() {
+		lookback, ok := t.settlingLookback(m)
+		if !ok {
 			return 0, false
 		}
-		longest = max(longest, max(t.duration(m.template, m.path+".initialDelay"), lookback)+2*interval)
+		delay, interval := t.duration(m.template, m.path+".initialDelay"), t.duration(m.template, m.path+".interval")
+		longest = max(longest, max(t.waited(delay), lookback)+2*interval)
 	}
 	return longest, true
 }
 
+// settlingLookback returns the lookback of a metric whose result stays the same under a steady load. It returns
+// false if the metric ends by itself, or reads totals that keep growing.
+func (t timeline) settlingLookback(m metricField) (lookback time.Duration, ok bool) {
+	window, lookback := t.queryWindow(m)
+	return lookback, !t.endsByItself(m) && (window > 0 || m.isScripted())
+}
+
+func (t timeline) endsByItself(m metricField) bool {
+	return m.get("count") != nil || m.get("consecutiveSuccessLimit") != nil || m.get("interval") == nil
+}
+
+// skippingTimeline returns the timeline without the long waits that the script is expected to skip.
+func (p *Params) skippingTimeline() timeline {
+	t := p.timeline()
+	if !p.skipsWaits() {
+		return t
+	}
+	skipping := t
+	skipping.skipsFrom = minSkippedWait * time.Duration(p.SimulatedSecondsPerSecond())
+	endless := lists.Filter(metricsOf(t.OfKind(kindTemplate)...), func(m metricField) bool { return !t.endsByItself(m) })
+	settleTime, ok := skipping.settleTime(endless)
+	if !ok || len(endless) > 0 && p.ReadsPodHealth {
+		return t
+	}
+	skipping.skipsAfter = settleTime
+	return skipping
+}
+
+// waited returns the part of a timer that is not skipped.
+func (t timeline) waited(d time.Duration) time.Duration {
+	if t.skipsFrom > 0 && d >= t.skipsAfter+t.skipsFrom {
+		return t.skipsAfter
+	}
+	return d
+}
+
 // realUpdateLength returns how long the timers of a promoted update take in real time.
 func (p *Params) realUpdateLength() time.Duration {
-	t := p.timeline()
+	t := p.skippingTimeline()
 	k := time.Duration(p.SimulatedSecondsPerSecond())
 	total := t.updateLength() / k
 	for step := range userobjects.Items(t.Workload(), canaryPath+".steps") {
@@ -70,65 +111,13 @@ func (p *Params) realUpdateLength() time.Duration {
 	return max(total, min(t.updateLength(), t.analysisLength(canaryPath+".analysis"))/k)
 }
 
-// A pauseSkipper ends a timed pause once nothing can change in it, after it has advanced Prometheus'
-// clock by the remaining time.
-type pauseSkipper struct {
-	*script
-	// step is the index of the last such pause, and seenAt is when it started.
-	step       int32
-	seenAt     time.Time
-	isAdvanced bool
-	// length and settledAfter are the result of skippablePause.
-	length, settledAfter time.Duration
-}
-
-// isBackgroundPassing reports whether each background metric has passed its last measurement, or
-// all of them if it has a count.
-func (s *pauseSkipper) isBackgroundPassing(ro *v1alpha1.Rollout) bool {
-	status := ro.Status.Canary.CurrentBackgroundAnalysisRunStatus
-	if status == nil {
-		return true
-	}
-	run := &v1alpha1.AnalysisRun{}
-	body, _ := s.driver.Recorder.LatestObject(recording.ResourceAnalysisRuns, s.driver.Namespace, status.Name)
-	return json.Unmarshal(body, run) == nil && !slices.ContainsFunc(recordedMetrics(run), func(m recordedMetric) bool {
-		if m.spec.Count != nil {
-			return m.Phase != v1alpha1.AnalysisPhaseSuccessful
-		}
-		last := m.lastMeasurement()
-		interval, _ := m.spec.Interval.Duration() // the controller has accepted it
-		// The measurement must have seen only this step's weight, even if the controller is behind.
-		return last.Phase != v1alpha1.AnalysisPhaseSuccessful || last.StartedAt == nil ||
-			last.StartedAt.Sub(s.seenAt) < s.settledAfter-2*interval
-	})
-}
-
-func (s *pauseSkipper) skipIfDue(ctx context.Context, ro *v1alpha1.Rollout) error {
-	if s.hasRealPods() || len(ro.Status.PauseConditions) != 1 || !isPausedFor(&ro.Status, v1alpha1.PauseReasonCanaryPauseStep) {
+// skippedWaits lists the skipping, unless the speedup's own substitutions cover all that it affects.
+func (p *Params) skippedWaits() []judge.Substitution {
+	length := p.timeline().updateLength()
+	if p.skippingTimeline().updateLength() == length && (p.SimulatedSecondsPerSecond() > 1 || p.realUpdateLength() == length) {
 		return nil
 	}
-	step := ptr.Deref(ro.Status.CurrentStepIndex, 0)
-	if step != s.step {
-		s.step, s.seenAt, s.isAdvanced = step, s.driver.Clock.Now(), false
-		s.length, s.settledAfter = s.skippablePause(step)
-	}
-	length, elapsed, start := s.length, s.driver.Clock.Since(s.seenAt), ro.Status.PauseConditions[0].StartTime
-	if length == 0 || elapsed < s.settledAfter || s.driver.Clock.Since(start.Time) > length-time.Second ||
-		!s.isAdvanced && !s.isBackgroundPassing(ro) {
-		return nil
-	}
-	if !s.isAdvanced {
-		s.isAdvanced = true
-		if err := s.exporter.Advance(ctx, (length-elapsed)*time.Duration(s.SimulatedSecondsPerSecond())); err != nil {
-			return err
-		}
-	}
-	// Unlike a promotion, this cannot end the next pause if the current one has just expired.
-	backdated := ro.DeepCopy()
-	backdated.Status.PauseConditions[0].StartTime = metav1.NewTime(start.Add(-length))
-	err := s.driver.Client.Status().Patch(ctx, backdated, client.MergeFromWithOptions(ro, client.MergeFromWithOptimisticLock{}))
-	if err != nil && !apierrors.IsConflict(err) { // the next poll sees the newer version
-		return fmt.Errorf("skipping the pause at step %d: %w", step, err)
-	}
-	return nil
+	return []judge.Substitution{{Object: userobjects.Title(p.UserObjects().Workload()),
+		Field: "long delays, pauses and Experiments", Original: "waited for", Applied: "skipped while nothing can change",
+		Reason: scenario.ShortenedReason}}
 }

@@ -95,12 +95,37 @@ func TestIdleDelaysAreCapped(t *testing.T) {
 	}
 }
 
+func TestLongWaitsAreSkippedAndListed(t *testing.T) {
+	const experiment = "experiment: {duration: 2h, templates: [{name: a, specRef: canary}]}"
+	for name, c := range map[string]struct {
+		edits     []string
+		isSkipped bool
+	}{
+		"short timers":         {nil, false},
+		"an initial delay":     {[]string{"interval: 30s", "interval: 10s\n      initialDelay: 2h"}, true},
+		"an Experiment":        {[]string{"interval: 30s", "interval: 10s", "pause: {duration: 1m}", experiment}, true},
+		"a pause of no factor": {[]string{"interval: 30s", "interval: 7s", "duration: 1m", "duration: 2h"}, true},
+	} {
+		p, err := planFile(t, "correct", c.edits...)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if got := p.realUpdateLength(); got > maxUpdateTime || (p.skippedWaits() != nil) != c.isSkipped {
+			t.Errorf("%s: an update takes %s, with the substitutions %v", name, got, p.skippedWaits())
+		}
+		p.ChosenSpeedup = 0 // as with --real-time
+		if got := p.realUpdateLength(); c.isSkipped && got < 2*time.Hour || p.skippedWaits() != nil {
+			t.Errorf("%s: in real time, an update takes %s", name, got)
+		}
+	}
+}
+
 func TestALongUpdateIsRunWithANote(t *testing.T) {
-	p, err := planFile(t, "correct", "duration: 1m", "duration: 10m", "interval: 30s", "interval: 7s")
+	p, err := planFile(t, "correct", "duration: 1m", "duration: 10m", "interval: 30s", "interval: 7s", "count: 3", "count: 31")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if note := p.ShorteningNote(); !strings.Contains(note, "takes up to 10m14s") || !strings.Contains(note, "(10m, 7s)") {
+	if note := p.ShorteningNote(); !strings.Contains(note, "takes up to 3m31s") || !strings.Contains(note, "(10m, 7s)") {
 		t.Errorf("got the note %q", note)
 	}
 	if note := defaultParams().shortenTimes(scenario.ShorteningInput{}).ShorteningNote(); note != "" {

@@ -126,7 +126,7 @@ func (t timeline) shortestTimer() (shortest time.Duration) {
 	return shortest
 }
 
-func (p *Params) timeline() timeline { return timeline{p.UserObjects(), p.Rules} }
+func (p *Params) timeline() timeline { return timeline{Set: p.UserObjects(), rules: p.Rules} }
 
 // isStoppedLate reports whether an update that was stopped had already completed its last pause, analysis
 // or Experiment. Only the background analysis can stop it then, while the last pods start. That takes

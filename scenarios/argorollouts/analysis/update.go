@@ -146,13 +146,14 @@ func (s *script) update(ctx context.Context, version string) (promoted bool, hig
 		return false, 0, err
 	}
 	retries := errorRetrier{script: s, errorSeenAt: map[failedMeasurement]time.Time{}, patched: map[types.UID]string{}}
-	approvals, pauses := approver{script: s, step: -1}, pauseSkipper{script: s, step: -1}
+	approvals := &approver{script: s, step: -1}
+	waits := waitSkipper{script: s, approvals: approvals}
 	err = s.poll(ctx, version, "the end of the update", func(ro *v1alpha1.Rollout) (bool, error) {
 		promoted, highestStep = ro.Status.StableRS == ro.Status.CurrentPodHash, max(highestStep, ptr.Deref(ro.Status.CurrentStepIndex, 0))
 		if endingOf(&ro.Status) != undecided {
 			return true, nil
 		}
-		return false, errors.Join(retries.retryDue(ctx), s.endJobs(ctx), pauses.skipIfDue(ctx, ro), approvals.approveIfDue(ctx, ro))
+		return false, errors.Join(retries.retryDue(ctx), s.endJobs(ctx), approvals.approveIfDue(ctx, ro), waits.skipIfDue(ctx, ro))
 	})
 	return promoted, highestStep, err
 }

@@ -251,7 +251,7 @@ func (p timerPolicy) rule(t timescale.Timer) timescale.Rule {
 		out.Passive, out.Ignore = false, out.Ignore || t.Kind == timescale.Pause
 		return out
 	}
-	if !p.hasGap || t.Kind == timescale.Wait || t.Kind == timescale.Scaling {
+	if !p.hasGap || t.Kind == timescale.Wait || t.Kind == timescale.Scaling || t.Kind == timescale.Startup {
 		return out
 	}
 	// Without a prediction, a timer must outlast any move that may interrupt it, and one that the run
@@ -303,8 +303,18 @@ func sameRowApartFromTime(a, b rollouts.Row) bool {
 			reason, _, _ := strings.Cut(event, ":")
 			return reason
 		})
+		r.RunningExperiment, r.RoutedExperiment = withoutDuration(r.RunningExperiment), withoutDuration(r.RoutedExperiment)
 	}
 	return sameState(a, b)
+}
+
+func withoutDuration(e *rollouts.Experiment) *rollouts.Experiment {
+	if e == nil {
+		return nil
+	}
+	out := *e
+	out.Seconds = 0
+	return &out
 }
 
 func sameResultApartFromTime(a, b *rollouts.MoveResult) bool {
