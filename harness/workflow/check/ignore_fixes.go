@@ -47,7 +47,7 @@ func ignoredKinds(o manifest.Object) []string {
 	if o.Application == nil {
 		return nil
 	}
-	return namesAt(o.Application.Object, "spec.ignoreDifferences.*.kind")
+	return manifest.NamesAt(o.Application.Object, "spec.ignoreDifferences.*.kind")
 }
 
 // hasRoutedLists reports whether Argo Rollouts writes into the lists of a kind of custom resource.

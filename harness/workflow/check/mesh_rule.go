@@ -26,11 +26,11 @@ func init() {
 // that call. Without a caller it reports nothing, because many services are reached only through a gateway.
 func (w *reportBuilder) checkMeshBypass(f *manifest.Set, ro manifest.Object) []ruleFinding {
 	r := newRoutedRollout(f, ro)
-	service := r.subsetService()
-	if service == "" || !r.hasStep("setWeight") || r.isScaledToZero() {
+	service := r.SubsetService()
+	if service == "" || !r.hasStep("setWeight") || r.IsScaledToZero() {
 		return nil
 	}
-	managed := r.routerObjects(routelayout.OfRouter("istio"))
+	managed := r.RouterObjects(routelayout.OfRouter("istio"))
 	appliesToCalls := func(vs manifest.Object) bool { return r.appliesInMesh(vs, service) }
 	if len(managed) == 0 || slices.ContainsFunc(slices.Concat(managed, f.RoutesNaming(ro, service)), appliesToCalls) {
 		return nil
@@ -56,24 +56,6 @@ func (w *reportBuilder) checkMeshBypass(f *manifest.Set, ro manifest.Object) []r
 	return []ruleFinding{out}
 }
 
-// subsetService returns the Service that the Rollout's DestinationRule divides into subsets, or "".
-func (r routedRollout) subsetService() string {
-	found := r.find("DestinationRule", "", namesAt(r.canary, "trafficRouting.istio.destinationRule.name"))
-	if len(found) == 0 {
-		return ""
-	}
-	return manifest.ServiceNameOfHost(tree.StringAt(found[0].Object, "spec", "host"))
-}
-
-// isHostOf reports whether a host name means a Service in the Rollout's namespace. If the manifests leave
-// that namespace open, it may be any.
-func (r routedRollout) isHostOf(host, service string) bool {
-	name, rest, _ := strings.Cut(host, ".")
-	namespace, domain, _ := strings.Cut(rest, ".")
-	isOpen := r.GetNamespace() == "default" && strings.HasPrefix(domain, "svc")
-	return name == service && (rest == "" || namespace == r.GetNamespace() || isOpen)
-}
-
 func isBoundToMesh(vs manifest.Object) bool {
 	gateways := tree.StringsAt(vs.Object, "spec", "gateways")
 	return len(gateways) == 0 || slices.Contains(gateways, "mesh")
@@ -84,7 +66,7 @@ func isBoundToMesh(vs manifest.Object) bool {
 func (r routedRollout) appliesInMesh(route manifest.Object, service string) bool {
 	hosts := tree.StringsAt(route.Object, "spec", "hosts")
 	return route.GetKind() == "VirtualService" && isBoundToMesh(route) && (len(hosts) == 0 ||
-		slices.ContainsFunc(hosts, func(host string) bool { return strings.HasPrefix(host, "*") || r.isHostOf(host, service) }))
+		slices.ContainsFunc(hosts, func(host string) bool { return strings.HasPrefix(host, "*") || r.IsHostOf(host, service) }))
 }
 
 // meshFixes returns the fix that applies a VirtualService inside the mesh, unless its routes could reject or
@@ -101,7 +83,7 @@ func (r routedRollout) meshFixes(vs manifest.Object, service string) []proposedF
 		field := fmt.Sprintf("spec.%s[%d]", list, len(tree.ListAt(vs.Object, "spec", list)))
 		fix.edits = append(fix.edits, render.Edit{Object: vs, Op: yamledit.Insert, Field: field, Value: item})
 	}
-	if !slices.ContainsFunc(hosts, func(host string) bool { return r.isHostOf(host, service) }) {
+	if !slices.ContainsFunc(hosts, func(host string) bool { return r.IsHostOf(host, service) }) {
 		add("hosts", service)
 	}
 	if !isBoundToMesh(vs) {
@@ -123,7 +105,7 @@ var serviceAddress = regexp.MustCompile(`^(\w+:///?)?(([a-z0-9-]+)(?:\.([a-z0-9-
 func indexCalls(f *manifest.Set) map[string][]serviceCall {
 	out := map[string][]serviceCall{}
 	for _, o := range slices.Concat(f.Workloads, f.Rollouts, f.DuplicateRollouts) {
-		for _, value := range namesAt(f.PodTemplate(o), "spec.containers.*.env.*.value", "spec.containers.*.args.*") {
+		for _, value := range manifest.NamesAt(f.PodTemplate(o), "spec.containers.*.env.*.value", "spec.containers.*.args.*") {
 			for _, word := range strings.FieldsFunc(value, func(c rune) bool { return strings.ContainsRune(" ,=", c) }) {
 				// A bare name is more often a label than an address.
 				if m := serviceAddress.FindStringSubmatch(word); m != nil && m[1]+m[5]+m[6] != "" {

@@ -6,12 +6,9 @@ import (
 	"strings"
 
 	"golang.org/x/mod/semver"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
-	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -58,19 +55,11 @@ func selectorOutcome(o manifest.Object, version string) (findings.Severity, stri
 
 // selectorOf returns a workload's selector as text, or "" if it has none or an invalid one.
 func selectorOf(o manifest.Object) string {
-	parsed, err := parseSelector(tree.MapAt(o.Object, "spec", "selector"))
+	parsed, err := manifest.ParseSelector(tree.MapAt(o.Object, "spec", "selector"))
 	if err != nil {
 		return ""
 	}
 	return parsed.String()
-}
-
-func parseSelector(written map[string]any) (labels.Selector, error) {
-	var selector metav1.LabelSelector
-	if err := quantity.FromUnstructured(written, &selector); err != nil {
-		return nil, err
-	}
-	return metav1.LabelSelectorAsSelector(&selector)
 }
 
 // changedSelectorField returns the path of the first selector field that was added or edited.

@@ -151,7 +151,7 @@ func (w *reportBuilder) restoredDeploymentFindings(r routedRollout) []ruleFindin
 	if mode := tree.StringAt(ref, "scaleDown"); mode != v1alpha1.ScaleDownOnSuccess && mode != v1alpha1.ScaleDownProgressively {
 		return nil
 	}
-	found := deployedByGitOps(r.find("Deployment", "", namesAt(ref, "name")))
+	found := deployedByGitOps(r.Find("Deployment", "", manifest.NamesAt(ref, "name")))
 	if len(found) == 0 {
 		return nil
 	}

@@ -75,6 +75,11 @@ type UserRollout struct {
 	// the manifests send its traffic to its stableService.
 	TrafficEntersStableService bool `json:"trafficEntersStableService,omitempty"`
 
+	// ZeroedRule and UnweightedRule name a rule of a route that leads only to the stable version, as
+	// manifest.RoutedRollout finds them. They are empty if there is none, and in older recordings.
+	ZeroedRule     string `json:"zeroedRule,omitempty"`
+	UnweightedRule string `json:"unweightedRule,omitempty"`
+
 	// RouterSetup holds the settings that select the router's row; see Router.
 	RouterSetup RouterSetup `json:"routerSetup,omitzero"`
 
@@ -261,6 +266,7 @@ func applyRollout(v rolloutproblem.Validator, params any, f *manifest.Set, ro ma
 	if err == nil {
 		if isFile {
 			r.noteBrokenRoutes(v)
+			r.readStableOnlyRules(f.Routed(ro))
 			r.Objects = collectFor(params, f, ro)
 			if !isScripted {
 				r.Objects.Isolate()

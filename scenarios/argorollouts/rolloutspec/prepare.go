@@ -137,6 +137,15 @@ func (r *manifestReader) noteStableService(name string) {
 	}
 }
 
+func (r *manifestReader) readStableOnlyRules(routes manifest.RoutedRollout) {
+	if rules := routes.ZeroedRules(); len(rules) > 0 {
+		r.ZeroedRule = rules[0].String()
+	}
+	if rule, found := routes.UnweightedRule(); found {
+		r.UnweightedRule = rule.String()
+	}
+}
+
 func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.IstioTrafficRouting) {
 	const at = "spec.strategy.canary.trafficRouting."
 	dropField(r, at+"managedRoutes", &c.TrafficRouting.ManagedRoutes, noteRoutesSucceed)

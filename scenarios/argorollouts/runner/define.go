@@ -146,7 +146,7 @@ func Predict[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction,
 	}
 	out := plan.Predict(in.Guards)
 	plan.limitToCoverage(&out)
-	out.Warnings = plan.routerWarnings()
+	out.Warnings = append(plan.routerWarnings(), plan.stableOnlyWarnings()...)
 	plan.addRequests(&out, in.Guards)
 	out.Notes = append(out.Notes, p.Remarks()...)
 	if in.ForRun && plan.hasUserObjects() {

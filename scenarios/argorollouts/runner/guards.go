@@ -162,6 +162,7 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 		to := p.targets(r)
 		l.experiment = r.RoutedExperiment
 		l.route(&p.Spec, p.versionNumber(r.ActiveSelector)-1, p.versionNumber(to.Canary)-1, p.versionNumber(to.Stable)-1, r.CanaryWeight)
+		l.losesRoute = p.losesStableOnlyRule(l, p.versionNumber(to.Stable)-1)
 		yield(l, sure)
 	}
 	l.router = new(p.Router())

@@ -27,6 +27,8 @@ type trafficLoad struct {
 	// hasEmptyService and outage, which is as in routing.Load, are results of route.
 	hasEmptyService bool
 	outage          string
+	// losesRoute is set if another route of the workload has no backend. As in a run, the worst route counts.
+	losesRoute bool
 }
 
 // assign sends percent of the traffic to the version at the given index. A negative index spreads
@@ -96,7 +98,7 @@ func (l *trafficLoad) noReadyPodTraffic() float64 {
 			lost += share
 		}
 	}
-	if l.outage != "" {
+	if l.outage != "" || l.losesRoute {
 		return max(lost, 100)
 	}
 	return lost
