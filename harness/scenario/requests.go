@@ -84,6 +84,8 @@ type RequestSettings struct {
 	Shutdown string
 	// PreStop replaces the preStop sleep of every pod, and ProxyDelay the router's delay. Each may be nil.
 	PreStop, ProxyDelay *time.Duration
+	// RefusalTime is how long a new pod refuses connections although it is ready.
+	RefusalTime time.Duration
 	// DropsEmptyServices starts Traefik without allowEmptyServices, like the user's own. It is not a parameter.
 	DropsEmptyServices bool
 }

@@ -42,6 +42,8 @@ type TrafficConfig struct {
 	WorkPerRequest time.Duration
 	// Shutdown is OnTermDrain or OnTermExit.
 	Shutdown string
+	// RefusalTime is how long a new pod refuses connections although it is ready.
+	RefusalTime time.Duration
 	// PreStop, if it is not nil, replaces the preStop sleep of every pod.
 	PreStop *time.Duration
 	// DropsEmptyServices starts Traefik without allowEmptyServices.

@@ -107,7 +107,7 @@ func (s FixSelection) objection(added []findings.Finding) (reason string) {
 		case f.Source != nil:
 		case f.Severity == findings.SeverityError:
 			return fmt.Sprintf("it adds the error %s to %s", f.Rule, name)
-		case f.Rule == readinessRuleID || f.Rule == findings.RuleIDShutdownDelay: // a repaired Service only reveals these
+		case f.Rule == RuleReadinessProbe || f.Rule == findings.RuleIDShutdownDelay: // a repaired Service only reveals these
 		case f.Severity == findings.SeverityWarning && len(s.Rules) == 0 && reason == "":
 			reason = fmt.Sprintf("it adds or worsens the warning %s of %s%s", f.Rule, name, nameTheRule)
 		}

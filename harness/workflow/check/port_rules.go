@@ -20,14 +20,15 @@ import (
 )
 
 const (
-	portNameRuleID  findings.RuleID = "port-name"
-	readinessRuleID findings.RuleID = "readiness-probe"
+	portNameRuleID findings.RuleID = "port-name"
+	// RuleReadinessProbe reports pods that get requests as soon as they run.
+	RuleReadinessProbe findings.RuleID = "readiness-probe"
 )
 
 func init() {
 	register(Rule{ID: portNameRuleID, Explains: append(slices.Clip(releaseQuestions), scorecard.QuestionDrain, scorecard.QuestionZone),
 		checkWorkload: (*reportBuilder).checkPortNames},
-		Rule{ID: readinessRuleID, Decides: onlyUpdate, checkWorkload: (*reportBuilder).checkReadinessProbe})
+		Rule{ID: RuleReadinessProbe, Decides: onlyUpdate, checkWorkload: (*reportBuilder).checkReadinessProbe})
 }
 
 // servicePort is an item of a Service's spec.ports.
@@ -206,7 +207,7 @@ func (w *reportBuilder) checkReadinessProbe(f *manifest.Set, o podOwner) []ruleF
 	i := prestop.ServingContainer(o.PodSpec)
 	c, field := o.PodSpec.Containers[i], fmt.Sprintf("spec.template.spec.containers[%d]", i)
 	out := ruleFinding{workload: o.Object, related: o.services, isRoutine: true, Finding: findings.Finding{
-		Rule: readinessRuleID, TriggerEvent: "a pod starts", Severity: findings.SeverityWarning,
+		Rule: RuleReadinessProbe, TriggerEvent: "a pod starts", Severity: findings.SeverityWarning,
 		Summary:    "Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. " + assumption,
 		Violations: []findings.Violation{{BadOutcome: "a pod gets requests before it can answer them"}},
 	}}

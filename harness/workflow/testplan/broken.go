@@ -28,6 +28,8 @@ func (w *testedWorkload) brokenRelease() draftRun {
 	t := w.release("broken", w.brokenReleaseScript(), w.explanations(scorecard.QuestionBrokenRelease))
 	t.Findings = append(t.Findings, lists.Filter(w.explanations(scorecard.QuestionUpdate), isError)...)
 	t.run.dropRequests("")
+	delete(t.run.params, scenario.StartupTimeParam) // the new pods never start
+	delete(t.run.params, scenario.UnprobedParam)
 	t.run.caveat, t.run.params[scenario.FastParam] = "", "true"
 	if check.UnavailableByDesign(w.Object, w.MinReplicas) >= w.MinReplicas {
 		t.Caveat = "it is down while a release is broken, because its strategy stops all pods before it starts new ones"

@@ -62,6 +62,7 @@ func (w *testedWorkload) realRun(topic string, script rolloutscript.Script) draf
 		r.params[scenario.FastParam], r.params[rolloutscript.SkipPausesParam] = "true", "true"
 		w.lengthenPauses(r)
 	}
+	w.addStartupTime(r) // it limits how far the delays of probes are shortened
 	if request := w.Assumptions.Request; request != nil {
 		stored := application.Request{Path: request.Path, Port: request.Port, Method: request.Method,
 			Headers: request.Headers}.Redacted()

@@ -71,6 +71,7 @@ func (w *testedWorkload) release(topic string, script rolloutscript.Script, pred
 	t := draftRun{run: w.scripted(topic, script, replicas)}
 	t.Findings, t.IgnoredGuards = slices.Concat(predicted, w.findingsOf(findings.RuleIDEarlyStop, findings.RuleIDShutdownDelay)), unrelatedGuards
 	w.addRequests(t.run)
+	w.simulateStartup(&t)
 	w.placePods(&t, replicas, topic == "update")
 	if !slices.ContainsFunc(predicted, isError) {
 		w.allowUnavailable(t.run, replicas)

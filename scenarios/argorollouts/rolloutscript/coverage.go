@@ -57,6 +57,9 @@ func (p *Params) setUpGap(plan *runner.RolloutPlan, on runner.Environment) *runn
 	if p.Fast {
 		return &runner.Gap{Param: scenario.FastParam, Reason: scenario.FastReason}
 	}
+	if p.StartupTime > 0 {
+		return &runner.Gap{Param: scenario.StartupTimeParam, Reason: scenario.StartupUnpredictedReason}
+	}
 	if p.SkipPauses {
 		return &runner.Gap{Param: SkipPausesParam, Reason: "the model does not cover " + SkipPausesParam}
 	}

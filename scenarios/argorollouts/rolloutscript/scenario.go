@@ -69,11 +69,13 @@ type Params struct {
 	moves.AbsentParams
 	moves.NodeParams
 	application.Params
+	scenario.StartupParams
 }
 
 // RequestSettings implements scenario.RequestSender.
 func (p *Params) RequestSettings() scenario.RequestSettings {
-	return scenario.NewRequestSettings(p.ProxyParams, p.OptionalRequestParams.WithDefaults(), p.ShutdownParams)
+	return scenario.NewRequestSettings(p.ProxyParams, p.OptionalRequestParams.WithDefaults(), p.ShutdownParams).
+		WithStartup(p.StartupParams)
 }
 
 // steps returns the canary steps that the test uses.
@@ -281,7 +283,7 @@ func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
 	plan.UserRollout, plan.NoOpMoves, plan.MoveAppliers = p.UserRollout, len(c.noOpMoves), sendFuncs()
 	plan.SimulatesAnalyses, plan.Fast, plan.HasSidecar = true, p.Fast, p.WithIstiod
-	plan.Requests = p.RequestSettings()
+	plan.Requests, plan.StartupTime = p.RequestSettings(), p.ReadinessDelay()
 	if p.LiveRollout != nil {
 		plan.TemplateHashByVersion, plan.SoleRouteName = p.LiveRollout.TemplateHashByVersion, p.LiveRollout.SoleRouteName
 	} else {

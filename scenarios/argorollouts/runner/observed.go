@@ -44,6 +44,7 @@ type ScriptedMove struct {
 func (s *Executor) waiter() *steady.Waiter {
 	if s.steady == nil {
 		s.steady = steady.NewWaiter(s.Driver, recording.Workload{Kind: recording.KindRollout, Name: s.names().rollout})
+		s.steady.StartupTime = s.StartupTime
 	}
 	return s.steady
 }

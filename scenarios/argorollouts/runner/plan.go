@@ -39,6 +39,8 @@ type RolloutPlan struct {
 	// PodReadyInterval is the time between two pods becoming ready. If it is 0, the next pod becomes
 	// ready as soon as the controller is idle.
 	PodReadyInterval time.Duration
+	// StartupTime is how long a pod runs before it is made ready, in moves that have no prediction.
+	StartupTime time.Duration
 	// AddClaims adds claims and the series they need to the prediction. If it is nil, the
 	// prediction uses DefaultClaims.
 	AddClaims func(*judge.Prediction)
@@ -190,6 +192,7 @@ func (p *RolloutPlan) EstimateDuration() time.Duration {
 	}
 	if p.Gap != nil && p.hasUserScript() {
 		d += time.Duration(len(p.Script)-len(p.predictedPhases())) * (move + time.Duration(p.Spec.Replicas)*pod)
+		d += time.Duration(len(p.Script)*max(1, len(p.Spec.Steps)/2)) * p.StartupTime // about every other step starts pods
 	}
 	return d
 }

@@ -46,7 +46,7 @@ func (p *deploymentParams) RequestSettings() scenario.RequestSettings {
 	if !p.IsFromManifest("preStop") && (p.PreStopSleep > 0 || requests.ManifestPreStop(p.UserObjects()) >= time.Second) {
 		stop.PreStop = new(p.PreStopSleep)
 	}
-	return scenario.NewRequestSettings(p.ProxyParams, p.RequestParams, stop)
+	return scenario.NewRequestSettings(p.ProxyParams, p.RequestParams, stop).WithStartup(p.StartupParams)
 }
 
 func (p *deploymentParams) size() (int, time.Duration) {

@@ -31,6 +31,7 @@ type ScriptParams struct {
 	moves.AbsentParams
 	moves.NodeParams
 	application.Params
+	scenario.StartupParams
 	moves.SharedLoader `json:"-"`
 }
 
@@ -105,6 +106,9 @@ func ignoredField(s scenarioParams) error {
 	}
 	if s.scriptParams().Fast {
 		return uncovered(scenario.FastReason)
+	}
+	if s.scriptParams().StartupTime > 0 {
+		return uncovered(scenario.StartupUnpredictedReason)
 	}
 	if tight := s.origin().UserObjects().QuotasBelow(2 * slices.Max(scaledSizes(s))); len(tight) > 0 {
 		return uncovered("the model does not cover %s", tight[0])
@@ -223,6 +227,7 @@ func expectedDuration[P scenarioParams](s P) time.Duration {
 	_, pod := s.size()
 	p := s.scriptParams()
 	perMove := 3*time.Second + 4*(pod+p.PodStartupTime.AsTimeDuration()) + workload.EstimatePodCreationTime(slices.Max(scaledSizes(s)))
+	perMove += 4 * p.ReadinessDelay()
 	total := 3*time.Second + p.QuietPeriod.AsTimeDuration() + time.Duration(len(p.Script))*perMove
 	for _, m := range p.Script {
 		if m.Wait != nil {
@@ -258,5 +263,5 @@ func obstacleOn(on cluster.Capabilities, s scenarioParams) error {
 
 // appConfig configures the test application of real pods.
 func (p *deploymentParams) appConfig() driver.TestAppConfig {
-	return p.AppConfig(p.DeploymentParams, p.PodStartupTime.AsTimeDuration())
+	return p.AppConfig(p.DeploymentParams, max(p.PodStartupTime, p.StartupTime).AsTimeDuration())
 }

@@ -55,6 +55,7 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 	r := scriptRun{s.actor(st, timeout), p, c.versions,
 		&moves.Target{Driver: st, Workload: s.Workload(), Manifests: p.Manifests, Initial: s.origin().UserObjects()},
 		steady.NewWaiter(st, s.Workload())}
+	r.waiter.StartupTime = p.ReadinessDelay()
 	install := func(ctx context.Context) error {
 		return r.target.Install(ctx, p.Script, func(d *driver.Driver) error { return s.actor(d, timeout).create(ctx) })
 	}

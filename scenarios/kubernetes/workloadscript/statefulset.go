@@ -41,7 +41,8 @@ type statefulParams struct {
 
 // RequestSettings implements scenario.RequestSender.
 func (p *statefulParams) RequestSettings() scenario.RequestSettings {
-	return scenario.NewRequestSettings(p.ProxyParams, p.OptionalRequestParams.WithDefaults(), p.ShutdownParams)
+	return scenario.NewRequestSettings(p.ProxyParams, p.OptionalRequestParams.WithDefaults(), p.ShutdownParams).
+		WithStartup(p.StartupParams)
 }
 
 func (p *statefulParams) size() (int, time.Duration) {

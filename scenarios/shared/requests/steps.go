@@ -53,7 +53,7 @@ func StartSteps(st *driver.Driver, workload recording.Workload, s scenario.Reque
 	}
 	config := driver.TrafficConfig{Client: driver.HTTPClient, Workload: workload, RequestsPerSecond: s.RequestsPerSecond,
 		Timeout: scenario.RequestTimeout, Concurrency: s.Concurrency, WorkPerRequest: s.WorkPerRequest, Shutdown: s.Shutdown, PreStop: s.PreStop,
-		DropsEmptyServices: s.DropsEmptyServices}
+		DropsEmptyServices: s.DropsEmptyServices, RefusalTime: s.RefusalTime}
 	return []driver.Step{
 		{Name: StepStart, Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, config) }},
 		{Name: StepBaseline, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }},

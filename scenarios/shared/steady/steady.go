@@ -45,8 +45,13 @@ type Waiter struct {
 	// whatever else the workload waits for, such as an analysis, and reports whether it did.
 	Assist func(context.Context) (bool, error)
 
+	// StartupTime is how long a simulated pod runs before it is made ready, except in a step with PodsTogether.
+	StartupTime time.Duration
+
 	tracker
 	pods podGates
+	// pendingSince holds, by UID, when each pod was first seen to wait for its readiness.
+	pendingSince map[string]time.Time
 	// runsRealImages is set if the pods take as long as the user's application does.
 	runsRealImages bool
 }
@@ -187,7 +192,14 @@ func versionOf(v *series.ObjectView) string { return v.Metadata.Labels[recording
 func (w *Waiter) advance(ctx context.Context, step Step, looping bool) (bool, error) {
 	if pending := w.pendingPods(); len(pending) > 0 {
 		if !step.PodsTogether {
-			pending = pending[:1]
+			pod, left := w.nextStarted(pending)
+			if left > 0 {
+				if changed, err := w.awaitStart(ctx, left); changed || err != nil {
+					return changed, err
+				}
+				return w.advance(ctx, step, looping)
+			}
+			pending = []*series.ObjectView{pod}
 		}
 		return w.makeReady(ctx, pending)
 	}
@@ -206,6 +218,33 @@ func (w *Waiter) advance(ctx context.Context, step Step, looping bool) (bool, er
 		patience = max(patience, w.recoveryTime())
 	}
 	return w.awaitProgress(ctx, patience, looping)
+}
+
+// nextStarted returns the first of the pending pods that has run for StartupTime. If there is none, it returns
+// the time until one has.
+func (w *Waiter) nextStarted(pending []*series.ObjectView) (started *series.ObjectView, left time.Duration) {
+	now, since := w.now(), map[string]time.Time{}
+	for _, pod := range pending {
+		since[pod.Metadata.UID] = cmp.Or(w.pendingSince[pod.Metadata.UID], now)
+	}
+	w.pendingSince, left = since, w.StartupTime
+	for _, pod := range pending {
+		left = min(left, w.StartupTime-now.Sub(since[pod.Metadata.UID]))
+		if left <= 0 {
+			return pod, 0
+		}
+	}
+	return nil, left
+}
+
+// awaitStart lets time pass for the pending pods. It returns early, with true, if the workload changes.
+func (w *Waiter) awaitStart(ctx context.Context, left time.Duration) (changed bool, err error) {
+	for end, before := w.now().Add(left), w.last.progress(); w.now().Before(end); {
+		if _, err := w.next(ctx); err != nil || w.last.progress() != before {
+			return true, err
+		}
+	}
+	return false, nil
 }
 
 // pendingPods returns the running pods that wait for the script to make them ready, those of the

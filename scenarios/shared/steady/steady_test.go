@@ -31,6 +31,7 @@ type fakeCluster struct {
 	paused                                   bool
 	ready                                    [3]bool
 	held                                     string
+	startupTime                              time.Duration
 	// readyAt holds the Rollout's status.readyReplicas at each time that a pod was made ready.
 	readyAt []int
 }
@@ -100,7 +101,7 @@ func (c *fakeCluster) sample(context.Context) (sample, error) {
 
 // perform changes the Rollout's spec, and returns the state that the wait ends in and how long it took.
 func (c *fakeCluster) perform(t *testing.T, step Step) (outcome.State, time.Duration, error) {
-	w := &Waiter{tracker: tracker{source: c, workload: rollout, hasCounters: true}, pods: c}
+	w := &Waiter{tracker: tracker{source: c, workload: rollout, hasCounters: true}, pods: c, StartupTime: c.startupTime}
 	step.Do = func(context.Context) error {
 		c.generation, c.revision = c.generation+1, c.revision+1
 		return nil
@@ -133,6 +134,10 @@ func TestPerform(t *testing.T) {
 			want: outcome.Converged, readyAt: "[]", most: 200 * time.Millisecond},
 		{name: "the controller sees each pod", cluster: fakeCluster{reconcile: works},
 			want: outcome.Converged, readyAt: "[0 1 2]", most: 2 * time.Second},
+		{name: "pods start side by side", cluster: fakeCluster{startupTime: 2 * time.Minute, reconcile: works},
+			want: outcome.Converged, readyAt: "[0 1 2]", least: 2 * time.Minute, most: 125 * time.Second},
+		{name: "the set-up does not wait for a start", cluster: fakeCluster{startupTime: time.Minute, reconcile: works},
+			step: Step{PodsTogether: true}, want: outcome.Converged, readyAt: "[0 0 0]", most: time.Second},
 		{name: "a held pod stays unready", cluster: fakeCluster{held: "b", reconcile: works},
 			want: outcome.WaitingForPods, readyAt: "[0 1]", most: time.Second},
 		{name: "at once", cluster: fakeCluster{reconcile: works}, step: Step{SkipWait: true},

@@ -49,15 +49,27 @@ func withProxyMinimum(ruleOf func(Timer) Rule, params any) func(Timer) Rule {
 	}
 }
 
+// startupMargin is added to twice the stated start-up time, because a busy machine starts pods more slowly.
+const startupMargin = 10 * time.Second
+
 // withRealImages returns ruleOf with the progress deadline left as it is, if the pods run the user's own images.
-// Nothing shortens their start.
+// Nothing shortens their start. A probe's delay may be all that keeps requests from a starting application, so it
+// is shortened only if the start-up time is known.
 func withRealImages(ruleOf func(Timer) Rule, params any) func(Timer) Rule {
 	if holder, ok := params.(userobjects.Holder); !ok || !holder.UserObjects().RunsRealImages() {
 		return ruleOf
 	}
+	var startup time.Duration
+	if starter, ok := params.(interface{ Startup() scenario.StartupParams }); ok {
+		startup = starter.Startup().StartupTime.AsTimeDuration()
+	}
 	return func(t Timer) Rule {
-		if t.Kind == ProgressDeadline || t.Kind == Termination {
+		switch t.Kind {
+		case ProgressDeadline, Termination, Startup:
 			return Rule{Ignore: true}
+		case ProbeDelay:
+			limit := 2*startup + startupMargin
+			return Rule{Min: limit, Ignore: startup == 0 || t.Duration <= limit}
 		}
 		return ruleOf(t)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // Kind is what a timer controls.
@@ -36,6 +37,10 @@ const (
 	Wait
 	// Scaling is a timer of a KEDA ScaledObject, or of the HPA that it configures.
 	Scaling
+	// Startup is the time that the application of a simulated pod takes to start.
+	Startup
+	// ProbeDelay is the initialDelaySeconds of a readiness or startup probe.
+	ProbeDelay
 )
 
 // kindByField identifies timers by the name of their field, or by that of its parent and its own.
@@ -48,6 +53,7 @@ var kindByField = map[string]Kind{
 	"experiment.duration":           Experiment,
 	"terminationGracePeriodSeconds": Termination, "linger": Termination,
 	"stabilizationWindowSeconds": Stabilization, "script.wait": Wait,
+	"." + scenario.StartupTimeParam: Startup,
 }
 
 // opaqueFields hold free-form data, in which a field with a timer's name means something else.
@@ -146,8 +152,22 @@ func (f *finder) visitMap(at Timer, name string, fields map[string]any) {
 			f.visit(at.child("."+key), name, key, fields[key], func(v any) { fields[key] = v })
 		}
 	}
+	for i, container := range tree.MapsAt(fields, "containers") {
+		f.addProbeDelays(at.child(fmt.Sprintf(".containers[%d]", i)), container)
+	}
 	if isObject && name != "patch" && (object.GetKind() == "Rollout" || object.GetKind() == "Deployment") {
 		f.addWorkloadDefaults(at.child("spec"), spec)
+	}
+}
+
+func (f *finder) addProbeDelays(at Timer, container map[string]any) {
+	const field = "initialDelaySeconds"
+	for _, name := range []string{"readinessProbe", "startupProbe"} {
+		probe := tree.MapAt(container, name)
+		if n, isSet := probe[field].(json.Number); isSet {
+			f.add(at.child("."+name+"."+field), ProbeDelay, n.String(), n, func(v any) { probe[field] = v },
+				func(d time.Duration) any { return d / time.Second })
+		}
 	}
 }
 

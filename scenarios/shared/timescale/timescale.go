@@ -65,13 +65,13 @@ const (
 // fallbacks are the minimums that are tried for each duration in turn.
 var fallbacks = []time.Duration{0, 15 * time.Second, 30 * time.Second, time.Minute, Background, 3 * time.Minute}
 
-// DefaultRule assumes that the run waits for every timer except progress deadlines, pod termination
-// and autoscaler stabilization.
+// DefaultRule assumes that the run waits for every timer except progress deadlines, pod termination,
+// autoscaler stabilization, and probes, which simulated pods do not run.
 func DefaultRule(t Timer) Rule {
 	switch t.Kind {
 	case ProgressDeadline:
 		return Rule{Min: Background, Passive: true}
-	case Termination, Stabilization:
+	case Termination, Stabilization, ProbeDelay:
 		return Rule{Ignore: true}
 	}
 	return Rule{}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -24,6 +25,8 @@ type pod struct {
 	app             echo.Config
 	// hasStarted is set once the pod has been ready, and isStopped once its serving time has ended.
 	hasStarted, isReady, isDeleted, isStopped bool
+	// listensAt is the end of Config.RefusalTime.
+	listensAt time.Time
 	// process is nil until the first connection.
 	process *process
 }
@@ -33,7 +36,7 @@ func (s *Server) processOf(p *pod) (_ *process, isLost bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	isLost = s.lostNodes[p.node]
-	if isLost || !p.hasStarted || p.isStopped {
+	if isLost || !p.hasStarted || p.isStopped || time.Now().Before(p.listensAt) {
 		return nil, isLost
 	}
 	if p.process == nil {

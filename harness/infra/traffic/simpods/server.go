@@ -37,6 +37,9 @@ type Config struct {
 	// App returns the configuration of a pod's application. Only the settings for requests apply.
 	App  func(*corev1.Pod) echo.Config
 	Stop podstop.Settings
+	// RefusalTime is how long a pod refuses connections after it first becomes ready. It does not apply to
+	// the pods that are ready when the server starts.
+	RefusalTime time.Duration
 }
 
 // Server answers for the pods of one namespace.

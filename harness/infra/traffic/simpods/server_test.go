@@ -124,6 +124,18 @@ func TestAPodFollowsItsReadiness(t *testing.T) {
 	r.eventually(ready, "200 a")
 }
 
+func TestOnlyANewPodRefusesDuringItsStart(t *testing.T) {
+	old, starting, started := newPod("a", corev1.ConditionTrue), newPod("b", corev1.ConditionTrue), newPod("c", corev1.ConditionTrue)
+	r := newRig(t, echo.Config{}, podstop.Settings{}, old)
+	for pod, d := range map[*corev1.Pod]time.Duration{starting: time.Hour, started: time.Millisecond} {
+		r.cfg.RefusalTime = d
+		r.observePod(pod, false)
+	}
+	r.expect(old, "200 a")
+	r.eventually(started, "200 c")
+	r.expect(starting, "refused")
+}
+
 func TestAPodAnswersBeforeTheWatchShowsIt(t *testing.T) {
 	r, pod := newRig(t, echo.Config{}, podstop.Settings{}), newPod("a", corev1.ConditionTrue)
 	if err := r.kube.Tracker().Add(pod); err != nil {

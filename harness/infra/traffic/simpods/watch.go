@@ -28,6 +28,9 @@ func (s *Server) watch() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.lastChange = time.Time{}
+	for _, p := range s.pods {
+		p.listensAt = time.Time{}
+	}
 	return nil
 }
 
@@ -95,6 +98,9 @@ func (s *Server) observePod(o *corev1.Pod, isGone bool) {
 	isDeleted := isGone || o.DeletionTimestamp != nil
 	if isReady != p.isReady || isDeleted {
 		s.lastChange = time.Now()
+	}
+	if isReady && !p.hasStarted {
+		p.listensAt = time.Now().Add(s.cfg.RefusalTime)
 	}
 	p.resourceVersion, p.node, p.app = version, o.Spec.NodeName, s.cfg.App(o)
 	p.hasStarted, p.isReady, p.isDeleted = p.hasStarted || isReady, isReady, isDeleted
