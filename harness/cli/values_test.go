@@ -56,7 +56,7 @@ var (
 		{command: "plan", args: "scenario:rollout -v --shards 1" + markedRollout},
 		{command: "plan", args: "scenario:analysis -v --shards 1" + markedRollout},
 		{command: "plan", args: "scenario:statefulset -v --shards 1 --set script=[update] --statefulset plain#shop/db"},
-		{command: "plan", args: "../test.yaml -v --shards 1 --real-images"},
+		{command: "plan", args: "test.yaml -v --shards 1 --real-images"},
 		{command: "plan gate", args: "argo-rollouts v1.8.2 v1.9.2 -v" + markedRollout},
 		{command: "plan gate", args: markedGate + " -v"},
 		{command: "plan gate", args: "kubernetes v1.33.4 v1.34.3 -v --manifests plain"},
@@ -249,7 +249,7 @@ func markersIn(text []byte) []string {
 func TestNoValueLeavesTheRepository(t *testing.T) {
 	m := newMarkedTree(t).enter()
 	m.run("test", "plain", "--all", "--print-drill", "--against", "HEAD")
-	m.write(map[string]string{"test.yaml": m.run("test", "plain", "--workload", "web", "--print-drill", "--real-images")})
+	m.write(map[string]string{"repo/test.yaml": m.run("test", "plain", "--workload", "web", "--print-drill", "--real-images")})
 	m.use(usesWithoutCluster)
 }
 
