@@ -33,7 +33,7 @@ var (
 	// release matches a published version. A directory, which --version also takes, would be compiled and run.
 	release = regexp.MustCompile(`^v?(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[a-z]+[a-z\d]*(\.[1-9]\d*)?)?$`)
 	// noContent matches a file that has only comments, or an empty document.
-	noContent = regexp.MustCompile(`^(\s|#.*(\n|$)|---|\.\.\.)*$`)
+	noContent = regexp.MustCompile(`^(\s|#[^\r\n]*([\r\n]|$)|---|\.\.\.)*$`)
 	// notLocal matches a URL, a home directory, a drive or a step up. Alternatives in braces could hide the last one.
 	notLocal = regexp.MustCompile(`^~|^[A-Za-z][\w+.-]*:|(^|[/{,])\.\.($|[/},])`)
 )

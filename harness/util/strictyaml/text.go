@@ -17,6 +17,7 @@ func ToUTF8(text []byte) ([]byte, error) {
 	return out, err
 }
 
+// decoded returns UTF-8 with LF line ends. The lexer counts a CRLF after a comment as two lines.
 func decoded(text []byte) ([]byte, error) {
 	out, err := ToUTF8(text)
 	if err != nil {
@@ -25,7 +26,8 @@ func decoded(text []byte) ([]byte, error) {
 	if bytes.IndexByte(out, 0) >= 0 {
 		return nil, errors.New("the file is not UTF-8 text: expected YAML or JSON")
 	}
-	return out, nil
+	out = bytes.ReplaceAll(out, []byte("\r\n"), []byte("\n"))
+	return bytes.ReplaceAll(out, []byte("\r"), []byte("\n")), nil
 }
 
 // maxOpen limits nesting before parsing, because the parser needs gigabytes for tens of thousands
