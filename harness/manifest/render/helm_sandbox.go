@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"helm.sh/helm/v4/pkg/chart/common"
 	"helm.sh/helm/v4/pkg/chart/common/util"
@@ -11,6 +13,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 	"helm.sh/helm/v4/pkg/engine"
+	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
 
 	"reckon.dev/reckon/harness/util/sandbox"
 )
@@ -97,7 +100,29 @@ func (r *release) render() (map[string]string, error) {
 	if outputSize(files) > maxReleaseOutput {
 		return nil, fmt.Errorf("its output is larger than the limit of %d MiB", maxReleaseOutput>>20)
 	}
+	for name, text := range files {
+		files[name] = separateDocuments(text)
+	}
 	return files, err
+}
+
+// separateDocuments returns the documents that Helm finds in a template's output, as a YAML stream. Unlike
+// YAML, Helm also splits at a "---" that "{{-" has joined to the next line. All other lines keep their numbers.
+func separateDocuments(text string) string {
+	var out strings.Builder
+	documents := releaseutil.SplitManifests(text)
+	for i := range len(documents) {
+		document := documents["manifest-"+strconv.Itoa(i)]
+		gap, rest, _ := strings.Cut(text, document)
+		lines := strings.Count(gap, "\n")
+		if i > 0 {
+			out.WriteString("---")
+			lines = max(lines, 1)
+		}
+		out.WriteString(strings.Repeat("\n", lines) + document)
+		text = rest
+	}
+	return out.String()
 }
 
 func outputSize(files map[string]string) (bytes int) {
