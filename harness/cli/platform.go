@@ -19,7 +19,20 @@ func (a *app) checkPlatform(cmd *cobra.Command) error {
 	if !needsLinux(cmd) {
 		return nil
 	}
+	if a.system() != "linux" && needsContainerEngine(cmd) {
+		return exit.UsageError(fmt.Errorf("this command needs Linux, and this system is %s. It starts a kind cluster, "+
+			"which Reckon's image cannot do, so run it on a Linux machine or virtual machine with Docker", a.system()))
+	}
 	return a.requireLinux()
+}
+
+// needsContainerEngine reports whether a command's flags select a kind cluster.
+func needsContainerEngine(cmd *cobra.Command) bool {
+	has := func(name, value string) bool {
+		flag := cmd.Flags().Lookup(name)
+		return flag != nil && flag.Value.String() == value
+	}
+	return has("real-images", "true") || has("provider", "kind")
 }
 
 // needsLinux reports whether a command, with its flags, starts or manages clusters or their

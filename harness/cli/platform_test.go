@@ -62,6 +62,16 @@ func TestCommandsOnMacOS(t *testing.T) {
 	}
 }
 
+func TestKindOnMacOSDoesNotPointToTheImage(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{"test . --real-images", "run default --provider kind"} {
+		_, err := runOnMacOS(t, strings.Fields(line))
+		if err == nil || !strings.Contains(err.Error(), "Linux machine") || strings.Contains(err.Error(), "docker run") {
+			t.Errorf("%s: got %v", line, err)
+		}
+	}
+}
+
 func TestDoctorOnMacOSPointsToTheImage(t *testing.T) {
 	t.Parallel()
 	out, err := runOnMacOS(t, []string{"doctor"})
