@@ -10,8 +10,8 @@ inputs:
     default: .
   against:
     description: >-
-      Fail only on findings that are new since this Git revision. "auto" is the base of a pull request, and no
-      revision for other events. A commit given by its full hash is fetched if necessary. An empty value reports all findings.
+      Fail only on findings that are new since this Git revision. "auto" is the base of a pull request or of a merge
+      queue's group, and no revision for other events. A commit given by its full hash is fetched if necessary. An empty value reports all findings.
     default: auto
   fail-on:
     description: The mildest result that fails the step. "warning" for the mode "check" and "caution" for "test" are stricter than the default.
@@ -78,6 +78,8 @@ runs:
       INPUT_SARIF_FILE: ${{ inputs.sarif-file }}
       PULL_REQUEST_BASE: ${{ github.event.pull_request.base.sha }}
       PULL_REQUEST_HEAD: ${{ github.event.pull_request.head.sha }}
+      MERGE_GROUP_BASE: ${{ github.event.merge_group.base_sha }}
+      PUSH_BEFORE: ${{ github.event_name == 'push' && github.event.before || '' }}
       ACTION_REPOSITORY: ${{ github.action_repository }}
       ACTION_REF: ${{ github.action_ref }}
       GOTOOLCHAIN: auto # setup-go forbids the newer Go that a component may need

@@ -1,6 +1,7 @@
 name: reckon
 on:
   pull_request: {}
+  merge_group: {}
   push: {branches: [main]} # fills the cache that pull requests restore
 permissions: {contents: read}
 jobs:

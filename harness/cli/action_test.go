@@ -55,6 +55,8 @@ func TestActionCheckStep(t *testing.T) {
 	staleBase := git(t, origin, "commit-tree", tree, "-m", "old")
 	base := git(t, origin, "commit-tree", tree, "-m", "base", "-p", staleBase)
 	head := git(t, origin, "commit-tree", tree, "-m", "head", "-p", staleBase)
+	newer := git(t, origin, "commit-tree", tree, "-m", "newer", "-p", base)
+	git(t, origin, "update-ref", "refs/heads/newer", newer)
 	git(t, origin, "update-ref", "refs/heads/main", git(t, origin, "commit-tree", tree, "-m", "merge", "-p", base, "-p", head))
 
 	for name, c := range map[string]struct {
@@ -65,8 +67,12 @@ func TestActionCheckStep(t *testing.T) {
 		"a shallow pull request":        {[]string{"PULL_REQUEST_BASE=" + staleBase, "PULL_REQUEST_HEAD=" + head}, "<--against=" + base + "><-->"},
 		"no merge commit":               {[]string{"PULL_REQUEST_BASE=" + staleBase, "PULL_REQUEST_HEAD=0"}, "<--against=" + staleBase + "><-->"},
 		"a push with a previous commit": {[]string{"INPUT_AGAINST=" + base, "STUB_NEEDS=" + base}, "<--against=" + base + "><-->"},
-		"the first push":                {[]string{"INPUT_AGAINST=" + strings.Repeat("0", 40)}, "summary.md><-->"},
-		"all findings":                  {[]string{"PULL_REQUEST_BASE=" + base, "INPUT_AGAINST="}, "summary.md><-->"},
+		"a merge queue":                 {[]string{"MERGE_GROUP_BASE=" + base, "STUB_NEEDS=" + base}, "<--against=" + base + "><-->"},
+		"a forced push":                 {[]string{"INPUT_AGAINST=" + head, "PUSH_BEFORE=" + head}, "<--against=" + head + "..HEAD><-->"},
+		"a base that has moved on": {[]string{"PULL_REQUEST_BASE=" + newer, "PULL_REQUEST_HEAD=0", "STUB_NEEDS=" + newer + "^"},
+			"<--against=" + newer + "><-->"},
+		"the first push": {[]string{"INPUT_AGAINST=" + strings.Repeat("0", 40)}, "summary.md><-->"},
+		"all findings":   {[]string{"PULL_REQUEST_BASE=" + base, "INPUT_AGAINST="}, "summary.md><-->"},
 		"shell syntax stays text": {
 			[]string{"INPUT_AGAINST=$(echo a)", "INPUT_SARIF_FILE=a; b", "INPUT_ARGS=--values=*\n\n  --strict\n", "INPUT_PATHS=a b\n-v\n`echo c`"},
 			"<--against=$(echo a)><--output=sarif=a; b><--values=*><--strict><--><a b><-v><`echo c`>"},

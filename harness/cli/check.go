@@ -218,7 +218,7 @@ func checkExitCode(r *findings.Report) int {
 		return exit.CodeUsage
 	case len(r.Failing()) > 0 || r.Diff != nil && r.Diff.NumDisrupted() > 0:
 		return exit.CodeFail
-	case r.NothingChecked() && (r.Diff == nil || r.Diff.CheckedBefore == 0): // a change may remove the last workload
+	case r.NothingChecked():
 		return exit.CodeUsage
 	}
 	return exit.CodePass

@@ -4,7 +4,9 @@ package cli_test
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -38,4 +40,30 @@ func TestAnInterruptedTestResumesToAScorecard(t *testing.T) {
 	}
 	expectPlainWords(t, first.stderrText(), second.stderrText())
 	p.expectNoLeaks(nil)
+}
+
+// Only the API server knows that the harmful change is invalid: check has no finding for it.
+func TestAChangeIsTestedOnARealAPIServer(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
+	t.Parallel()
+	p, repo := newSandbox(t), t.TempDir()
+	commitFiles(t, repo, map[string]string{"web.yaml": smallDeployment})
+	for _, c := range []struct {
+		container, answer, evidence string
+		code                        int
+	}{
+		{"image: web:2", "safe", `"report"`, exit.CodePass},
+		{"image: web:2, volumeMounts: [{name: data, mountPath: /data}]", "unsafe", "volumeMounts[0].name: Not found", exit.CodeFail},
+	} {
+		saveFile(t, filepath.Join(repo, "web.yaml"), strings.Replace(smallDeployment, "image: web:1", c.container, 1))
+		cmd := exec.Command(p.reckon, "test", ".", "--against", "main", "--question", "change", "-o", "json",
+			"--results", p.results, "--clusters", p.clusters)
+		cmd.Dir = repo
+		test := p.startCommand(cmd)
+		test.expectExit(c.code)
+		if card := test.stdout.String(); answersIn(t, card) != c.answer || !strings.Contains(card, c.evidence) {
+			t.Errorf("%s: want the answer %s and %s in:\n%s", c.container, c.answer, c.evidence, card)
+		}
+		p.expectNoLeaks(nil)
+	}
 }

@@ -40,6 +40,8 @@ type Object struct {
 	Flux *Object
 	// IsPlainManifest reports that an Application deploys the object as it is written in File.
 	IsPlainManifest bool
+	// IsFromRelease is set if the object is the output of a Helm chart, and no kustomization includes that.
+	IsFromRelease bool
 	// PartialReason names what is missing from the overlay or release that deploys the object, such as
 	// a remote base. Objects that it refers to may be in the missing part. It is usually empty.
 	PartialReason string

@@ -31,6 +31,8 @@ type UnrenderedSource struct {
 	// MayHideOtherKinds is set for a chart or kustomization that deploys no workload and fails to
 	// render. It has RiskNone, but its objects may configure a mesh.
 	MayHideOtherKinds bool
+	// IsAddOn is set for the chart of a cluster add-on in another repository. It has RiskNone.
+	IsAddOn bool
 	// Digest changes when the repository's part of the source changes. It does not depend on file names.
 	Digest string
 }
@@ -43,7 +45,7 @@ const (
 	// or fails to render. It fails a check.
 	RiskBroken Risk = iota
 	// RiskExternal is for a source that may deploy a workload, and that needs another repository or
-	// another tool. A check counts it in its last line, and fails if a change under review edits it.
+	// another tool. A check counts it in its last line, and warns if a change under review edits it.
 	RiskExternal
 	// RiskNone is for a source that deploys no workload, such as a Rollout that is switched off. It
 	// gets a note.

@@ -84,7 +84,7 @@ func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) 
 	p.ending = p.block(func(t *textWriter) {
 		defer t.widenForLogs()()
 		scope := v.scope() + "."
-		if v.NothingChecked() && exitCode != ExitPass { // a change that removes the last workload passes
+		if v.NothingChecked() && exitCode != ExitPass {
 			scope = nothingCheckedText
 		}
 		t.print("%s %s\n", Sanitize(scope), Sanitize(CommandExit{Code: exitCode}.Line(v.totals()))) // one line, for tail and grep

@@ -131,7 +131,7 @@ func (v checkView) counts(where string) string {
 	errors := lists.Count(failing, func(p findings.Problem) bool { return p.Severity != findings.SeverityWarning })
 	out, warning := []string{count(errors, "error") + where}, "warning"
 	if v.Diff != nil {
-		out[0], warning = count(errors, "new error")+where+" since "+v.Diff.From, "new warning"
+		out[0], warning = count(errors, "new error")+where+" since "+findings.NameBase(v.Diff.From, v.Diff.MergeBase), "new warning"
 	}
 	if n := len(v.warnings) + len(failing) - errors; n > 0 {
 		out = append(out, count(n, warning))
@@ -209,10 +209,10 @@ func (v checkView) remarks(each bool) []checkRemark {
 	return out
 }
 
-// sourceRemarks describes the unrendered sources with a risk, except those that fail the check.
+// sourceRemarks describes the unrendered sources with a risk, except those that are shown as problems.
 func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
 	shown := map[findings.UnrenderedSource]bool{}
-	for _, p := range v.failing {
+	for _, p := range slices.Concat(v.failing, v.warnings) {
 		if p.Source != nil {
 			shown[*p.Source] = true
 		}

@@ -201,8 +201,8 @@ func (t *scorecardWriter) writeAdvice(f problemView) {
 }
 
 func (t *scorecardWriter) writeNotes() {
-	groups := [][]string{lists.Map(t.view.Unread, unreadText)}
-	labels := []string{"not read:"}
+	groups := [][]string{lists.Map(t.view.Unread, unreadText), lists.Map(t.view.Unchecked, unreadText)}
+	labels := []string{"not read:", "warning:"}
 	for _, same := range lists.GroupBy(t.view.notes(), func(n scoreNote) string { return n.Label }) {
 		groups = append(groups, lists.Map(same, func(n scoreNote) string { return n.sentence(t.limit(len(n.Places), t.detail.places)) }))
 		labels = append(labels, notePrefix(same[0].Label))

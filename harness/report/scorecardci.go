@@ -55,6 +55,9 @@ func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) er
 		return fmt.Sprintf("%s %d: %s at %s: %s", answerLabel(f.Answer), f.Number, f.Place, f.Location, f.Affected[0].Sentence)
 	}))
 	m.scorecardList("## Not read", lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }))
+	m.scorecardList("## Not checked", lists.Map(v.Unchecked, func(f findings.Finding) string {
+		return "warning: " + unreadText(f)
+	}))
 	notes := lists.Map(v.notes(), func(n scoreNote) string { return notePrefix(n.Label) + " " + n.sentence(maxMarkdownPlaces) })
 	for _, note := range v.generalNotes(maxMarkdownPlaces) {
 		notes = append(notes, labelNote+": "+note)
@@ -162,6 +165,10 @@ func (v scorecardView) coverageSuite() junitSuite {
 	for i, f := range v.Unread {
 		suite.addCase(junitCase{Name: xmlLines("input " + strconv.Itoa(i+1) + ": " + subjectOf(f)), Class: suite.Name,
 			Failure: &junitMessage{Message: xmlLines(unreadText(f)), Type: "not-read"}})
+	}
+	for i, f := range v.Unchecked {
+		suite.addCase(junitCase{Name: xmlLines("edit " + strconv.Itoa(i+1) + ": " + subjectOf(f)), Class: suite.Name,
+			Skipped: &junitSkip{Message: xmlLines("warning: " + unreadText(f))}})
 	}
 	return suite
 }

@@ -17,7 +17,8 @@ type scorecardPage struct {
 	Rows                    []scoreRow
 	Problems                []problemCard
 	Notes                   [][]scoreNote
-	Unread, GeneralNotes    []string
+	Unread, Unchecked       []string
+	GeneralNotes            []string
 	Fidelity                string
 	SettingsIntro, Settings string
 }
@@ -63,7 +64,8 @@ func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 	p := scorecardPage{
 		Lead: v.lead(), Problems: lists.Map(v.problems(), v.problemCard),
 		Notes:  lists.GroupBy(v.notes(), func(n scoreNote) string { return n.Label }),
-		Unread: lists.Map(v.Unread, unreadText), GeneralNotes: v.Notes, Fidelity: v.fidelity(),
+		Unread: lists.Map(v.Unread, unreadText), Unchecked: lists.Map(v.Unchecked, unreadText),
+		GeneralNotes: v.Notes, Fidelity: v.fidelity(),
 		SettingsIntro: settingsIntro, Settings: strings.Join(lists.Map(v.settingsLines(), Sanitize), "\n"),
 		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), v.ColumnOf(q).Text} }),
 	}

@@ -151,7 +151,7 @@ func (v scorecardView) lead() lead {
 	case len(v.Rows) == 0 && v.Against == "" && v.From != "":
 		out = lead{Label: "UP TO DATE", Tone: WordSafe, Sentence: "the old and the new version of Argo Rollouts are both " + v.From}
 	case len(v.Rows) == 0 && v.Against != "":
-		out = lead{Label: "UNCHANGED", Tone: WordSafe, Sentence: "no workload to test has changed since " + v.Against}
+		out = v.unchangedLead()
 	case !v.HasAnswer():
 		out.Label, out.Sentence = "NOT TESTED", "no question got an answer"
 	case v.isUnfinished():
@@ -164,12 +164,21 @@ func (v scorecardView) lead() lead {
 	return out
 }
 
+// unchangedLead is the result of a change without a workload to test.
+func (v scorecardView) unchangedLead() lead {
+	sentence := "no workload to test has changed since " + v.baseline()
+	if len(v.Unchecked) > 0 {
+		return lead{Label: "PASSED", Tone: WordCompleted, Sentence: sentence + ", but " + joinWithAnd(v.reservations())}
+	}
+	return lead{Label: "UNCHANGED", Tone: WordSafe, Sentence: sentence}
+}
+
 // isUnfinished reports whether the test is inconclusive only because runs are missing, as after a kill.
 func (v scorecardView) isUnfinished() bool {
 	return v.exit.Code == ExitInconclusive && v.Count(scorecard.Inconclusive) == 0
 }
 
-// reservations counts the answers that neither fail the test nor are safe.
+// reservations counts the answers that neither fail the test nor are safe, and the edits without an answer.
 func (v scorecardView) reservations() (out []string) {
 	if n := v.problemCount(scorecard.Caution); n > 0 {
 		out = append(out, count(n, "caution"))
@@ -181,11 +190,16 @@ func (v scorecardView) reservations() (out []string) {
 			out = append(out, count(n, "result")+" are "+answerWords(a))
 		}
 	}
+	if n := len(v.Unchecked); n > 0 {
+		out = append(out, count(n, "edited source")+" could not be checked")
+	}
 	return out
 }
 
 // baseline names the revision or version whose harm is known, or is empty.
-func (v scorecardView) baseline() string { return cmp.Or(v.Against, v.From) }
+func (v scorecardView) baseline() string {
+	return cmp.Or(findings.NameBase(v.Against, v.MergeBase), v.From)
+}
 
 // scope says what was tested, and on what. It also relates the problems of the lead to the answers of the totals.
 func (v scorecardView) scope() string {
@@ -201,7 +215,7 @@ func (v scorecardView) scope() string {
 		out += fmt.Sprintf(" on Argo Rollouts %s (from %s)", v.Version, v.VersionSource)
 	}
 	if v.Against != "" {
-		out += fmt.Sprintf("; %d unchanged since %s", v.Unchanged, v.Against)
+		out += fmt.Sprintf("; %d unchanged since %s", v.Unchanged, v.baseline())
 	}
 	switch {
 	case v.NotSelected == 0:
@@ -229,6 +243,9 @@ func (v scorecardView) totals() string {
 	}
 	if len(v.Unread) > 0 {
 		out = append(out, count(len(v.Unread), "input")+" not read")
+	}
+	if len(v.Unchecked) > 0 {
+		out = append(out, count(len(v.Unchecked), "edited source")+" not checked")
 	}
 	return strings.Join(out, ", ")
 }

@@ -1,22 +1,34 @@
 package findings
 
+import "fmt"
+
 // ReportDiff is the difference between two reports, for two revisions of the manifests or two
 // controller versions.
 type ReportDiff struct {
 	// From and To name the old and the new revision or version.
 	From string `json:"from"`
 	To   string `json:"to"`
+	// MergeBase is the commit that was compared in place of From, if From has commits that HEAD lacks.
+	MergeBase string `json:"mergeBase,omitempty"`
 	// Added lists the new or worse findings, and Resolved those that no longer occur.
 	Added    []Finding `json:"come"`
 	Resolved []Finding `json:"gone"`
 	// AddedAdvisories lists the new or worse findings that do not fail the check.
 	AddedAdvisories []Finding `json:"comeAside,omitempty"`
-	// CheckedBefore is the number of workloads that were checked in the old revision or version.
-	CheckedBefore int `json:"-"`
+	// NeedsNoWorkload is set if the check can pass without a workload, as when a change removes the last one.
+	NeedsNoWorkload bool `json:"-"`
 	// EditedRollouts lists the Rollouts whose manifests changed, and the other workloads that were removed.
 	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
 	UpgradeEffects []UpgradeEffect `json:"touched,omitempty"`
+}
+
+// NameBase returns the name of the old revision for people. mergeBase may be empty.
+func NameBase(revision, mergeBase string) string {
+	if mergeBase == "" {
+		return revision
+	}
+	return fmt.Sprintf("%s (merge base %.7s)", revision, mergeBase)
 }
 
 // EditedRollouts is a group of Rollouts with identical manifest changes.

@@ -1,6 +1,9 @@
 package findings
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Coverage tells how much of the manifests a check has examined.
 type Coverage struct {
@@ -57,6 +60,10 @@ type UnrenderedSource struct {
 	Risk   Risk   `json:"risk"`
 	// IsSuspect is set for an input with RiskNone that may be a damaged manifest.
 	IsSuspect bool `json:"suspect,omitempty"`
+	// IsAddOn and MayHideOtherKinds are set for sources with RiskNone whose objects are unknown: the chart of
+	// a cluster add-on, and a source without workloads that fails to render.
+	IsAddOn           bool `json:"-"`
+	MayHideOtherKinds bool `json:"-"`
 	// Digest changes when the repository's part of the source changes.
 	Digest string `json:"digest,omitempty"`
 }
@@ -102,6 +109,11 @@ func (c Coverage) Hiding() []UnrenderedSource {
 		}
 	}
 	return out
+}
+
+// HasRemoteSources reports whether some workloads may be in another repository, or need another tool.
+func (c Coverage) HasRemoteSources() bool {
+	return slices.ContainsFunc(c.Unrendered, func(s UnrenderedSource) bool { return s.Risk == RiskExternal || s.IsAddOn })
 }
 
 func joinNonEmpty(separator string, parts ...string) string {

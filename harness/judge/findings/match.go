@@ -3,12 +3,15 @@ package findings
 import (
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Compare computes the difference between an older report and this one, and stores it in this
 // report. An error is new unless the same workload had the same finding, at least as large.
 func (r *Report) Compare(old *Report, from, to string) {
-	r.Diff = &ReportDiff{From: from, To: to, Added: []Finding{}, Resolved: []Finding{}, CheckedBefore: old.Coverage.Total().Checked}
+	r.Diff = &ReportDiff{From: from, To: to, Added: []Finding{}, Resolved: []Finding{},
+		NeedsNoWorkload: old.Coverage.Total().Checked > 0}
 	pairs := r.PairWorkloads(old)
 	known, sources := newKnownFindings(old, pairs), newKnownSources(old.Coverage.Hiding(), r.Coverage.Hiding())
 	// Another version can offer a fix for the same harm, which turns a warning into an error.
@@ -47,24 +50,33 @@ func (r *Report) Compare(old *Report, from, to string) {
 	}
 }
 
-// FailChangedSources adds an error for each source that needs another repository or tool and that
-// differs from the old report. Sources that fail to render are errors already.
-func (r *Report) FailChangedSources(old *Report) {
-	sources := newKnownSources(old.Coverage.Hiding(), r.Coverage.Hiding())
-	for _, s := range r.Coverage.Hiding() {
-		if s.Risk == RiskExternal && !sources.take(s) {
-			f := s.Finding()
-			f.Summary = "This change edits a source that is not rendered. " + f.Summary
-			r.Add(f)
+// ChangedSources returns the unrendered sources that another report does not have with the same content.
+func (r *Report) ChangedSources(other *Report) []UnrenderedSource {
+	shared := newKnownSources(other.Coverage.Unrendered, r.Coverage.Unrendered)
+	return lists.Filter(r.Coverage.Unrendered, func(s UnrenderedSource) bool { return !shared.take(s) })
+}
+
+// AddUncheckedEdits adds a warning, or with strict an error, for each source that differs from the old
+// report, is not rendered, and has no finding yet.
+func (r *Report) AddUncheckedEdits(old *Report, strict bool) {
+	for _, s := range r.ChangedSources(old) {
+		needsFinding := s.IsAddOn || s.MayHideOtherKinds || s.Risk == RiskExternal && !strict
+		if !needsFinding {
+			continue
 		}
+		f := s.Finding()
+		f.Summary = "This change edits a source that is not rendered, so the edit was not checked. " + f.Summary
+		if !strict {
+			f.Severity = SeverityWarning
+		}
+		r.Add(f)
 	}
 }
 
 // MayHideObjectsOf reports whether r has an unrendered source that other lacks, so that objects of other
 // may only seem to be missing from r.
 func (r *Report) MayHideObjectsOf(other *Report) bool {
-	shared := newKnownSources(other.Coverage.Hiding(), r.Coverage.Hiding())
-	return slices.ContainsFunc(r.Coverage.Hiding(), func(s UnrenderedSource) bool { return !shared.take(s) })
+	return slices.ContainsFunc(r.ChangedSources(other), func(s UnrenderedSource) bool { return s.Risk != RiskNone })
 }
 
 // AcceptKnown accepts each error that a baseline already has, at least as large.

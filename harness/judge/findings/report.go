@@ -115,8 +115,12 @@ func (r *Report) Add(f Finding) {
 // Fails reports whether findings of a severity fail the check.
 func (r *Report) Fails(s Severity) bool { return s.Compare(r.FailOn) <= 0 }
 
-// NothingChecked reports whether no workload was checked, unless the user has accepted that.
+// NothingChecked reports whether no workload was checked, unless the user has accepted that, or a
+// comparison passes without one.
 func (r *Report) NothingChecked() bool {
+	if r.Diff != nil && r.Diff.NeedsNoWorkload && len(r.Diff.Added) == 0 {
+		return false
+	}
 	sum := r.Coverage.Total()
 	return sum.Checked == 0 && (sum.Total == 0 || len(r.AcceptedFindings) == 0)
 }

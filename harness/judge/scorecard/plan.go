@@ -72,6 +72,8 @@ type Scope struct {
 	// Against is the Git revision, and From the controller version, whose harm is already known.
 	Against string `json:"against,omitempty"`
 	From    string `json:"from,omitempty"`
+	// MergeBase is the commit that was compared in place of Against, if that has commits that HEAD lacks.
+	MergeBase string `json:"mergeBase,omitempty"`
 	// NotSelected counts the workloads that have no row, and Unchanged those that have none because
 	// they are the same in Against.
 	NotSelected int `json:"notSelected,omitempty"`
@@ -82,6 +84,8 @@ type Scope struct {
 	FailOn Answer `json:"failOn,omitempty"`
 	// Unread lists what check could not read. Each item fails the test, as it fails check.
 	Unread []findings.Finding `json:"unread,omitempty"`
+	// Unchecked lists the warnings about sources that changed since Against and are not rendered.
+	Unchecked []findings.Finding `json:"unchecked,omitempty"`
 	// Settings is nil if no settings file was read.
 	Settings *findings.SettingsEffect `json:"settings,omitempty"`
 	// Notes are sentences that limit the result without failing it.

@@ -249,7 +249,8 @@ func (r *rendering) countAsReader() {
 }
 
 func (r *rendering) identity() identity {
-	return identity{name: r.name, deployedAs: r.deployedAs, application: r.application, namespace: r.namespace}
+	return identity{name: r.name, deployedAs: r.deployedAs, application: r.application, namespace: r.namespace,
+		isRelease: true}
 }
 
 func (r *rendering) withFiles(files replacedFiles) (unit, error) {

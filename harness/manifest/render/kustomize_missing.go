@@ -30,7 +30,9 @@ var (
 		"Run: kustomize build --enable-alpha-plugins DIR | reckon check -"}
 	causeKustomizationTemplate = cause{manifest.RiskExternal, "the kustomization is a template for another tool",
 		"Check the directory that the tool generates."}
-	causeBuildFailed     = cause{manifest.RiskBroken, "the kustomization cannot be built", "Fix it, or the file that the message names."}
+	causeBuildFailed = cause{manifest.RiskBroken, "the kustomization cannot be built",
+		"Fix it, or the file that the message names. If a build step completes the directory, " +
+			"pass --exclude, or list it under exclude in " + manifest.SettingsFileName + "."}
 	causeInvalidOutput   = cause{manifest.RiskBroken, "the kustomization builds, but an object in it is not valid", "Fix the object."}
 	causeUnrelatedBuild  = cause{manifest.RiskNone, "a kustomization without workloads cannot be built", ""}
 	causeSecretPlugin    = cause{manifest.RiskNone, "a kustomization generates Secrets with a plugin", ""}

@@ -97,6 +97,7 @@ type Result struct {
 	built   map[*unstructured.Unstructured]*builtObject
 	builds  *buildRunner
 	units   map[string]unit // by name
+	failed  map[string]bool // the names of the units that failed to render, in whole or in part
 	appsets *appset.Expander
 	index   func() *objectIndex
 	// editable caches the texts of the files that TryEdits has read, by name.
@@ -164,7 +165,7 @@ func newResult(ctx context.Context, paths []string, o Options) (*Result, error) 
 	s := &Result{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
 	s.units, s.appsets = map[string]unit{}, appset.NewExpander(ctx)
 	s.input, s.namesakes = WorkloadReference{Paths: paths, Options: o}, sync.OnceValue(s.sourcesByName)
-	s.built = map[*unstructured.Unstructured]*builtObject{}
+	s.built, s.failed = map[*unstructured.Unstructured]*builtObject{}, map[string]bool{}
 	s.builds = &buildRunner{Builder: kustomize.NewBuilder(ctx), timeout: o.RenderCPULimit}
 	s.charts.repoMap = o.RepoMap.open(repo)
 	return s, nil
@@ -185,6 +186,12 @@ func (s *Result) NameState(dir, at string) {
 		s.input.Options.At = at
 	}
 }
+
+// HasSource reports whether the files define the release, build or directory with a RenderingID.
+func (s *Result) HasSource(renderingID string) bool { return s.units[renderingID] != nil }
+
+// HasFailed reports whether the source with a RenderingID failed to render, in whole or in part.
+func (s *Result) HasFailed(renderingID string) bool { return s.failed[renderingID] }
 
 // FileContent returns the content of a file that objects or values came from. It is empty for input that
 // cannot be read twice, such as a pipe.
@@ -272,6 +279,9 @@ func (s *Result) render(ctx context.Context, all []unit, found *manifest.ParseRe
 	var out []manifest.Object
 	for i, u := range all {
 		s.units[u.identity().name] = u
+		if errs[i] != nil || slices.ContainsFunc(made[i], func(one output) bool { return one.err != nil }) {
+			s.failed[u.identity().name] = true
+		}
 		s.mesh.addProblems(u, made[i])
 		if plain, ok := u.(*directory); ok {
 			out = append(out, plain.collect(made[i][0], found)...)

@@ -49,31 +49,65 @@ func (s *Snapshot) Has(path string) bool {
 // working directory. It needs git and fetches nothing.
 func Checkout(ctx context.Context, dir, commit string) (*Snapshot, error) {
 	g := git{ctx, dir}
-	at, err := g.run("rev-parse", "--show-toplevel", "--show-prefix", "--absolute-git-dir", "--is-shallow-repository")
-	if err != nil && strings.Contains(err.Error(), "not a git repository") {
-		return nil, errors.New("the working directory is not a git repository; run Reckon inside one, or name a directory with the older files")
-	} else if err != nil {
+	where, err := g.locate()
+	if err != nil {
 		return nil, err
 	}
-	where := strings.Split(string(at), "\n")
-	id, err := g.run("rev-parse", "--verify", "--quiet", "--end-of-options", commit+"^{commit}")
-	if err != nil && where[3] == "true" {
-		return nil, fmt.Errorf("commit %s is not in this repository, which is a shallow clone; fetch it first, "+
-			"or clone the full history (fetch-depth: 0 in GitHub Actions)", commit)
-	} else if err != nil {
-		return nil, fmt.Errorf("commit %s is not in this repository; check the name, or fetch it first", commit)
+	id, err := g.resolve(commit, where)
+	if err != nil {
+		return nil, err
 	}
-	g.dir = where[0]
+	g.dir = where.top
 	top, err := os.MkdirTemp("", "reckon-state-")
 	if err != nil {
 		return nil, err
 	}
-	s := &Snapshot{Dir: filepath.Join(top, filepath.FromSlash(where[1])), Commit: strings.TrimSpace(string(id)), top: top}
+	s := &Snapshot{Dir: filepath.Join(top, filepath.FromSlash(where.prefix)), Commit: id, top: top}
 	if err := errors.Join(g.copyCommit(s.Commit, top),
-		os.WriteFile(filepath.Join(top, ".git"), []byte("gitdir: "+where[2]+"\n"), 0o600)); err != nil {
+		os.WriteFile(filepath.Join(top, ".git"), []byte("gitdir: "+where.gitDir+"\n"), 0o600)); err != nil {
 		return nil, errors.Join(err, s.Remove())
 	}
 	return s, nil
+}
+
+// clone tells where a directory is in its repository. prefix is its path below top.
+type clone struct {
+	top, prefix, gitDir string
+	isShallow           bool
+}
+
+func (g git) locate() (clone, error) {
+	out, err := g.run("rev-parse", "--show-toplevel", "--show-prefix", "--absolute-git-dir", "--is-shallow-repository")
+	if err != nil && strings.Contains(err.Error(), "not a git repository") {
+		return clone{}, errors.New("the working directory is not a git repository; run Reckon inside one, " +
+			"or name a directory with the older files")
+	} else if err != nil {
+		return clone{}, err
+	}
+	lines := strings.Split(string(out), "\n")
+	return clone{top: lines[0], prefix: lines[1], gitDir: lines[2], isShallow: lines[3] == "true"}, nil
+}
+
+const fullHistoryRemedy = "clone the full history (fetch-depth: 0 in GitHub Actions, GIT_DEPTH: 0 in GitLab)"
+
+// resolve is like commitID, but explains a missing commit.
+func (g git) resolve(name string, where clone) (string, error) {
+	if id := g.commitID(name); id != "" {
+		return id, nil
+	} else if where.isShallow {
+		return "", fmt.Errorf("commit %s is not in this repository, which is a shallow clone; fetch it first, or %s",
+			name, fullHistoryRemedy)
+	}
+	return "", fmt.Errorf("commit %s is not in this repository; check the name, or fetch it first", name)
+}
+
+// commitID returns the ID of the commit that a revision names, or "" if there is none.
+func (g git) commitID(name string) string {
+	id, err := g.run("rev-parse", "--verify", "--quiet", "--end-of-options", name+"^{commit}")
+	if err != nil {
+		return ""
+	}
+	return strings.TrimSpace(string(id))
 }
 
 // copyCommit writes a commit's files into dir, with those of the submodules that are checked out.

@@ -26,11 +26,14 @@ type identity struct {
 	application *manifest.Object
 	// namespace is for objects without one.
 	namespace string
+	// isRelease is set for a Helm release.
+	isRelease bool
 }
 
 // mark records on an object that the unit deploys it.
 func (id identity) mark(o *manifest.Object) {
 	o.RenderingID, o.DeployedAs, o.Application = id.name, id.deployedAs, id.application
+	o.IsFromRelease = id.isRelease
 	if o.GetNamespace() == "" {
 		o.SetNamespace(id.namespace)
 	}

@@ -130,6 +130,7 @@ func markAddOns(sources []manifest.UnrenderedSource) {
 	for i := range sources {
 		if u := &sources[i]; u.Risk == manifest.RiskExternal && slices.Contains(addOnCharts, u.Chart) {
 			u.Risk, u.Cause, u.Remedy = causeAddOn.risk, causeAddOn.text, causeAddOn.remedy
+			u.IsAddOn = true
 		}
 	}
 }

@@ -96,6 +96,28 @@ func objectChangeFindings(old, now *revision, mayHideObjects bool) (out []ruleFi
 	return out
 }
 
+// findBrokenFiles sets brokenFiles, given the unrendered sources that a change adds or edits.
+func (v *revision) findBrokenFiles(changed []findings.UnrenderedSource) {
+	for _, s := range changed {
+		if s.Risk == findings.RiskBroken {
+			v.brokenFiles = append(v.brokenFiles, s.Location.File)
+		}
+	}
+}
+
+// hides reports whether an object of the older revision is unknown in this one, rather than removed,
+// because its source fails to render.
+func (v *revision) hides(was manifest.Object) bool {
+	switch {
+	case v.source == nil:
+		return false
+	case v.source.HasFailed(was.RenderingID) || slices.Contains(v.brokenFiles, was.File):
+		return true
+	}
+	// A source is not rendered at all if its Application, or one that creates that, is broken.
+	return len(v.brokenFiles) > 0 && was.RenderingID != "" && !v.source.HasSource(was.RenderingID)
+}
+
 // previousVersion returns the object with o's name that the same source deployed, or else the only one
 // that both revisions have, or the zero value.
 func previousVersion(old, now *manifest.Set, o manifest.Object) manifest.Object {

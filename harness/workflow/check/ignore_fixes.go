@@ -73,7 +73,18 @@ func frozenLists(fields []liveField) []string {
 
 // applyDoubt returns why an apply may not reset the autoscaler's count, or "".
 func (o podOwner) applyDoubt() string {
-	return cmp.Or(o.removedAutoscalerAPI(), ignoredReplicasDoubt(o.Object))
+	return cmp.Or(o.removedAutoscalerAPI(), ignoredReplicasDoubt(o.Object), helmPatchDoubt(o.Object))
+}
+
+// helmPatchDoubt returns a sentence if Helm itself may upgrade a Rollout, or else "". Client-side, Helm patches
+// a custom resource only with the difference between two releases (pkg/kube/client.go:1125, v4.3.0).
+func helmPatchDoubt(o manifest.Object) string {
+	isUpgradedByHelm := o.IsFromRelease && o.Application == nil || o.Flux != nil && o.Flux.GetKind() == "HelmRelease"
+	if o.GetKind() != "Rollout" || !isUpgradedByHelm || manifest.SyncPolicyOf(o).AppliesServerSide {
+		return ""
+	}
+	return "This assumes Helm 4 with server-side apply, or a tool that applies the chart's output. " +
+		"Helm 3 resets a Rollout's count only when the value changes."
 }
 
 // ignoredReplicasDoubt returns a sentence if a rule that Reckon cannot evaluate may keep the live

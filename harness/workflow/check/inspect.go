@@ -33,6 +33,9 @@ func (v *revision) inspection(q Request, r *findings.Report) *Inspection {
 		revision: v}
 }
 
+// Hides reports whether an object of Old is unknown, because its source now fails to render.
+func (in *Inspection) Hides(was manifest.Object) bool { return in.revision.hides(was) }
+
 // A Workload is a Rollout, Deployment or StatefulSet, with what a check has derived about it.
 type Workload struct {
 	manifest.Object

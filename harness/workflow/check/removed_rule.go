@@ -80,8 +80,11 @@ func (c objectChange) removedSource(need manifest.Need) (manifest.Neighbor, bool
 	for _, kind := range append([]string{need.Kind}, secretGenerators[need.Kind]...) {
 		ref := manifest.Reference{Kind: kind, Namespace: need.Namespace, Name: need.Name}
 		was, existed := old.Neighbor(user, ref)
+		if _, remains := now.Neighbor(c.now, ref); !existed || remains || c.nowRevision.hides(was.Object) {
+			continue
+		}
 		// An object that has only moved is defined as often as before.
-		if existed && len(now.Definitions(ref)) < len(old.Definitions(ref)) && !c.isGenerated(need.Reference) {
+		if len(now.Definitions(ref)) < len(old.Definitions(ref)) && !c.isGenerated(need.Reference) {
 			return was, true
 		}
 	}

@@ -65,19 +65,22 @@ func Repository(ctx context.Context, q Request) (*findings.Report, error) {
 
 // Inspect is like Repository, and also returns what was checked.
 func Inspect(ctx context.Context, q Request) (*Inspection, error) {
-	oldDir, oldName := q.Against, q.Against
+	oldDir, base := q.Against, render.Base{}
 	if info, err := os.Stat(oldDir); oldDir != "" && (err != nil || !info.IsDir() && !isManifestFile(oldDir)) {
-		state, err := render.Checkout(ctx, q.Render.BaseDir, q.Against)
+		var state *render.Snapshot
+		if base, err = render.FindBase(ctx, q.Render.BaseDir, q.Against); err == nil {
+			state, err = render.Checkout(ctx, q.Render.BaseDir, base.Commit)
+		}
 		if ctx.Err() != nil && err != nil {
 			return nil, exit.ErrInterrupted
 		} else if err != nil {
 			return nil, exit.UsageError(fmt.Errorf("--against %s: %w", q.Against, err))
 		}
 		defer state.Remove() // outside of the call below, which an interrupt abandons
-		oldDir, oldName = state.Dir, state.Commit
+		oldDir = state.Dir
 	}
 	return exit.CallInterruptibly(ctx, func() (*Inspection, error) {
-		r, err := q.run(ctx, oldDir, oldName)
+		r, err := q.run(ctx, oldDir, base)
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
@@ -85,8 +88,8 @@ func Inspect(ctx context.Context, q Request) (*Inspection, error) {
 	})
 }
 
-// run checks the files. oldDir holds their older state, if any, and oldName is its lasting name.
-func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, error) {
+// run checks the files. oldDir holds their older state, if any, and base is the commit of that state, if any.
+func (q Request) run(ctx context.Context, oldDir string, base render.Base) (*Inspection, error) {
 	if err := q.loadSettings(); err != nil {
 		return nil, err
 	}
@@ -108,7 +111,7 @@ func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, 
 		}
 		defer old.close()
 		if old.source != nil {
-			old.source.NameState(oldDir, oldName)
+			old.source.NameState(oldDir, cmp.Or(base.Commit, oldDir))
 		}
 	}
 	if now.emptyErr != nil && (old == nil || old.source == nil) { // a change may remove the last workload
@@ -130,9 +133,8 @@ func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, 
 	if old != nil {
 		was = old.check(q, q.Version, nil)
 		old.applyLevels(was, q.Strict)
-		if !q.Strict { // otherwise every source that is not rendered is an error already
-			r.FailChangedSources(was)
-		}
+		r.AddUncheckedEdits(was, q.Strict)
+		now.findBrokenFiles(r.ChangedSources(was))
 		addChangeFindings(old, now, was, r, q.Strict)
 	}
 	setWrittenNames(r, now)
@@ -154,6 +156,13 @@ func (q Request) run(ctx context.Context, oldDir, oldName string) (*Inspection, 
 	case old != nil:
 		out.Old = old.inspection(q, was)
 		r.Compare(was, q.Against, "here")
+		r.Diff.NeedsNoWorkload = r.Diff.NeedsNoWorkload || r.Coverage.HasRemoteSources()
+		if base.IsMergeBase {
+			r.Diff.MergeBase = base.Commit
+		}
+		if base.Caveat != "" {
+			r.AddCaveats(findings.Location{}, base.Caveat)
+		}
 		r.Diff.EditedRollouts = diffRollouts(old, now, was, r)
 		r.Notes = append(r.Notes, old.notes...)
 		r.AddCaveats(findings.Location{}, q.nestedStateCaveats(oldDir)...)
@@ -173,6 +182,8 @@ type revision struct {
 	settings     settingsfile.File
 	// settingsChanges lists how the settings have changed since this revision.
 	settingsChanges []string
+	// brokenFiles holds the files of the sources that a change breaks. It is set for the newer revision.
+	brokenFiles []string
 }
 
 func readRevision(ctx context.Context, paths []string, o render.Options) (*revision, error) {

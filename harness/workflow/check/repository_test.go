@@ -171,8 +171,7 @@ func TestOnlyNewErrorsFailAChange(t *testing.T) {
 		"a moved external source": {before: fileTree{"a.yaml": safe, "b.yaml": externalApplication},
 			after: fileTree{"a.yaml": safe, "c.yaml": externalApplication}},
 		"an edited external source": {before: fileTree{"a.yaml": safe, "b.yaml": externalApplication},
-			after: fileTree{"a.yaml": safe, "b.yaml": strings.Replace(externalApplication, "1.0.0", "2.0.0", 1)},
-			want:  "unchecked b.yaml", needsOldFiles: true},
+			after: fileTree{"a.yaml": safe, "b.yaml": strings.Replace(externalApplication, "1.0.0", "2.0.0", 1)}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tier.SkipUnlessSampled(t)

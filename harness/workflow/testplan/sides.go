@@ -101,7 +101,8 @@ func upgradeScope(in *check.Inspection, selected []*testedWorkload) scorecard.Sc
 func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, changes []change) scorecard.Scope {
 	out := scopeOf(in.Report, selected)
 	unread := out.Unread
-	out.Against, out.Unread = q.Against, nil
+	out.Against, out.MergeBase, out.Unread = q.Against, in.Report.Diff.MergeBase, nil
+	out.Unchecked = lists.Filter(in.Report.Diff.AddedAdvisories, func(f findings.Finding) bool { return f.Source != nil })
 	for _, f := range unread {
 		hasChanged := slices.ContainsFunc(changes, func(c change) bool { return c.now.Ref == f.Workload() })
 		if hasChanged || containsFinding(in.Report.Diff.Added, f) {
@@ -117,7 +118,8 @@ func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, ch
 		out.Notes = append(out.Notes, fmt.Sprintf("not tested, but check has a new finding for %s: %s", f.WorkloadName, f.Sentence()))
 	}
 	if gone := lists.Unique(lists.Map(removedWorkloads(in), func(w check.Workload) string { return w.Ref.Name })); len(gone) > 0 {
-		out.Notes = append(out.Notes, fmt.Sprintf("not tested, because only %s has them: %s", q.Against, suggest.List(gone, 8)))
+		out.Notes = append(out.Notes, fmt.Sprintf("not tested, because only %s has them: %s",
+			findings.NameBase(q.Against, out.MergeBase), suggest.List(gone, 8)))
 	}
 	return out
 }
@@ -140,7 +142,8 @@ func removedWorkloads(in *check.Inspection) []check.Workload {
 	paired := sets.New(slices.Collect(maps.Values(in.Report.PairWorkloads(in.Old.Report)))...)
 	return lists.Filter(in.Old.Workloads(), func(was check.Workload) bool {
 		ref := manifest.Reference{Kind: was.GetKind(), Namespace: was.GetNamespace(), Name: was.GetName()}
-		return !paired.Has(was.Ref) && len(in.Manifests.Definitions(ref)) < len(in.Old.Manifests.Definitions(ref))
+		return !paired.Has(was.Ref) && !in.Hides(was.Object) &&
+			len(in.Manifests.Definitions(ref)) < len(in.Old.Manifests.Definitions(ref))
 	})
 }
 

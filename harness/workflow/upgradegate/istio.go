@@ -2,6 +2,7 @@ package upgradegate
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,7 +13,9 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/xdsgate"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/lists"
@@ -79,7 +82,8 @@ func (f *Gate) planIstio() (GatePlan, error) {
 	if _, err := os.Stat(cmp.Or(f.Istio.SettingsPath, ".")); err != nil {
 		return GatePlan{}, fmt.Errorf("--mesh-config: %w", err)
 	}
-	p, err := f.planIstioSides(nil, nil)
+	revision, baseNotes := f.oldRevision()
+	p, err := f.planIstioSides(revision, nil, nil)
 	if err != nil {
 		return p, err
 	}
@@ -89,15 +93,37 @@ func (f *Gate) planIstio() (GatePlan, error) {
 			return p, err
 		}
 	}
-	f.notes = f.istioNotes(sides[1].ManifestPath == "")
+	f.notes = append(f.istioNotes(sides[1].ManifestPath == ""), baseNotes...)
 	var full []string
 	if f.Istio.Against != "" {
 		full = usermesh.FullProxies(sides[0].Inventory, sides[1].Inventory)
 	}
 	if crds := requiredCRDs(f.OldVersion, f.NewVersion, sides[:]...); len(full)+len(crds) > 0 {
-		return f.planIstioSides(full, crds)
+		return f.planIstioSides(revision, full, crds)
 	}
 	return p, nil
+}
+
+// oldRevision returns the directory or Git revision from which the old side reads the manifests, and notes on it.
+func (f *Gate) oldRevision() (revision string, notes []string) {
+	revision = f.Istio.Against
+	if info, err := os.Stat(revision); revision == "" || err == nil && info.IsDir() {
+		return revision, nil
+	}
+	base, err := render.FindBase(context.Background(), "", revision)
+	if err != nil { // loading the manifests reports it
+		return revision, nil
+	}
+	if base.Caveat != "" {
+		notes = append(notes, "Caveat: "+base.Caveat+".")
+	}
+	if base.IsMergeBase {
+		notes = append(notes, "The old side is "+findings.NameBase(revision, base.Commit)+".")
+	}
+	if base.IsMergeBase || strings.Contains(revision, "..") {
+		return base.Commit, notes
+	}
+	return revision, notes
 }
 
 // requiredCRDs returns the kinds in the meshes that two versions of istiod can be compared on only with the
@@ -140,9 +166,9 @@ func (f *Gate) istioNotes(usesSample bool) (notes []string) {
 	return notes
 }
 
-func (f *Gate) planIstioSides(fullProxies, crds []string) (p GatePlan, err error) {
+func (f *Gate) planIstioSides(revision string, fullProxies, crds []string) (p GatePlan, err error) {
 	before, after := f.istioOverrides("--old-setting", f.Istio.OldSettings), f.istioOverrides("--new-setting", f.Istio.NewSettings)
-	setParam(&before, "--against", "revision", f.Istio.Against)
+	setParam(&before, "--against", "revision", revision)
 	setParam(&before, "--against", "fullProxies", fullProxies)
 	setParam(&after, "--against", "fullProxies", fullProxies)
 	setParam(&before, f.manifestsFlag(), "requireCRDs", crds)
