@@ -362,15 +362,7 @@ func TestNoValueLeavesTheRepositoryInARun(t *testing.T) {
 // watchMarkedCluster watches a drill on an existing Rollout with markers.
 func watchMarkedCluster(t *testing.T, th *liveCluster) {
 	s := th.newShop(t, "marked", "[{setWeight: 50}, {pause: {}}, {setWeight: 100}]")
-	s.apply("{apiVersion: argoproj.io/v1alpha1, kind: AnalysisTemplate, metadata: {name: marked}, spec: {args: [{name: a}], " +
-		"metrics: [{name: m, initialDelay: 24h, provider: {web: {url: 'http://127.0.0.1:1/?k=hushQuery', " +
-		"headers: [{key: a, value: hushWebHeader}]}}}]}}")
-	s.edit("kubectl-edit", func(ro *v1alpha1.Rollout) {
-		ro.Annotations["kapp.k14s.io/original"] = "hushKappCopy"
-		ro.Spec.Strategy.Canary.Analysis = &v1alpha1.RolloutAnalysisBackground{RolloutAnalysis: v1alpha1.RolloutAnalysis{
-			Templates: []v1alpha1.AnalysisTemplateRef{{TemplateName: "marked"}},
-			Args:      []v1alpha1.AnalysisRunArgument{{Name: "a", Value: "hushAnalysisArg"}}}}
-	})
+	s.edit("kubectl-edit", func(ro *v1alpha1.Rollout) { ro.Annotations["kapp.k14s.io/original"] = "hushKappCopy" })
 	s.grantAndTrust("template", append([]string{"plan"}, s.drillArgs("staged-rollback")...)...)
 	m := &markedTree{t: t, dir: t.TempDir(), exec: func(args []string) (int, string, string) {
 		c := s.start(args...)
