@@ -104,7 +104,7 @@ func (a *app) newExecutor(f *campaignFlags) (*campaignrun.Executor, error) {
 	}
 	o := campaignrun.Options{
 		ResultsDir: f.results, KeepAfterRun: f.keep, Parallel: f.Parallel, FailOn: f.FailOn, RealImages: f.RealImages,
-		JUnitPath: f.junit, PrintGinkgoOutput: f.ginkgo,
+		Requests: f.SendsRequests(), JUnitPath: f.junit, PrintGinkgoOutput: f.ginkgo,
 		LabelFilter: f.label, SemVerFilter: f.versions, Shard: f.shard,
 		Job: f.pods.JobSpec, JobNamespaceFlag: f.pods.namespaceFlag, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,
 	}

@@ -91,7 +91,7 @@ gate.
 	setFlagGroup(cmd, istioFlags, f.istioDecisionFlags...)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html", "junit", "sarif")
-	f.resume.add(cmd, resumeUsage, append([]string{"from", "allow-not-run"}, f.istioDecisionFlags...)...)
+	f.resume.add(cmd, resumeUsage, append([]string{"from", "allow-not-run", "requests"}, f.istioDecisionFlags...)...)
 	return cmd
 }
 
@@ -222,7 +222,7 @@ func (a *app) resumeGate(cmd *cobra.Command, args []string, f *gateFlags) error 
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	w, err := a.newExecutor(&campaignFlags{results: f.results})
+	w, err := a.newExecutor(&campaignFlags{Overrides: f.Overrides, results: f.results})
 	if err != nil {
 		return exit.UsageError(err)
 	}

@@ -72,7 +72,8 @@ changes with "reckon plan" and the same flags, then pass its hash to --plan.
 		},
 	}
 	f.addPlanFlags(cmd)
-	f.resume.add(cmd, resumeUsage, "from", "kubeconfig", "trust", "allow-drift", "fail-on", "keep", "ginkgo", realImagesFlag)
+	f.resume.add(cmd, resumeUsage, "from", "kubeconfig", "trust", "allow-drift", "fail-on", "keep", "ginkgo",
+		"requests", realImagesFlag)
 	f.cluster.addFiles(cmd)
 	f.rbac.add(cmd)
 	addAllowDriftFlag(cmd, &f.allowDrift)

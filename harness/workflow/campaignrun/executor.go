@@ -41,6 +41,8 @@ type Options struct {
 	FailOn judge.FailOn
 	// RealImages must match it too, because no stored file may make Reckon run the user's images.
 	RealImages bool
+	// Requests is set by --requests. A campaign that is resumed must have been started with it.
+	Requests bool
 	// JUnitPath is the file for Ginkgo's JUnit report. If PrintGinkgoOutput is set, Ginkgo's own output
 	// is printed.
 	JUnitPath         string

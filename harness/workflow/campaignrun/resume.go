@@ -67,8 +67,10 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 		return nil, nil, exit.UsageError(fmt.Errorf("%s %s runs your own images; add %s to allow that", c.Noun(), c.ID, plan.RealImagesFlag))
 	}
 	if !c.Overrides.RealImages && x.flags.RealImages {
-		return nil, nil, exit.UsageError(fmt.Errorf("%s %s was not started with %s; omit the flag to resume with the saved plan",
-			c.Noun(), c.ID, plan.RealImagesFlag))
+		return nil, nil, notStartedWith(c, plan.RealImagesFlag)
+	}
+	if !c.Overrides.SendsRequests() && x.flags.Requests {
+		return nil, nil, notStartedWith(c, "--requests")
 	}
 	p, err := replan(c)
 	if err != nil {
@@ -82,6 +84,12 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 	}
 	left, err := x.loadRuns(ctx, c, p.Parallel)
 	return p, left, err
+}
+
+// notStartedWith returns the error for a flag that would change the plan of a resumed campaign.
+func notStartedWith(c *campaign.Campaign, flag string) error {
+	return exit.UsageError(fmt.Errorf("%s %s was not started with %s; omit the flag to resume with the saved plan",
+		c.Noun(), c.ID, flag))
 }
 
 // loadRuns makes c the current campaign, loads its completed runs and returns the remaining ones.

@@ -12,9 +12,16 @@ import (
 	"reckon.dev/reckon/scenarios/shared/timescale"
 )
 
+const requestsAssignment = scenario.RequestsParam + "=true"
+
+// SendsRequests reports whether the overrides turn on the parameter requests.
+func (o *Overrides) SendsRequests() bool {
+	return slices.Contains(o.ParamAssignments, requestsAssignment)
+}
+
 // SendRequests sets the parameter requests, as the flag --requests does.
 func (o *Overrides) SendRequests() {
-	o.ParamAssignments = append(o.ParamAssignments, scenario.RequestsParam+"=true")
+	o.ParamAssignments = append(o.ParamAssignments, requestsAssignment)
 	if o.FlagNameByParam == nil {
 		o.FlagNameByParam = map[string]string{}
 	}
