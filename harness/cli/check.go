@@ -198,6 +198,7 @@ func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
 	r.RepositoryPath, r.RulesURL = repositoryPaths(paths[0]), a.Getenv(rulesURLEnvVar)
 	if f.fix.diff { // standard output holds the patch
 		outputs = lists.Filter(outputs, func(o output) bool { return o.file != "" })
+		r.NotFixed = fixes.NotFixed
 	} else if f.fix.write {
 		r.Fixed, r.NotFixed = fixes.Fixed, fixes.NotFixed
 	}

@@ -97,7 +97,7 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 	sleeping := func(command string) map[string]string {
 		return mail(service, podEnd, "mail, lifecycle: {preStop: {exec: {command: "+command+"}}}}]}}")
 	}
-	onlyMail := []string{"mail.yaml"}
+	onlyMail, onlyProd := []string{"mail.yaml"}, []string{"prod/kustomization.yaml"}
 	for name, c := range map[string]struct {
 		files       map[string]string
 		dir, args   string
@@ -105,13 +105,14 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		changed     []string
 		output, has string
 	}{
-		"all":          {files: two, args: ". --fix", changed: []string{"a.yaml", "b.yaml", "mail.yaml"}, output: "Fixed 3 findings in 3 files."},
+		"all": {files: two, args: ". --fix", code: exit.CodeFail, changed: []string{"a.yaml", "b.yaml"},
+			output: "Fixed 2 findings in 2 files."},
 		"named file":   {files: two, args: "a.yaml --fix", changed: []string{"a.yaml"}, has: "replicas: 3 # one for each zone\n"},
 		"workload":     {files: two, args: ". --fix --workload shop/b", code: exit.CodeFail, changed: []string{"b.yaml"}},
 		"rule":         {files: two, args: ". --fix --rule drain", code: exit.CodeFail, changed: []string{"mail.yaml"}, has: "replicas: 2", output: "Cost: one more pod"},
 		"second fix":   {files: two, args: "mail.yaml --fix --rule drain=2", changed: []string{"mail.yaml"}, has: "maxUnavailable: 1"},
 		"missing fix":  {files: two, args: ". --fix --rule drain=9", code: exit.CodeFail, output: "has no fix 9; fixes that work: 2"},
-		"diff":         {files: two, args: ". --diff --fix", code: exit.CodeFail, output: "+++ b/mail.yaml"},
+		"diff":         {files: two, args: ". --diff --fix", code: exit.CodeFail, output: "+++ b/b.yaml"},
 		"hint":         {files: two, args: ".", code: exit.CodeFail, output: "--fix to apply"},
 		"unknown rule": {files: two, args: ". --fix --rule drian", code: exit.CodeUsage, output: `did you mean "drain"`},
 		"unknown name": {files: two, args: ". --fix --workload maill", code: exit.CodeUsage, output: `did you mean "mail"`},
@@ -126,37 +127,44 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"link to an allowed directory": {
 			files: map[string]string{"repo/.git/HEAD": "", "repo/a.yaml": "-> ../other/a.yaml", "other/a.yaml": stoppingDeployment("a")},
 			dir:   "repo", args: ". --fix --allow-dir ../other", code: exit.CodeFail, output: "a.yaml is outside the repository"},
-		"overlay that is not checked": {files: shared, args: "prod --fix", code: exit.CodeFail, output: "test/kustomization.yaml cannot be rendered"},
-		"overlay that is not selected": {files: shared, args: ". --fix --workload prod/mail", code: exit.CodeFail,
-			output: "test/kustomization.yaml cannot be rendered"},
-		"overlay that is excluded": {files: shared, args: ". --fix --exclude test", code: exit.CodeFail,
-			output: "test/kustomization.yaml cannot be rendered"},
+		"overlay that is not checked": {files: shared, args: "prod --fix --rule drain", changed: onlyProd},
+		"overlay that is not selected": {files: shared, args: ". --fix --rule drain --workload prod/mail",
+			code: exit.CodeFail, changed: onlyProd},
+		"overlay that is excluded": {files: shared, args: ". --fix --rule drain --exclude test", changed: onlyProd},
 		"rule that is off": {files: map[string]string{".reckon.yaml": "rules: {restart: 'off'}\n", "a.yaml": stoppingDeployment("a")},
 			args: ". --fix --rule restart", output: "it is off in .reckon.yaml"},
-		"overlay that was broken before": {args: ". --fix", code: exit.CodeFail, changed: []string{"base/all.yaml"}, files: map[string]string{
-			"base/kustomization.yaml": shared["base/kustomization.yaml"], "base/all.yaml": undrainableDeployment,
-			"prod/kustomization.yaml": shared["prod/kustomization.yaml"], "old/kustomization.yaml": "resources: [../base, gone.yaml]\n"}},
-		"claim for one pod": {files: mail(claim, podEnd, mount), args: ". --fix", code: exit.CodeFail, changed: onlyMail, has: "replicas: 1"},
+		"overlay that was broken before": {args: ". --fix --rule drain", code: exit.CodeFail,
+			changed: []string{"base/all.yaml"}, files: map[string]string{
+				"base/kustomization.yaml": shared["base/kustomization.yaml"], "base/all.yaml": undrainableDeployment,
+				"prod/kustomization.yaml": shared["prod/kustomization.yaml"], "old/kustomization.yaml": "resources: [../base, gone.yaml]\n"}},
+		"claim for one pod": {files: mail(claim, podEnd, mount), args: ". --fix --rule surge-volume",
+			code: exit.CodeFail, changed: onlyMail, has: "replicas: 1"},
 		"replicas share a claim": {files: mail(claim, podEnd, mount, "replicas: 1", "replicas: 2\n  strategy: {type: Recreate}"),
 			args: ". --fix", code: exit.CodeFail, output: "Only 1 of 2 pods can start"},
 		"full quota": {files: mail(object + "kind: ResourceQuota\nspec: {hard: {pods: '1'}}\n"), args: ". --fix --rule drain",
 			code: exit.CodeFail, changed: onlyMail, has: "maxUnavailable: 1"},
 		"weaker budget": {files: mail("", ": 1", ": 2"), args: ". --fix", code: exit.CodeFail, output: "it weakens the PodDisruptionBudget"},
 		"new warning": {files: mail("", podEnd, "mail}], affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "+
-			"[{topologyKey: kubernetes.io/hostname, labelSelector: {}}]}}}}"), args: ". --fix", code: exit.CodeFail, output: "the warning surge-nodes"},
+			"[{topologyKey: kubernetes.io/hostname, labelSelector: {}}]}}}}", "replicas: 1",
+			"replicas: 2\n  strategy: {rollingUpdate: {maxUnavailable: 2}}"),
+			args: ". --fix", code: exit.CodeFail, output: "the warning surge-nodes"},
 		"error of the change": {files: map[string]string{"a.yaml": strings.NewReplacer("100%", "1", ", namespace: shop", "").Replace(stoppingDeployment("a")) +
 			"---\n" + strings.ReplaceAll(autoscalerYAML("a"), "namespace: shop", "")},
 			args: ". --fix --rule apply", code: exit.CodeFail, output: "it adds the error replicas-removed"},
-		"base of another workload": {args: ". --fix --workload test/*", code: exit.CodeFail, output: "it also changes Deployment prod/mail",
+		"base of another workload": {args: ". --fix --rule drain --workload test/*", code: exit.CodeFail,
+			changed: []string{"test/kustomization.yaml"},
 			files: map[string]string{"base/kustomization.yaml": shared["base/kustomization.yaml"], "base/all.yaml": undrainableDeployment,
 				"prod/kustomization.yaml": shared["prod/kustomization.yaml"], "test/kustomization.yaml": "namespace: test\nresources: [../base]\n"}},
 		"generated file": {files: map[string]string{"a.yaml": "---\n# Generated by flux. DO NOT EDIT.\n" + undrainableDeployment},
 			args: ". --fix", code: exit.CodeFail, output: "a.yaml is generated"},
 		"file beside the repository": {files: map[string]string{"repo/.git/HEAD": "", "o.yaml": undrainableDeployment},
 			dir: "repo", args: ". ../o.yaml --fix", code: exit.CodeFail, output: "o.yaml is outside the repository"},
-		"sleep command": {files: sleeping(`[sleep, "0.5"]`), args: ". --fix", changed: onlyMail, has: `[sleep, "5"]`},
-		"sleep script":  {files: sleeping(`[sh, -c, sleep 0.5s]`), args: ". --fix", changed: onlyMail, has: `[sh, -c, sleep 5]`},
-		"anchor": {files: map[string]string{"web.yaml": stoppingDeployment("web"), "list.yaml": anchoredList}, args: ". --fix", code: exit.CodeFail,
+		"sleep command": {files: sleeping(`[sleep, "0.5"]`), args: ". --fix", code: exit.CodeFail,
+			changed: onlyMail, has: `[sleep, "5"]`},
+		"sleep script": {files: sleeping(`[sh, -c, sleep 0.5s]`), args: ". --fix", code: exit.CodeFail,
+			changed: onlyMail, has: `[sh, -c, sleep 5]`},
+		"anchor": {files: map[string]string{"web.yaml": stoppingDeployment("web"), "list.yaml": anchoredList},
+			args: ". --fix --rule drain,restart", code: exit.CodeFail,
 			changed: []string{"web.yaml"}, output: "it adds the error drain to Deployment shop/queue"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -201,7 +209,7 @@ func TestFixKeepsTheFormOfFiles(t *testing.T) {
 	if err := os.Chmod("mail.yaml", 0o750); err != nil {
 		t.Fatal(err)
 	}
-	code, stdout, stderr := inProcess(t, "check", ".", "--fix")
+	code, stdout, stderr := inProcess(t, "check", ".", "--fix", "--rule", "drain,restart")
 	after := filesBelow(t, ".")
 	if want := form(strings.Replace(undrainableDeployment, "replicas: 1", "replicas: 2", 1)); code != exit.CodePass || after["mail.yaml"] != want {
 		t.Errorf("got %q, want %q:\n%s%s", after["mail.yaml"], want, stdout, stderr)

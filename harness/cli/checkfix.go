@@ -29,9 +29,10 @@ type fixFlags struct {
 
 func (f *fixFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.BoolVar(&f.write, "fix", false, "apply the first fix of each error and warning to the files, and report what remains")
+	flags.BoolVar(&f.write, "fix", false, "apply the fixes that need no decision to the files, and report what remains")
 	flags.BoolVar(&f.diff, "diff", false, "print the changes of --fix as one patch, and change no file")
-	flags.StringSliceVar(&f.rules, "rule", nil, "fix only the findings of this rule; RULE=2 applies their second fix (repeatable)")
+	flags.StringSliceVar(&f.rules, "rule", nil,
+		"fix only this rule, also if its fix needs a decision; RULE=2 applies their second fix (repeatable)")
 	flags.StringArrayVar(&f.workloads, "workload", nil, "fix only this workload, as NAME or NAMESPACE/NAME; * matches any text (repeatable)")
 	setFlagGroup(cmd, fixingFlags, "fix", "diff", "rule", "workload")
 	complete(cmd, "rule", lists.Strings(findings.RuleIDs()))

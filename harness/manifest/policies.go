@@ -20,6 +20,19 @@ func (f *Set) policiesOf(w Object) (out []Object) {
 	for _, n := range slices.Concat(f.Neighbors(w, "LimitRange"), f.Neighbors(w, "ResourceQuota")) {
 		out = append(out, n.Object)
 	}
+	labels := f.NamespaceLabels(w)
+	maps.DeleteFunc(labels, func(name string, value any) bool {
+		return !strings.HasPrefix(name, PodSecurityLabel) || HasPlaceholder(value)
+	})
+	if len(labels) == 0 {
+		return out
+	}
+	return append(out, Object{Unstructured: &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": w.GetNamespace(), "labels": labels}}}})
+}
+
+// NamespaceLabels returns the labels that the files give to the namespace of a workload.
+func (f *Set) NamespaceLabels(w Object) map[string]any {
 	labels := map[string]any{}
 	if w.Application != nil {
 		maps.Copy(labels, tree.MapAt(w.Application.Object, "spec", "syncPolicy", "managedNamespaceMetadata", "labels"))
@@ -30,14 +43,7 @@ func (f *Set) policiesOf(w Object) (out []Object) {
 	} else if all := f.Definitions(ref); len(all) == 1 && ref.Name != metav1.NamespaceDefault && !all[0].IsUndeployed && nearness(&all[0], &w) >= 0 {
 		maps.Copy(labels, tree.MapAt(all[0].Object, "metadata", "labels"))
 	}
-	maps.DeleteFunc(labels, func(name string, value any) bool {
-		return !strings.HasPrefix(name, PodSecurityLabel) || HasPlaceholder(value)
-	})
-	if len(labels) == 0 {
-		return out
-	}
-	return append(out, Object{Unstructured: &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": ref.Kind,
-		"metadata": map[string]any{"name": ref.Name, "labels": labels}}}})
+	return labels
 }
 
 // ForeignPolicies returns, for each kind of policy that can refuse or change a workload's pods and that a

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -90,6 +91,15 @@ type ContainerLoss struct {
 // does not come from a file.
 func (o Object) WithoutSource() Object {
 	return Object{Unstructured: o.Unstructured, duplicates: o.duplicates, unparsed: o.unparsed}
+}
+
+// HasSameContent reports whether two objects have the same fields and values, wherever they come from.
+func (o Object) HasSameContent(other Object) bool {
+	if !reflect.DeepEqual(o.unparsed, other.unparsed) {
+		o, _ = o.Whole() // an object that cannot be parsed has only its metadata
+		other, _ = other.Whole()
+	}
+	return reflect.DeepEqual(o.Object, other.Object)
 }
 
 // Location returns the file and line, such as "shop/cart.yaml:12".

@@ -174,8 +174,18 @@ type FixOutcome struct {
 	Cost        string      `json:"cost,omitempty"`
 	// Files lists the files that the fix changes.
 	Files []string `json:"files,omitempty"`
+	// Edits lists what the fix changes in the rendered objects.
+	Edits []ObjectEdit `json:"edits,omitempty"`
+	// SharedWith lists the other workloads that are rendered from a changed file.
+	SharedWith []WorkloadRef `json:"sharedWith,omitempty"`
 	// Obstacle tells why the fix was not applied.
 	Obstacle string `json:"obstacle,omitempty"`
+}
+
+// An ObjectEdit lists the fields of one object that a fix changes.
+type ObjectEdit struct {
+	Object string        `json:"object"`
+	Fields []FieldChange `json:"fields"`
 }
 
 // Edit is a suggested change to one field of a manifest.

@@ -22,6 +22,21 @@ type Edit struct {
 	Field string
 	// Value is the new value, in the types of an unstructured object. EditDelete does not use it.
 	Value any
+	// SameAs, if set, is the field that the only scalar in Value repeats. A template writes both with one action.
+	SameAs string
+	// Because, if set, is the object that makes a deletion necessary. A template then leaves the field out only
+	// under the condition with which it writes that object.
+	Because *manifest.Object
+}
+
+// HaveEffect reports whether the later versions of the edited objects are what the edits ask for. later returns
+// the zero value for an object that is gone.
+func HaveEffect(edits []Edit, later func(manifest.Object) manifest.Object) bool {
+	want, err := ApplyEdits(edits)
+	return err == nil && !slices.ContainsFunc(edits, func(e Edit) bool {
+		got, err := later(e.Object).Whole()
+		return err != nil || got.Unstructured == nil || !hasEffect(e, want.Of(e.Object).Object, got.Object)
+	})
 }
 
 func (e Edit) change() yamledit.Change {

@@ -68,7 +68,7 @@ func (b *Batch) Add(p Patch) (added bool) {
 }
 
 func (c fileChange) equals(other fileChange) bool {
-	return c.Line == other.Line && reflect.DeepEqual(c.Change, other.Change)
+	return c.Line == other.Line && c.form == other.form && reflect.DeepEqual(c.Change, other.Change)
 }
 
 // conflictsWith reports whether one of two changes of a file replaces or removes the other's field.

@@ -14,6 +14,8 @@ type placement struct {
 	fileChange
 	// effect is the edit, or an equivalent one.
 	effect Edit
+	// also lists further changes that the first one needs.
+	also []fileChange
 }
 
 // fileChange is a change of one field in a file.
@@ -22,6 +24,7 @@ type fileChange struct {
 	file string
 	// inTemplate is set for a Helm template. The path then starts at the block on the change's line.
 	inTemplate bool
+	form       templateForm
 	shared     bool
 }
 
@@ -34,7 +37,7 @@ func (s *Result) placements(e Edit) []placement {
 	var out []placement
 	add := func(effect Edit, changes []fileChange) {
 		for _, c := range changes {
-			out = append(out, placement{c, effect})
+			out = append(out, placement{fileChange: c, effect: effect})
 		}
 	}
 	at := s.FieldOrigin(e.Object, e.Field)
@@ -45,7 +48,8 @@ func (s *Result) placements(e Edit) []placement {
 	if e.Op == yamledit.Delete && !endsWithIndex(e.change().Path) {
 		// Deleting a line may bring back a default. False turns a switch off instead, and null removes
 		// a Helm value or a field that a patch merges.
-		off, null := Edit{e.Object, yamledit.Set, e.Field, false}, Edit{e.Object, yamledit.Set, e.Field, nil}
+		off := Edit{Object: e.Object, Field: e.Field, Value: false}
+		null := Edit{Object: e.Object, Field: e.Field}
 		if now, _ := tree.At(e.Object.Object, e.change().Path); now == true {
 			add(off, first(s.changesAt(at, off)))
 		}

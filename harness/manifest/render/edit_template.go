@@ -38,17 +38,54 @@ func (s *Result) templateChanges(e Edit) []fileChange {
 	}
 	var out []fileChange
 	if e.Op == yamledit.Set {
-		for _, path := range referredValues(template, at.Line, want.Path[len(want.Path)-1]) {
-			out = append(out, t.newValue(slices.Concat(t.subchartPath, path), e.Value))
+		// A value may hold the field, or one of its missing parents.
+		line := at.Line
+		for depth := len(want.Path); depth >= min(len(want.Path), len(written)+1); depth-- {
+			for _, path := range referredValues(template, line, want.Path[depth-1]) {
+				out = append(out, t.newValue(slices.Concat(t.subchartPath, path, want.Path[depth:]), e.Value))
+			}
+			line = 0
 		}
 	}
 	for _, f := range yamledit.FieldsAt(maskTemplate(template, at.Line), at.Line) {
 		if commonSuffixLength(f.Path, written) > 0 || endsWithIndex(written) && endsWithIndex(f.Path) {
 			want.Line, want.Path = at.Line, slices.Concat(f.Path, want.Path[len(written):])
-			return append(out, fileChange{Change: want, file: at.File, inTemplate: true, shared: at.SharedByReleases})
+			literal := fileChange{Change: want, file: at.File, inTemplate: true, shared: at.SharedByReleases}
+			if form := t.formOf(e); form != (templateForm{}) {
+				computed := literal
+				computed.form, computed.shared = form, literal.shared && form.unless == ""
+				out = append(out, computed)
+			}
+			return append(out, literal)
 		}
 	}
 	return out
+}
+
+var (
+	// computedScalar captures the value of a field that actions write.
+	computedScalar = regexp.MustCompile(`^[\s-]*\w+: +(\{\{.*\}\})\s*$`)
+	// firstCondition captures the condition of a template that starts with one.
+	firstCondition = regexp.MustCompile(`^(?:\s|#.*|---)*\{\{-?\s*if\s+(.*?)\s*-?\}\}`)
+)
+
+// formOf returns the actions with which a template keeps an edit right for other values.
+func (t *trace) formOf(e Edit) (form templateForm) {
+	if at := t.lines.of(yamlpos.SplitPath(e.SameAs)); e.SameAs != "" && at.Field == e.SameAs {
+		lines := bytes.Split(t.result.editableText(at.File), []byte("\n"))
+		if m := computedScalar.FindSubmatch(lines[min(at.Line, len(lines))-1]); m != nil {
+			form.leaf = string(m[1])
+		}
+	}
+	if e.Because != nil && e.Because.RenderingID == e.Object.RenderingID {
+		if m := firstCondition.FindSubmatch(t.result.editableText(t.result.templateOf(*e.Because))); m != nil {
+			form.unless = string(m[1])
+		}
+	}
+	if strings.Contains(form.unless, " ") {
+		form.unless = "(" + form.unless + ")"
+	}
+	return form
 }
 
 // referredValues returns up to two Helm values that a template uses on a line or that are named like a

@@ -33,21 +33,30 @@ type Patch struct {
 // maxRendersPerPatch limits how many changes of existing lines TryEdits renders.
 const maxRendersPerPatch = 12
 
-var errNoPatch = errors.New("no change of the files gives the edited object")
+var errNoPatch = errors.New("no change of the files gives exactly this edit")
 
 // TryEdits finds a change of the files that has the effect of the edits. It tries the places that may
 // decide each field, and renders the changed files in memory. It may be called concurrently.
 func (s *Result) TryEdits(edits []Edit) (Patch, error) {
+	return (&patchSearch{Result: s}).find(edits, lists.Map(edits, s.placements))
+}
+
+// TryConfinedEdits is like TryEdits, but leaves other releases and overlays as they are. It changes the release's
+// values or the overlay, and gives a shared template only conditions.
+func (s *Result) TryConfinedEdits(edits []Edit) (Patch, error) {
+	return (&patchSearch{Result: s, isConfined: true}).find(edits, lists.Map(edits, s.confinedPlacements))
+}
+
+func (t *patchSearch) find(edits []Edit, candidates [][]placement) (Patch, error) {
 	if len(edits) == 0 {
 		return Patch{}, errNoPatch
 	}
-	t, candidates := &patchSearch{Result: s}, lists.Map(edits, s.placements)
 	if patch, err := t.editInPlace(candidates); err == nil {
 		return patch, nil
 	}
-	added, ok := s.overlayPatch(edits)
-	if !ok {
-		return Patch{}, errNoPatch
+	added, ok := t.overlayPatch(edits)
+	if !ok || t.isConfined && added.shared {
+		return Patch{}, t.explainFailure(edits[0])
 	}
 	t.renders = 0
 	patch, err := t.try([]fileChange{added}, edits)
@@ -55,6 +64,23 @@ func (s *Result) TryEdits(edits []Edit) (Patch, error) {
 		return t.try([]fileChange{added, candidates[0][0].fileChange}, edits)
 	}
 	return patch, err
+}
+
+// explainFailure returns why no patch was found for an edit.
+func (t *patchSearch) explainFailure(e Edit) error {
+	o := e.Object
+	switch kind := yamledit.ValueAt(t.editableText(o.File), o.Line, []string{"kind"}); {
+	case o.ExportedFromCluster:
+		return fmt.Errorf("%s was exported from a cluster; change its source", o.File)
+	case isPacked(t.templateOf(o)):
+		return fmt.Errorf("%s is in a packed chart, and no value sets the field", t.templateOf(o))
+	case kind == "ApplicationSet" && kind != o.GetKind():
+		return fmt.Errorf("the ApplicationSet at %s generates %s; change its template", o.Location(), o)
+	case t.isPlain(o) && t.editErr != nil:
+		return t.editErr
+	}
+	at := t.FieldOrigin(o, e.Field)
+	return fmt.Errorf("%w; see %s:%d", errNoPatch, at.File, at.Line)
 }
 
 // RenderedWith returns the number of objects that TryEdits renders for an edit of o.
@@ -68,7 +94,10 @@ func (s *Result) RenderedWith(o manifest.Object) int {
 // patchSearch is the state of one call of TryEdits.
 type patchSearch struct {
 	*Result
-	renders int
+	isConfined bool
+	renders    int
+	// editErr is why a file could not be changed, if that happened.
+	editErr error
 }
 
 // editInPlace chooses one of the candidates of each edit. It tries the likeliest ones together, and if
@@ -102,14 +131,23 @@ func (t *patchSearch) editInPlace(candidates [][]placement) (Patch, error) {
 }
 
 func (t *patchSearch) tryPlacements(chosen ...placement) (Patch, error) {
-	return t.try(lists.Map(chosen, func(p placement) fileChange { return p.fileChange }),
-		lists.Map(chosen, func(p placement) Edit { return p.effect }))
+	var changes []fileChange
+	for _, p := range chosen {
+		changes = append(changes, p.fileChange)
+		for _, c := range p.also {
+			if !slices.ContainsFunc(changes, c.equals) {
+				changes = append(changes, c)
+			}
+		}
+	}
+	return t.try(changes, lists.Map(chosen, func(p placement) Edit { return p.effect }))
 }
 
 // try returns the patch that consists of the changes, or an error if it does not have the effects.
 func (t *patchSearch) try(changes []fileChange, effects []Edit) (Patch, error) {
 	files, err := t.changeFiles(changes)
 	if err != nil {
+		t.editErr = err
 		return Patch{}, err
 	}
 	want, err := ApplyEdits(effects)
@@ -128,7 +166,7 @@ func (t *patchSearch) try(changes []fileChange, effects []Edit) (Patch, error) {
 			return Patch{}, errNoPatch
 		}
 	}
-	if t.breaksSibling(effects[0].Object, changes, files) {
+	if t.isConfined && changesOtherWorkload(out, effects) || t.breaksSibling(effects[0].Object, changes, files) {
 		return Patch{}, errNoPatch
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -148,12 +186,13 @@ func (s *Result) changeFiles(changes []fileChange) (replacedFiles, error) {
 		if !changed {
 			text = s.editableText(c.file)
 		}
-		masked := text
-		if c.inTemplate {
-			masked = maskTemplate(text, c.Line)
-		}
 		var err error
-		if files[c.file], err = yamledit.ApplyMasked(text, masked, c.Change); err != nil {
+		if c.inTemplate {
+			files[c.file], err = c.applyToTemplate(text)
+		} else {
+			files[c.file], err = yamledit.Apply(text, c.Change)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", c.file, err)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 var (
 	// Guards lists the guards that can have a limit.
 	Guards     = []string{"overload", "to-nobody", "errors"}
-	components = []string{"argo-rollouts", "prometheus"}
+	components = []string{"argo-rollouts", kubernetes, "prometheus"}
 	levels     = []string{"error", "warning", "info", string(LevelOff)}
 	shutdowns  = []string{string(Drain), string(Exit)}
 )
@@ -61,14 +61,31 @@ func (f *File) parse(text []byte, rules []string) error {
 	return cmp.Or(errs...)
 }
 
+const kubernetes = "kubernetes"
+
+// kubernetesRelease matches a minor version, or a release with the suffix of a distribution.
+var kubernetesRelease = regexp.MustCompile(`^v?(1\.[1-9]\d)(\.\d+([-+][\w.+-]+)?)?$`)
+
+func versionFormat(component string) (pattern *regexp.Regexp, example string) {
+	if component == kubernetes {
+		return kubernetesRelease, "v1.34"
+	}
+	return release, "v1.9.2"
+}
+
+// KubernetesVersion returns the minor version that the settings state, such as "v1.34", or "".
+func (s Settings) KubernetesVersion() string {
+	return kubernetesRelease.ReplaceAllString(s.Versions[kubernetes], "v$1")
+}
+
 // checkMaps validates the keys and values of versions, limits and rules.
 func (f *File) checkMaps(rules []string) error {
 	var errs []error
 	for _, component := range sortedKeys(f.Versions) {
 		at := f.node.Find("versions", component)
 		errs = append(errs, checkOneOf(at, "component", component, components))
-		if !release.MatchString(f.Versions[component]) {
-			errs = append(errs, at.Errorf("expected a release such as v1.9.2, got %q", f.Versions[component]))
+		if pattern, example := versionFormat(component); !pattern.MatchString(f.Versions[component]) {
+			errs = append(errs, at.Errorf("expected a release such as %s, got %q", example, f.Versions[component]))
 		}
 	}
 	for _, guard := range sortedKeys(f.Limits) {

@@ -20,7 +20,10 @@ func Schema(rules []string) (*jsonschema.Schema, error) {
 	schema.Schema, schema.Title = "https://json-schema.org/draft/2020-12/schema", "Reckon settings"
 	forbidNull(schema)
 	top := schema.Properties
-	setKeys(top["versions"], components, func(string) *jsonschema.Schema { return &jsonschema.Schema{Type: "string", Pattern: release.String()} })
+	setKeys(top["versions"], components, func(component string) *jsonschema.Schema {
+		pattern, _ := versionFormat(component)
+		return &jsonschema.Schema{Type: "string", Pattern: pattern.String()}
+	})
 	setKeys(top["limits"], Guards, func(guard string) *jsonschema.Schema {
 		lowest, highest, unit := limitRange(guard)
 		return &jsonschema.Schema{Type: "number", Minimum: &lowest, Maximum: &highest, Description: unit}

@@ -53,7 +53,8 @@ func TestDocsShowThePodBalancers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, b := range []PodBalancer{ALBWithIPTargets, NLBWithIPTargets, BoundTargetGroup, GKEEndpointGroup} {
-		if row := fmt.Sprintf("| %s | %s. |", b.Title, b.Source); !strings.Contains(string(text), row) {
+		row := fmt.Sprintf("| %s | %s. | %g s, %s. |", b.Title, b.Source, b.Delay.Seconds(), b.DelaySource)
+		if !strings.Contains(string(text), row) {
 			t.Errorf("docs/routers.md must have the row:\n%s", row)
 		}
 	}

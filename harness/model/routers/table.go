@@ -8,6 +8,8 @@ import (
 // traefikDelay is Traefik's default for providersThrottleDuration.
 const traefikDelay = 2 * time.Second
 
+const albDelay = 10 * time.Second
+
 const traefikDelaySource = "measured with Traefik 3.7.1, which applies changes at most every 2 s (`providersThrottleDuration`)"
 
 // withEmptyServiceBehavior returns r with the same behavior for an empty stable and an empty canary Service.
@@ -35,7 +37,7 @@ var table = []Router{
 		EmptyCanary: Behavior{FallsBack, "read: `route_to_alternative_balancer` in `balancer.lua` skips an empty canary"},
 		DelaySource: "assumed: the controller syncs at most every 3.3 s (`--sync-rate-limit`), and NGINX reads the result once a second",
 	},
-	withEmptyServiceBehavior(Router{Kind: ALB, Title: "ALB", Delay: 10 * time.Second,
+	withEmptyServiceBehavior(Router{Kind: ALB, Title: "ALB", Delay: albDelay,
 		DelaySource: "assumed: users report that the load balancer lags behind the weights (argo-rollouts#3926, #4595)"},
 		LosesShare, "read: a target group without targets keeps its weight and returns errors (argo-rollouts#3926)"),
 	withEmptyServiceBehavior(Router{Kind: Traefik, Title: "Traefik", Delay: traefikDelay, Throttle: traefikDelay, DelaySource: traefikDelaySource},

@@ -17,7 +17,7 @@ func WriteFile(path string, text []byte) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return os.WriteFile(path, text, 0o644)
 	}
-	temp, err := writeBeside(path, text, 0o644)
+	temp, err := writeBeside(path, "", text, 0o644)
 	if err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
 	}
@@ -36,9 +36,9 @@ func WriteJSON(path string, value any) error {
 	return WriteFile(path, append(raw, '\n'))
 }
 
-// writeBeside writes and syncs a temporary file in the directory of path.
-func writeBeside(path string, text []byte, mode os.FileMode) (string, error) {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+// writeBeside writes and syncs a temporary file in the directory of path. Its name ends with mark and a number.
+func writeBeside(path, mark string, text []byte, mode os.FileMode) (string, error) {
+	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"."+mark+"*")
 	if err != nil {
 		return "", err
 	}

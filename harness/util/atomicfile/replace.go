@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"syscall"
 )
 
@@ -57,6 +59,33 @@ func ReplaceAll(ctx context.Context, files []Replacement) error {
 	return nil
 }
 
+// stagingMark tells the temporary files of ReplaceAll from those of other programs.
+const stagingMark = "reckon-staged-"
+
+var stagedName = regexp.MustCompile(`^\..+\.` + stagingMark + `\d+$`)
+
+// Claim removes the temporary files that a killed ReplaceAll has left below a directory. Until release is
+// called, it leaves those of this process to it: a Claim of another process then removes nothing.
+func Claim(root string) (release func()) {
+	dir, err := os.Open(root)
+	if err != nil {
+		return func() {}
+	}
+	// The lock ends with its process. A file system without locks gives another error.
+	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); !errors.Is(err, syscall.EWOULDBLOCK) {
+		_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.Name() == ".git" && entry.IsDir() {
+				return fs.SkipDir
+			} else if err == nil && entry.Type().IsRegular() && stagedName.MatchString(entry.Name()) {
+				_ = os.Remove(path) // a file that stays does not keep a fix from being written
+			}
+			return nil
+		})
+	}
+	_ = syscall.Flock(int(dir.Fd()), syscall.LOCK_SH) // it waits while another process removes files
+	return func() { _ = dir.Close() }
+}
+
 // stage writes a temporary file that has the mode of the file at path, and if possible its owner.
 func stage(path string, text []byte) (string, error) {
 	info, err := os.Stat(path)
@@ -68,7 +97,7 @@ func stage(path string, text []byte) (string, error) {
 	if info.Mode()&0o222 == 0 || syscall.Access(path, writeAccess) != nil {
 		return "", errors.New("the file is read-only")
 	}
-	temp, err := writeBeside(path, text, info.Mode())
+	temp, err := writeBeside(path, stagingMark, text, info.Mode())
 	if owner, ok := info.Sys().(*syscall.Stat_t); ok && err == nil {
 		_ = os.Chown(temp, int(owner.Uid), int(owner.Gid)) // only root may give a file away
 	}

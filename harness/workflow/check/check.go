@@ -52,7 +52,11 @@ type Options struct {
 	Progress *parallel.Progress
 	// proposals, if not nil, receives the findings, and their fixes are not verified.
 	proposals *proposals
+	installed installedVersions
 }
+
+// installedVersions holds the releases that must accept a fix. An unknown one is "".
+type installedVersions struct{ kubernetes, argoRollouts string }
 
 // assumptions returns what the user has stated about a workload.
 func (o Options) assumptions(workload manifest.Object) settingsfile.Assumptions {
@@ -76,7 +80,7 @@ func Run(f *manifest.Set, o Options) *findings.Report {
 	w := newReportBuilder(o, &evaluator{version: o.ArgoRolloutsVersion, limits: o.Limits})
 	found := w.evaluateRules(f)
 	if o.proposals != nil {
-		*o.proposals = proposals{newFixVerifier(w, f), found}
+		*o.proposals = proposals{newFixVerifier(w, f, found), found}
 	} else {
 		w.verifyFixes(f, found)
 	}

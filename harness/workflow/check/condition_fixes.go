@@ -67,7 +67,7 @@ func (m metricCheck) fixes() []proposedFix {
 	fix := proposedFix{cost: "none"}
 	if len(noData) > 0 {
 		changes = append(changes, "let a measurement without data pass")
-		fix.cost, fix.weakens = noDataCost, "the analysis"
+		fix.cost, fix.risk = noDataCost, weakening("the analysis")
 	}
 	for i, c := range fixed {
 		if text := c.passingIf(noData); text != original[i].written {
@@ -87,7 +87,8 @@ func (m metricCheck) defaultFix() []proposedFix {
 		if m.evaluator.Phase(value, m.Metric.Metric) != v1alpha1.AnalysisPhaseSuccessful {
 			continue
 		}
-		fix := proposedFix{description: "let a measurement without data pass", cost: noDataCost, weakens: "the analysis"}
+		fix := proposedFix{description: "let a measurement without data pass", cost: noDataCost,
+			risk: weakening("the analysis")}
 		for _, c := range m.conditions {
 			if _, err := m.evaluator.Condition(nil, c.text); err != nil {
 				text := resultReference.ReplaceAllString(c.written, fmt.Sprintf("default(result, %g)", value))

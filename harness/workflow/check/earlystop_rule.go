@@ -83,7 +83,7 @@ func (w *reportBuilder) checkEarlyStop(f *manifest.Set, o podOwner) []ruleFindin
 	if first.isDelay {
 		out.proposed = append(out.proposed, longerDelayFix(o, causes, int64(stop.SafeDelay()/time.Second)))
 	}
-	out.proposed = append(out.proposed, stop.preStopFixes(o)...)
+	out.proposed = append(out.proposed, stop.preStopFixes(o, w.installed)...)
 	return []ruleFinding{out}
 }
 

@@ -89,7 +89,7 @@ func (of *normalizedSpec) withCanary(change func(*v1alpha1.CanaryStrategy)) *nor
 func (e candidateFix) combinedWith(second candidateFix) candidateFix {
 	e.Instruction += fmt.Sprintf(", and of %s %s: %s", second.Field, second.CurrentValue, second.Instruction)
 	e.proposedFix = proposedFix{description: e.description + ", and " + second.description, cost: e.cost + "; " + second.cost,
-		edits: slices.Concat(e.edits, second.edits), weakens: cmp.Or(e.weakens, second.weakens)}
+		edits: slices.Concat(e.edits, second.edits), risk: cmp.Or(e.risk, second.risk)}
 	e.kind, e.normalizedSpec = e.kind+"+"+second.kind, second.normalizedSpec
 	e.lostStages += second.lostStages
 	return e
@@ -253,7 +253,7 @@ func weightFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix
 			fix.edits = []render.Edit{{Field: stepField(at[0]) + ".setWeight", Value: int64(start)}}
 		}
 		if fix.lostStages > 0 {
-			fix.weakens = "the canary steps"
+			fix.risk = weakening("the canary steps")
 		}
 		pauses := surplusPauses(steps, at[kept:])
 		if len(pauses) > 0 {

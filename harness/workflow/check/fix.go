@@ -107,12 +107,19 @@ func (x *fixer) round(ctx context.Context) (applied, refused []findings.FixOutco
 		x.request.Render.Progress.For("verifying fixes", len(next), func(i int) {
 			c := next[i]
 			r.start.verifier.choose(c, x.selection)
-			c.Obstacle = cmp.Or(c.Obstacle, x.area.obstacle(c.Files))
+			c.Obstacle = cmp.Or(x.area.obstacle(c.Files), c.Obstacle)
 		})
-		r.apply(ctx, lists.Filter(next, func(c *candidate) bool { return c.Obstacle == "" }))
+		ready := lists.Filter(next, func(c *candidate) bool { return c.Obstacle == "" })
+		for _, sameRule := range lists.GroupBy(ready, func(c *candidate) findings.RuleID { return c.Rule }) {
+			r.apply(ctx, sameRule)
+		}
 		var waiting [][]*candidate
 		for _, queue := range queues {
-			if c := queue[0]; c.Obstacle != "" {
+			switch c := queue[0]; {
+			case c.Obstacle == "":
+			case slices.Contains(ready, c) && !c.isConfined && c.finding.isRendered():
+				c.harm, waiting = c.Obstacle, append(waiting, queue)
+			default:
 				refused = append(refused, c.FixOutcome)
 				waiting = append(waiting, queue[1:])
 			}
@@ -125,20 +132,26 @@ func (x *fixer) round(ctx context.Context) (applied, refused []findings.FixOutco
 	return lists.Map(r.applied, func(c *candidate) findings.FixOutcome { return c.FixOutcome }), refused, ctx.Err()
 }
 
-// apply checks the fixes together, and sets the Obstacle of those that do harm. Each attempt renders the
+// isRendered reports whether the finding's workload comes from a chart or a kustomization.
+func (f ruleFinding) isRendered() bool {
+	return f.workload.RenderingID != "" && !f.workload.IsPlainManifest
+}
+
+// apply checks fixes of one rule together, and sets the Obstacle of those that do harm. Each attempt renders the
 // whole repository, so it bisects only if no fix has harmed its own workload. A fix that conflicts with
 // an applied one waits for the next round.
 func (r *fixRound) apply(ctx context.Context, fixes []*candidate) {
 	batch := r.start.source.NewBatch()
-	byManifest := map[findings.Location][]*candidate{}
+	byManifest := map[string][]*candidate{}
 	var added []*candidate
 	for i, c := range slices.Concat(r.applied, fixes) {
-		if c.mayBeNeedlessAfter(byManifest[c.Workload.Manifest]) {
+		source := r.start.source.ManifestOf(c.finding.workload)
+		if c.mayBeNeedlessAfter(byManifest[source]) {
 			continue
 		}
 		fits := batch.Add(c.patch)
 		if fits {
-			byManifest[c.Workload.Manifest] = append(byManifest[c.Workload.Manifest], c)
+			byManifest[source] = append(byManifest[source], c)
 		}
 		if fits && i >= len(r.applied) {
 			added = append(added, c)
@@ -201,7 +214,7 @@ func (r *fixRound) advance(ctx context.Context, batch *render.Batch, added []*ca
 // admit returns an error unless the fixes remove their findings and do no harm anywhere in the
 // repository. It returns the new value of r.whole.
 func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candidate) (_ *checkedState, err error) {
-	if err := r.selection.regression(r.now, next); err != nil {
+	if err := r.selection.regression(r.now, next, added); err != nil {
 		return nil, err
 	}
 	futile := workloadHarm{errors.New("the finding remains with it"), map[findings.WorkloadRef]string{}}
@@ -225,7 +238,7 @@ func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candi
 	if err != nil || whole == nil || r.whole == nil {
 		return whole, err
 	}
-	if err := r.selection.regression(r.whole, whole); err != nil {
+	if err := r.selection.regression(r.whole, whole, added); err != nil {
 		whole.close()
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -63,8 +62,6 @@ func isBelow(dir, path string) bool {
 	return err == nil && filepath.IsLocal(rel)
 }
 
-var leadingComments = regexp.MustCompile(`^\x{feff}?(\s*(#.*|---))*`)
-
 // obstacle tells why one of the files must not be changed, or returns "".
 func (a fixArea) obstacle(files []string) string {
 	for _, file := range files {
@@ -72,12 +69,9 @@ func (a fixArea) obstacle(files []string) string {
 		if !slices.ContainsFunc(a.writable, func(root string) bool { return isBelow(root, real) }) {
 			return file + " is outside the repository"
 		}
-		if slices.Contains(strings.Split(filepath.ToSlash(file), "/"), "vendor") {
-			return file + " is a copy of another project's file; patch it in an overlay"
-		}
 		text, _ := os.ReadFile(real) // Write reports a file that cannot be read
-		if header := bytes.ToLower(leadingComments.Find(text)); bytes.Contains(header, []byte("generated")) && bytes.Contains(header, []byte("do not edit")) {
-			return file + " is generated; change its source"
+		if reason := foreignOrigin(file, text); reason != "" {
+			return reason
 		}
 	}
 	return ""
@@ -92,10 +86,12 @@ type FixPlan struct {
 	// Notes has a sentence for each named rule that had nothing to fix.
 	Notes []string
 	base  string
+	// roots are the directories in which fixes may write.
+	roots []string
 }
 
 func (a fixArea) plan(files render.EditedFiles, fixed, notFixed []findings.FixOutcome) *FixPlan {
-	p := &FixPlan{Fixed: fixed, NotFixed: notFixed, base: a.names.AbsPath(".")}
+	p := &FixPlan{Fixed: fixed, NotFixed: notFixed, base: a.names.AbsPath("."), roots: a.writable}
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		if f := files[path]; !bytes.Equal(f.Old, f.New) {
 			p.Files = append(p.Files, f)
@@ -123,8 +119,12 @@ func (p *FixPlan) Patch() string {
 	return out.String()
 }
 
-// Write changes all files or none. Its errors carry an exit code.
+// Write changes all files or none, and removes the temporary files of a run that was killed. Its errors carry an
+// exit code.
 func (p *FixPlan) Write(ctx context.Context) error {
+	for _, root := range slices.Sorted(slices.Values(p.roots)) {
+		defer atomicfile.Claim(root)()
+	}
 	switch err := atomicfile.ReplaceAll(ctx, p.Files); {
 	case err == nil:
 		return nil

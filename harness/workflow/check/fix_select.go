@@ -36,7 +36,13 @@ type candidate struct {
 	finding ruleFinding
 	kind    findingKind
 	findings.FixOutcome
+	edits []render.Edit
 	patch render.Patch
+	// isConfined and sharers are as in fixTrial.
+	isConfined bool
+	sharers    []manifest.Object
+	// harm is the Obstacle, if the check of the changed files has found it.
+	harm string
 }
 
 // selectWorkloads returns the workloads that the patterns match. It also returns an error if one matches none.
@@ -64,9 +70,6 @@ func (s FixSelection) selectWorkloads(f *manifest.Set) (_ map[findings.WorkloadR
 // The report has no finding that is accepted or whose rule is off.
 func (s FixSelection) candidates(in *checkedState) ([]*candidate, error) {
 	workloads, err := s.selectWorkloads(in.Manifests)
-	if err != nil {
-		return nil, err
-	}
 	type key struct {
 		rule     findings.RuleID
 		workload findings.WorkloadRef
@@ -91,19 +94,20 @@ func (s FixSelection) candidates(in *checkedState) ([]*candidate, error) {
 				FixOutcome: findings.FixOutcome{Rule: f.Rule, Workload: f.Workload()}})
 		}
 	}
-	return out, nil
+	return out, err
 }
 
 func (p proposedFix) hasEdits() bool { return len(p.edits) > 0 }
 
 // choose verifies a finding's fixes up to the one that a report shows under a number, and stores that
-// one in c. It never falls back to a later fix, because those are more drastic.
+// one in c. It never falls back to a later fix, because those are more drastic. After c has done harm, it
+// looks for a patch that leaves other releases and overlays as they are.
 func (v *fixVerifier) choose(c *candidate, s FixSelection) {
 	f, offered, number := c.finding, len(c.finding.Fixes), max(1, s.Rules[c.Rule])
 	for _, p := range f.proposed {
 		var t *fixTrial
 		if p.hasEdits() {
-			t = &fixTrial{workload: f.workload, related: f.related, edits: p.edits}
+			t = &fixTrial{workload: f.workload, related: f.related, edits: p.edits, isConfined: c.harm != ""}
 			v.run(t)
 		}
 		fix, ok := t.offer(f, p)
@@ -114,18 +118,39 @@ func (v *fixVerifier) choose(c *candidate, s FixSelection) {
 		if offered < number {
 			continue
 		}
-		if offered > number || fix.Unverified || t.patch.Diff == "" {
-			c.Obstacle = fmt.Sprintf("fix %d must be made by hand", number)
+		if offered > number {
+			fix = f.Fixes[number-1]
+		}
+		c.Description, c.Cost = fix.Description, fix.Cost
+		if offered > number || fix.Unverified {
+			c.Obstacle = "Reckon cannot verify it, so it must be made by hand"
 			return
 		}
-		c.Description, c.Files, c.patch = fix.Description, t.patch.Files(), t.patch
-		c.Cost = t.costOf(f, p.cost, "a changed file") // without names, so that equal fixes are printed once
-		if p.weakens != "" && len(s.Rules) == 0 {
-			c.Obstacle = "it weakens " + p.weakens + nameTheRule
+		c.edits, c.patch, c.isConfined, c.sharers = p.edits, t.patch, t.isConfined, t.sharers
+		c.Cost, c.Files, c.Edits = t.costOf(f, p.cost, ""), t.patch.Files(), describeEdits(p.edits)
+		c.SharedWith = nil
+		if len(t.patch.SharedFiles) > 0 {
+			c.SharedWith = lists.Map(t.sharers, rolloutOf)
+		}
+		if t.patchErr != nil {
+			c.Obstacle = cmp.Or(p.obstacle, c.harm, t.patchErr.Error())
+		} else {
+			c.Obstacle = v.objectionTo(f, p, s)
 		}
 		return
 	}
 	c.Obstacle = fmt.Sprintf("the finding has no fix %d; fixes that work: %d", number, offered)
+}
+
+// describeEdits returns the fields that edits change.
+func describeEdits(edits []render.Edit) (out []findings.ObjectEdit) {
+	edited, _ := render.ApplyEdits(edits) // a trial has applied them
+	for _, same := range lists.GroupBy(edits, func(e render.Edit) objectID { return idOf(e.Object) }) {
+		o := same[0].Object
+		fields := diffValues("", redacted(o), redacted(edited.Of(o)))
+		out = append(out, findings.ObjectEdit{Object: o.String(), Fields: fields})
+	}
+	return out
 }
 
 // explainIdleRules tells for each named rule without an outcome why it had nothing to fix.

@@ -1,15 +1,12 @@
 package check
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/util/lists"
@@ -66,8 +63,8 @@ type workloadHarm struct {
 	reasons map[findings.WorkloadRef]string
 }
 
-// regression returns the harm of a change, or nil.
-func (s FixSelection) regression(was, now *checkedState) error {
+// regression returns the harm of the step from was to now, or nil.
+func (s FixSelection) regression(was, now *checkedState, step []*candidate) error {
 	before, after := was.Report, now.Report
 	// Compare would also count a source that was not rendered before, if the change edits one of its files.
 	type failure struct{ file, name, cause string }
@@ -87,7 +84,7 @@ func (s FixSelection) regression(was, now *checkedState) error {
 			added = append(added, f.Finding)
 		}
 	}
-	if reason := cmp.Or(s.objection(added), s.unselectedChange(was, now)); reason != "" {
+	if reason := s.objection(added); reason != "" {
 		harm := workloadHarm{errors.New(reason), map[findings.WorkloadRef]string{}}
 		for workload, same := range lists.IndexBy(added, func(f findings.Finding) findings.WorkloadRef { return kindOf(f).workload }) {
 			harm.reasons[workload] = s.objection(same)
@@ -97,7 +94,7 @@ func (s FixSelection) regression(was, now *checkedState) error {
 	if after.Coverage.Total().Checked < before.Coverage.Total().Checked {
 		return errors.New("with it, a workload can no longer be checked")
 	}
-	return nil
+	return s.spillover(was, now, step)
 }
 
 // objection describes a new or worse finding that forbids a fix, or returns "". Naming the rules allows warnings.
@@ -115,39 +112,9 @@ func (s FixSelection) objection(added []findings.Finding) (reason string) {
 	return reason
 }
 
-const nameTheRule = "; to apply it anyway, name its rule with --rule"
-
 func nameWithSource(name, deployedAs string) string {
 	if deployedAs == "" {
 		return name
 	}
 	return name + " (" + deployedAs + ")"
-}
-
-// unselectedChange names a workload that --workload does not select and that has changed, or returns "".
-func (s FixSelection) unselectedChange(was, now *checkedState) string {
-	if len(s.Workloads) == 0 {
-		return ""
-	}
-	pairs, previous := now.Report.PairWorkloads(was.Report), byReference(workloadsOf(was.Manifests))
-	selected, _ := s.selectWorkloads(now.Manifests) // the patterns were validated for the requested paths
-	for _, o := range workloadsOf(now.Manifests) {
-		old, existed := previous[pairs[rolloutOf(o)]]
-		if existed && !selected[rolloutOf(o)] && !reflect.DeepEqual(was.contentOf(old), now.contentOf(o)) {
-			return "it also changes " + nameWithSource(o.String(), o.DeployedAs) + ", which --workload does not select"
-		}
-	}
-	return ""
-}
-
-// contentOf returns a workload and the objects that belong to it, by name. An Application has settings
-// for each of its workloads, so it is left out.
-func (s *checkedState) contentOf(o manifest.Object) map[string]map[string]any {
-	out := map[string]map[string]any{o.String(): o.Object}
-	for _, related := range slices.Concat(s.Manifests.AutoscalerAndPDBsOf(o), s.source.Related(o)) {
-		if related.GetKind() != "Application" {
-			out[related.String()] = related.Object
-		}
-	}
-	return out
 }

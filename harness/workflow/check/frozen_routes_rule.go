@@ -33,7 +33,7 @@ func (w *reportBuilder) frozenRouteFindings(ro manifest.Object, fields []routedF
 		}
 	}
 	if len(frozen) == 0 {
-		return nil
+		return w.hiddenRouteFindings(ro, fields)
 	}
 	names, o := frozenLists(frozen), frozen[0].object
 	out := ruleFinding{workload: ro, related: lists.Map(frozen, func(f liveField) manifest.Object { return f.object }), Finding: findings.Finding{
@@ -48,7 +48,8 @@ func (w *reportBuilder) frozenRouteFindings(ro manifest.Object, fields []routedF
 	field := fmt.Sprintf("spec.syncPolicy.syncOptions[%d]", slices.Index(options, manifest.RespectIgnoreDifferences))
 	w.locate(&out.Finding, *o.Application, field)
 	// Other ignored fields, such as an autoscaler's replicas, may need the option.
-	if kinds := ignoredKinds(o); len(kinds) > 0 && lists.Count(kinds, hasRoutedLists) == len(kinds) {
+	if kinds := ignoredKinds(o); len(kinds) > 0 && lists.Count(kinds, hasRoutedLists) == len(kinds) &&
+		!slices.ContainsFunc(fields, routedField.isHidden) {
 		edit := render.Edit{Object: *o.Application, Field: field, Value: manifest.ApplyOutOfSyncOnly}
 		if manifest.SyncPolicyOf(o).SkipsSyncedObjects {
 			edit.Op = yamledit.Delete
@@ -58,4 +59,55 @@ func (w *reportBuilder) frozenRouteFindings(ro manifest.Object, fields []routedF
 			edits: []render.Edit{edit}}}
 	}
 	return []ruleFinding{out}
+}
+
+func (f routedField) isHidden() bool { return f.hiddenBy != "" }
+
+// hiddenRouteFindings warns about lists of routes whose changes Argo CD does not see. A list in a custom resource
+// has one field manager, so ignoring the controller's fields ignores the whole list (argo-rollouts#3854).
+func (w *reportBuilder) hiddenRouteFindings(ro manifest.Object, fields []routedField) []ruleFinding {
+	hidden := lists.Filter(fields, routedField.isHidden)
+	if len(hidden) == 0 {
+		return nil
+	}
+	names := frozenLists(lists.Map(hidden, func(f routedField) liveField { return f.liveField }))
+	app := *hidden[0].object.Application
+	out := ruleFinding{workload: ro, proposed: narrowIgnoreFixes(fields), Finding: findings.Finding{
+		Rule: frozenRoutesRuleID, TriggerEvent: "a route changes in Git", Severity: findings.SeverityWarning,
+		Summary: fmt.Sprintf("After the first update, Application %s sees no change to %s%s: it ignores the fields "+
+			"of %s, which then owns the whole list.",
+			app.GetName(), names[0], text.AndMore(len(names)), hidden[0].hiddenBy),
+		Violations: lists.Map(names, func(name string) findings.Violation {
+			return findings.Violation{BadOutcome: "a change of " + name + " starts no sync"}
+		}),
+	}}
+	out.related = lists.Unique(lists.Map(fields, func(f routedField) manifest.Object { return f.object }))
+	w.locate(&out.Finding, app, "spec.ignoreDifferences")
+	return []ruleFinding{out}
+}
+
+// narrowIgnoreFixes proposes to ignore the routed fields by their paths, in place of their field manager.
+func narrowIgnoreFixes(fields []routedField) []proposedFix {
+	first, _ := lists.Find(fields, routedField.isHidden)
+	app, advice := *first.object.Application, "remove "+first.hiddenBy+" from managedFieldsManagers"
+	var needed []liveField
+	for _, f := range fields {
+		if f.isDifference() || f.isHidden() {
+			f.ignoring = manifest.IgnoreRulesOf(f.object).IgnoresPath(f.object.Object, f.path)
+			needed = append(needed, f.liveField)
+		}
+	}
+	i := slices.IndexFunc(tree.MapsAt(app.Object, "spec", "ignoreDifferences"), func(entry map[string]any) bool {
+		return slices.Equal(tree.StringsAt(entry, "managedFieldsManagers"), []string{first.hiddenBy}) &&
+			entry["jsonPointers"] == nil && entry["jqPathExpressions"] == nil
+	})
+	if i < 0 {
+		return []proposedFix{{description: advice + ", and ignore only the paths that it writes"}}
+	}
+	fix := ignoreRoutedFixes(needed, "the routed fields")[0]
+	fix.description = advice + ", and ignore only the paths that it writes, in Application " + app.GetName()
+	fix.risk = "the removed entry may cover other fields too"
+	entry := fmt.Sprintf("spec.ignoreDifferences[%d]", i)
+	fix.edits = append(fix.edits, render.Edit{Object: app, Op: yamledit.Delete, Field: entry})
+	return []proposedFix{fix}
 }

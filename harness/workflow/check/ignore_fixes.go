@@ -131,6 +131,7 @@ func ignoreFix(fields []liveField, what, syncOption, cost string) proposedFix {
 		default:
 			add("spec.ignore for "+what, "spec.ignore", lists.Map(byObject, fluxIgnoreEntry))
 			fix.cost = cost + "; it needs kustomize-controller 1.9 or later"
+			fix.risk = "kustomize-controller rejects spec.ignore before 1.9"
 		}
 		descriptions = append(descriptions, fmt.Sprintf("add %s to %s %s", strings.Join(added, " and "), deployer.GetKind(), deployer.GetName()))
 	}

@@ -131,6 +131,9 @@ func changedImmutableFields(was, now manifest.Object) (out []string) {
 // they may be secret.
 func immutableFieldFinding(c objectChange) []ruleFinding {
 	kind := c.now.GetKind()
+	if kind == "Deployment" && c.was.Unstructured != nil && !manifest.IsAppliedOnce(c.now) {
+		return serverSideRecreateFinding(c)
+	}
 	if immutableFields[kind] == nil || c.was.Unstructured == nil || c.was.ExportedFromCluster || manifest.IsAppliedOnce(c.now) ||
 		!slices.Contains([]string{"", "apps", "batch", "rbac.authorization.k8s.io"}, c.now.GroupVersionKind().Group) {
 		return nil

@@ -205,25 +205,53 @@ func (w *reportBuilder) checkReadinessProbe(f *manifest.Set, o podOwner) []ruleF
 		assumption = fmt.Sprintf("By the settings, the application needs %g s to start.", startup.Seconds())
 	}
 	i := prestop.ServingContainer(o.PodSpec)
-	c, field := o.PodSpec.Containers[i], fmt.Sprintf("spec.template.spec.containers[%d]", i)
+	field := fmt.Sprintf("spec.template.spec.containers[%d]", i)
 	out := ruleFinding{workload: o.Object, related: o.services, isRoutine: true, Finding: findings.Finding{
 		Rule: RuleReadinessProbe, TriggerEvent: "a pod starts", Severity: findings.SeverityWarning,
 		Summary:    "Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. " + assumption,
 		Violations: []findings.Violation{{BadOutcome: "a pod gets requests before it can answer them"}},
 	}}
 	w.locateRoutine(f, &out, o.templateSource, field+".readinessProbe")
-	if p, ok := lists.Find(ports, func(p servicePort) bool {
-		return p.isTCP && (declares(c.Ports, p.target) || len(c.Ports) == 0 && p.target.IntVal > 0)
-	}); ok {
-		var port any = p.target.StrVal
-		if p.target.Type == intstr.Int {
-			port = int64(p.target.IntVal)
-		}
-		out.proposed = []proposedFix{{
-			description: fmt.Sprintf("give container %s a TCP readiness probe on port %v", c.Name, port),
-			cost:        "it shows only that the port is open, and no pod becomes ready if it is not",
-			edits:       []render.Edit{{Object: o.templateSource, Field: field + ".readinessProbe", Value: map[string]any{"tcpSocket": map[string]any{"port": port}}}},
-		}}
-	}
+	out.proposed = tcpProbeFixes(o, i, ports)
 	return []ruleFinding{out}
+}
+
+// tcpProbeFixes proposes a readiness probe on the port through which a container gets requests.
+func tcpProbeFixes(o podOwner, container int, ports []servicePort) []proposedFix {
+	c, field := o.PodSpec.Containers[container], fmt.Sprintf("spec.template.spec.containers[%d]", container)
+	indexOf := func(port intstr.IntOrString) int {
+		return slices.IndexFunc(c.Ports, func(p corev1.ContainerPort) bool {
+			return declares([]corev1.ContainerPort{p}, port)
+		})
+	}
+	numberOf := func(port intstr.IntOrString) int32 {
+		if i := indexOf(port); i >= 0 {
+			return c.Ports[i].ContainerPort
+		}
+		return port.IntVal
+	}
+	ports = lists.Filter(ports, func(p servicePort) bool {
+		return p.isTCP && (indexOf(p.target) >= 0 || len(c.Ports) == 0 && p.target.IntVal > 0)
+	})
+	numbers := lists.Unique(lists.Map(ports, func(p servicePort) int32 { return numberOf(p.target) }))
+	if len(numbers) == 0 {
+		return nil
+	}
+	fix := proposedFix{cost: "it shows only that the port is open, and no pod becomes ready if it is not"}
+	if _, probed := probePort(c.LivenessProbe); slices.Contains(numbers, numberOf(probed)) {
+		numbers = []int32{numberOf(probed)}
+	} else if len(numbers) > 1 || len(c.Ports) == 0 {
+		fix.risk = "the files do not show that the container always listens on this port"
+	}
+	edit := render.Edit{Object: o.templateSource, Field: field + ".readinessProbe"}
+	var port any = int64(numbers[0])
+	if i := indexOf(intstr.FromInt32(numbers[0])); i >= 0 && c.Ports[i].Name != "" {
+		port = c.Ports[i].Name // it stays right if a value or a patch changes the number
+	} else if i >= 0 {
+		edit.SameAs = fmt.Sprintf("%s.ports[%d].containerPort", field, i)
+	}
+	edit.Value = map[string]any{"tcpSocket": map[string]any{"port": port}}
+	fix.description = fmt.Sprintf("give container %s a TCP readiness probe on port %v", c.Name, port)
+	fix.edits = []render.Edit{edit}
+	return []proposedFix{fix}
 }

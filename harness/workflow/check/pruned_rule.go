@@ -35,7 +35,10 @@ func (w *reportBuilder) checkPrunedConfig(f *manifest.Set, o podOwner) (out []ru
 		if !exists || !config.IsDeployedWith(o.Object) {
 			continue
 		}
-		if policy := manifest.SyncPolicyOf(config.Object); !policy.Prunes || policy.PrunesLast {
+		// An abort fails the sync. If its retry skips the unchanged Rollout, nothing is left to wait for
+		// (controller/appcontroller.go:1577, v3.5.1).
+		policy := manifest.SyncPolicyOf(config.Object)
+		if !policy.Prunes || policy.PrunesLast && !policy.SkipsSyncedObjects {
 			continue
 		}
 		name := need.Kind + " " + manifest.WithoutHash(need.Name)

@@ -51,7 +51,8 @@ func (w *reportBuilder) checkSurgeQuota(f *manifest.Set, o podOwner) (out []rule
 
 func quotaFinding(o podOwner, s surge, quota manifest.Neighbor, u *manifest.QuotaUsage) (ruleFinding, bool) {
 	charge, added := u.ChargeOf(u.Admitted(o.PodSpec)), s.replicas-u.Replicas[o.String()]+s.extraPods
-	raise := proposedFix{cost: "the namespace may use that much, and the nodes need room for it", weakens: "the quota"}
+	raise := proposedFix{cost: "the namespace may use that much, and the nodes need room for it",
+		risk: weakening("the quota")}
 	var shortages, raised []string
 	isCertain, fitsWithoutSurge := false, true
 	for _, name := range slices.Sorted(maps.Keys(u.Spec.Hard)) {

@@ -188,6 +188,8 @@ type ruleFinding struct {
 type proposedFix struct {
 	description, cost string
 	edits             []render.Edit
-	// weakens names the safeguard that the fix weakens, if any. --fix applies it only if its rule is named.
-	weakens string
+	// risk is one that the edited workload does not show. derivedRisk finds the others.
+	risk fixRisk
+	// obstacle, if set, is why --fix never applies the fix.
+	obstacle string
 }

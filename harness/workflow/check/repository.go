@@ -226,6 +226,7 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 		FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
 		IsWholeRepository: q.coversRepository() && v.countExcluded() == 0, FixSource: fixSource, Progress: q.Render.Progress,
 		AssumptionsByWorkload: v.assumptionsFor, Limits: q.Limits, proposals: q.proposals}
+	o.installed = installedVersions{v.settings.KubernetesVersion(), cmp.Or(selected.pinned, selected.version)}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 		o.TraefikGroups = v.source.TraefikGroups

@@ -29,6 +29,8 @@ type routedField struct {
 	differs bool
 	// isAtomic is set if the field is in a list or map that server-side apply overwrites as a whole.
 	isAtomic bool
+	// hiddenBy is the ignored field manager that owns the field's list after the first update, or "".
+	hiddenBy string
 }
 
 // fieldRole names fields in a finding, and says what happens when they are reset.
@@ -89,6 +91,9 @@ func (r routedRollout) routeFields(router routelayout.Layout, o manifest.Object)
 	add := func(role fieldRole, path []string, differs bool) {
 		out = append(out, routedField{liveField: liveField{object: o, path: path, ignoring: ignoring(o, content, path, router.Router)},
 			role: role, differs: differs, isAtomic: slices.ContainsFunc(path, isListIndex)})
+		if added := &out[len(out)-1]; added.isAtomic {
+			added.hiddenBy = ignoredManager(o, router.Router)
+		}
 	}
 	for _, backend := range r.OwnBackends(router, o.GetName(), content) {
 		if r.hasStep("setWeight") {
@@ -155,7 +160,8 @@ func (r routedRollout) subsetFields() (out []routedField) {
 		for _, subset := range tree.Select(o.Object, "spec.subsets.*") {
 			if slices.Contains(manifest.SubsetNames(settings), tree.StringAt(subset.Map(), "name")) {
 				out = append(out, routedField{liveField: controllerField(o, append(subset.Path, "labels", podTemplateHashLabel)...),
-					role: subsetsRole, differs: tree.MapAt(subset.Map(), "labels")[podTemplateHashLabel] != nil, isAtomic: true})
+					role: subsetsRole, differs: tree.MapAt(subset.Map(), "labels")[podTemplateHashLabel] != nil,
+					isAtomic: true, hiddenBy: ignoredManager(o, "")})
 			}
 		}
 	}
@@ -167,16 +173,27 @@ func controllerField(o manifest.Object, path ...string) liveField {
 	return liveField{object: o, path: path, ignoring: ignoring(o, o.Object, path, "")}
 }
 
-// ignoring tells whether the deployer of o ignores a field that a router writes. The field manager is
-// the name of the program that writes it. A plugin is its own program, whose name depends on the
+// ignoredManager returns the field manager of a router if the deployer of o ignores it, or else "". That is
+// the name of the program that writes the fields. A plugin is its own program, whose name depends on the
 // installation.
+func ignoredManager(o manifest.Object, router string) string {
+	name := "rollouts-controller"
+	if routelayout.IsPlugin(router) {
+		name = router[strings.IndexByte(router, '/')+1:]
+	}
+	if !slices.Contains(manifest.IgnoreRulesOf(o).Managers, name) {
+		return ""
+	}
+	return name
+}
+
+// ignoring tells whether the deployer of o ignores a field that a router writes.
 func ignoring(o manifest.Object, content map[string]any, path []string, router string) manifest.Ignoring {
 	rules := manifest.IgnoreRulesOf(o)
 	byPath := rules.IgnoresPath(content, path)
 	isPlugin := routelayout.IsPlugin(router)
 	switch {
-	case !isPlugin && slices.Contains(rules.Managers, "rollouts-controller"),
-		isPlugin && slices.Contains(rules.Managers, router[strings.IndexByte(router, '/')+1:]):
+	case ignoredManager(o, router) != "":
 		return manifest.Ignored
 	case isPlugin && slices.ContainsFunc(rules.Managers, func(name string) bool { return name != "kube-controller-manager" }):
 		return max(byPath, manifest.MaybeIgnored)

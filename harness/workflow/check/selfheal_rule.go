@@ -66,7 +66,11 @@ func (w *reportBuilder) selfHealFindings(f *manifest.Set) (out []ruleFinding) {
 			}
 		}
 		if len(reset) > 0 {
-			out = append(out, w.selfHealFinding(ro, reset))
+			found := w.selfHealFinding(ro, reset)
+			if slices.ContainsFunc(reset, routedField.isHidden) { // a sync option alone would hide changes for good
+				found.proposed = narrowIgnoreFixes(fields)
+			}
+			out = append(out, found)
 		}
 		out = append(out, w.restoredDeploymentFindings(r)...)
 		out = append(out, w.frozenRouteFindings(ro, fields)...)

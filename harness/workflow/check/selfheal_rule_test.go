@@ -30,9 +30,11 @@ func TestFrozenRoutes(t *testing.T) {
 		want             findings.Severity
 		fixes            int
 	}{
-		"kept weights":          {respectIgnored, weights, isWarning, 1},
-		"both options":          {onlyOutOfSync + ", " + respectIgnored, weights, isWarning, 1},
-		"replicas need it":      {respectIgnored, weights + ", " + replicas, isWarning, 0},
+		"kept weights":     {respectIgnored, weights, isWarning, 1},
+		"both options":     {onlyOutOfSync + ", " + respectIgnored, weights, isWarning, 1},
+		"replicas need it": {respectIgnored, weights + ", " + replicas, isWarning, 0},
+		"the field manager": {onlyOutOfSync, "{group: '*', kind: '*', managedFieldsManagers: [rollouts-controller]}",
+			isWarning, 1},
 		"only out of sync":      {onlyOutOfSync, weights, "", 0},
 		"only another resource": {respectIgnored, replicas, "", 0},
 	} {

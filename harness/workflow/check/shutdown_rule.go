@@ -3,10 +3,14 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/mod/semver"
+	corev1 "k8s.io/api/core/v1"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
@@ -107,8 +111,29 @@ func (w *reportBuilder) checkShutdownDelay(f *manifest.Set, o podOwner) []ruleFi
 		Violations: []findings.Violation{{BadOutcome: "a pod stops before the proxy has stopped sending it requests"}},
 	}}
 	w.locateRoutine(f, &out, o.templateSource, preStopField(i))
-	out.proposed = s.preStopFixes(o)
+	out.proposed = s.preStopFixes(o, w.installed)
+	if len(out.proposed) > 0 && w.assumptions(o.Object).ProxyDelay == nil {
+		out.proposed[0].risk = cmp.Or(s.delayRisk(o), out.proposed[0].risk)
+	}
 	return []ruleFinding{out}
+}
+
+// delayRisk returns a risk if the right length of a sleep depends on the user's load balancer.
+func (s podShutdown) delayRisk(o podOwner) fixRisk {
+	const stateIt = "; state its proxyDelay in the settings"
+	leavesByHealthCheck := func(p servicePort) bool {
+		spec := tree.MapAt(p.service.Object, "spec")
+		return spec["type"] == "LoadBalancer" && spec["externalTrafficPolicy"] == "Local" &&
+			serviceBalancer(p.service) == nil
+	}
+	switch {
+	case slices.ContainsFunc(o.requestPorts(), leavesByHealthCheck):
+		return "with externalTrafficPolicy: Local, the sleep must also outlast the load balancer's health check" +
+			stateIt
+	case s.SafeDelay() > time.Minute:
+		return "the load balancer may not need such a long sleep" + stateIt
+	}
+	return ""
 }
 
 // slowestRouter returns the proxy that is the last to see a change of a workload's endpoints, and the routes to them.
@@ -123,13 +148,10 @@ func slowestRouter(f *manifest.Set, o podOwner) (slowest routers.Router, routes 
 		}
 	}
 	for _, p := range o.requestPorts() {
-		if serviceBalancer(p.service) == &routers.NLBWithIPTargets {
-			nlb := routers.Of(routers.ALB) // the same controller deregisters its targets
-			nlb.Title = "the Network Load Balancer"
-			consider(nlb)
-		}
+		consider(serviceBalancer(p.service).Router())
 		for _, route := range f.RoutesNaming(o.Object, p.service.GetName()) {
 			consider(routers.Of(routerOfRoute(route, p.service)))
+			consider(newRoutedRollout(f, o.Object).podBalancer(route, p.service).Router())
 			routes = append(routes, route)
 		}
 	}
@@ -170,16 +192,55 @@ func preStopField(container int) string {
 // sleepArgument matches the time of a sleep, in a script or as an argument of its own.
 var sleepArgument = regexp.MustCompile(`(^|\bsleep\s+)[0-9.]+[smhd]?\b`)
 
+// sleepFix returns a fix that gives a container a preStop hook which only sleeps. The sleep action needs no program
+// in the image, but is on by default only since Kubernetes 1.30, and in the CRD of Argo Rollouts since v1.7.
+func (v installedVersions) sleepFix(o podOwner, container int, seconds int64) proposedFix {
+	isBefore := func(version, first string) bool {
+		return semver.IsValid(version) && semver.Compare(semver.MajorMinor(version), first) < 0
+	}
+	name := o.PodSpec.Containers[container].Name
+	fix := proposedFix{description: fmt.Sprintf("give container %s a preStop sleep of %d s", name, seconds)}
+	fix.cost = "pods take that long to stop"
+	handler := map[string]any{"sleep": map[string]any{"seconds": seconds}}
+	switch {
+	case isBefore(v.kubernetes, "v1.30"), o.templateSource.GetKind() == "Rollout" && isBefore(v.argoRollouts, "v1.7"):
+		handler = map[string]any{"exec": map[string]any{"command": []any{"sleep", fmt.Sprint(seconds)}}}
+		fix.cost += "; the image needs the program sleep"
+		fix.risk = "your cluster has no sleep action, and the image may not have the program sleep"
+	case v.kubernetes == "":
+		fix.cost += "; needs Kubernetes 1.30 or later"
+		fix.risk = "the version of Kubernetes is unknown; state it in " + manifest.SettingsFileName +
+			", as in versions: {kubernetes: v1.34}"
+	}
+	stopsSooner := func(c corev1.Container) bool {
+		return c.Name != name && !prestop.IsSidecar(c) && sleepOf(c) < seconds
+	}
+	if slices.ContainsFunc(o.PodSpec.Containers, stopsSooner) {
+		fix.risk = "the pod's other containers stop before the sleep ends, and this one may need them"
+	}
+	fix.edits = []render.Edit{{Object: o.templateSource, Field: preStopField(container), Value: handler}}
+	return fix
+}
+
+// shellFix returns a fix that runs a script as the preStop hook of a container.
+func shellFix(o podOwner, container int, script string) proposedFix {
+	handler := map[string]any{"exec": map[string]any{"command": []any{"sh", "-c", script}}}
+	fix := proposedFix{description: fmt.Sprintf("run %q with sh -c", redact.Command(script)),
+		cost:  "the image needs a shell",
+		edits: []render.Edit{{Object: o.templateSource, Field: preStopField(container), Value: handler}}}
+	hook := o.PodSpec.Containers[container].Lifecycle.PreStop.Exec
+	if hook == nil || len(hook.Command) == 0 || !slices.Contains([]string{"sh", "bash"}, path.Base(hook.Command[0])) {
+		fix.risk = "the image may not have a shell"
+	}
+	return fix
+}
+
 // preStopFixes returns a fix that gives the serving container a sleep, and the pod enough time to exit after
 // it. The fix keeps what else the hook does, and there is none if that is unknown.
-func (s podShutdown) preStopFixes(o podOwner) []proposedFix {
+func (s podShutdown) preStopFixes(o podOwner, installed installedVersions) []proposedFix {
 	const minExitSeconds = 5
 	i, seconds := prestop.ServingContainer(o.PodSpec), int64(s.SafeDelay()/time.Second)
-	fix := proposedFix{
-		description: fmt.Sprintf("give container %s a preStop sleep of %d s", o.PodSpec.Containers[i].Name, seconds),
-		cost:        "pods take that long to stop; needs Kubernetes 1.30 or later",
-	}
-	handler := map[string]any{"sleep": map[string]any{"seconds": seconds}}
+	fix := installed.sleepFix(o, i, seconds)
 	switch s.hook.Then {
 	case prestop.Unknown:
 		return nil
@@ -188,16 +249,14 @@ func (s podShutdown) preStopFixes(o podOwner) []proposedFix {
 		if prestop.ReadScript(script).Delay < s.SafeDelay() {
 			script = fmt.Sprintf("sleep %d; %s", seconds, script)
 		}
-		handler = shellHandler(script)
 		seconds = int64(prestop.ReadScript(script).Sleep / time.Second)
-		fix.description = fmt.Sprintf("run %q with sh -c", redact.Command(script))
-		fix.cost = "pods take longer to stop; the image needs a shell"
+		fix = shellFix(o, i, script)
+		fix.cost = "pods take longer to stop; " + fix.cost
 	}
-	fix.edits = []render.Edit{{Object: o.templateSource, Field: preStopField(i), Value: handler}}
 	if s.hook.Then == prestop.Ends && s.hook.Script != "" { // the sleep action would need a newer cluster
 		command := o.PodSpec.Containers[i].Lifecycle.PreStop.Exec.Command
 		if last := len(command) - 1; len(sleepArgument.FindAllString(command[last], 2)) == 1 {
-			fix.cost = "pods take that long to stop"
+			fix.cost, fix.risk = "pods take that long to stop", ""
 			fix.edits[0].Field += fmt.Sprintf(".exec.command[%d]", last)
 			fix.edits[0].Value = sleepArgument.ReplaceAllString(command[last], fmt.Sprint("${1}", seconds))
 		}

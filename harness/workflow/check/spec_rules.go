@@ -235,8 +235,8 @@ func (w *reportBuilder) panicFinding(ro manifest.Object, p rolloutvalidation.Pro
 	}
 	out.proposed = []proposedFix{{
 		description: "remove the strategy's antiAffinity", cost: "only the pod template's terms keep old and new pods apart",
-		weakens: "the anti-affinity",
-		edits:   []render.Edit{{Object: ro, Op: yamledit.Delete, Field: field}},
+		risk:  weakening("the anti-affinity"),
+		edits: []render.Edit{{Object: ro, Op: yamledit.Delete, Field: field}},
 	}}
 	return out
 }

@@ -68,7 +68,8 @@ func (w *reportBuilder) checkSpread(_ *manifest.Set, o podOwner) []ruleFinding {
 	out.proposed = []proposedFix{
 		{description: "set nodeTaintsPolicy to Honor", cost: "the pods gather on the other nodes, and stay there when the node returns",
 			edits: []render.Edit{{Object: o.templateSource, Field: field + ".nodeTaintsPolicy", Value: string(corev1.NodeInclusionPolicyHonor)}}},
-		{description: "set whenUnsatisfiable to ScheduleAnyway", cost: "the spread is only a preference", weakens: "the spread",
+		{description: "set whenUnsatisfiable to ScheduleAnyway", cost: "the spread is only a preference",
+			risk:  weakening("the spread"),
 			edits: []render.Edit{{Object: o.templateSource, Field: field + ".whenUnsatisfiable", Value: string(corev1.ScheduleAnyway)}}},
 	}
 	return []ruleFinding{out}

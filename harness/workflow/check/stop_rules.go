@@ -14,7 +14,6 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/render"
-	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -25,8 +24,8 @@ func init() { register(Rule{ID: stopRuleID, checkWorkload: (*reportBuilder).chec
 const stopEvent = "a pod is stopped"
 
 // checkStop returns the most severe finding about how a workload's pods stop.
-func (w *reportBuilder) checkStop(_ *manifest.Set, o podOwner) []ruleFinding {
-	all := slices.Concat(checkGracePeriod(o), checkSidecars(o), checkFailingHooks(o))
+func (w *reportBuilder) checkStop(f *manifest.Set, o podOwner) []ruleFinding {
+	all := slices.Concat(checkGracePeriod(o), w.checkSidecars(f, o), checkFailingHooks(o))
 	if len(all) == 0 {
 		return nil
 	}
@@ -93,23 +92,16 @@ func checkFailingHooks(o podOwner) (out []ruleFinding) {
 		}
 		f := newStopFinding(o, i, fmt.Sprintf("the preStop hook of container %s cannot start: %s", c.Name, hook.Fault), "run it with sh -c")
 		f.Variant = "failing-hook"
-		f.proposed = []proposedFix{{description: fmt.Sprintf("run %q with sh -c", redact.Command(hook.Script)),
-			cost:  "the image needs a shell",
-			edits: []render.Edit{{Object: o.templateSource, Field: preStopField(i), Value: shellHandler(hook.Script)}}}}
+		f.proposed = []proposedFix{shellFix(o, i, hook.Script)}
 		out = append(out, f)
 	}
 	return out
 }
 
-// shellHandler returns a lifecycle handler that runs a script.
-func shellHandler(script string) map[string]any {
-	return map[string]any{"exec": map[string]any{"command": []any{"sh", "-c", script}}}
-}
-
 // checkSidecars reports a proxy that exits while an application container is still in its preStop
 // sleep. The kubelet stops ordinary containers in parallel. A proxy that is only injected gets a
 // warning, because the mesh may inject it as a native sidecar, which stops last.
-func checkSidecars(o podOwner) (out []ruleFinding) {
+func (w *reportBuilder) checkSidecars(set *manifest.Set, o podOwner) (out []ruleFinding) {
 	containers, app, sleep := o.PodSpec.Containers, 0, int64(0)
 	for i, c := range containers {
 		if seconds := min(sleepOf(c), gracePeriod(o.PodSpec)); seconds > sleep && !prestop.IsSidecar(c) {
@@ -135,16 +127,11 @@ func checkSidecars(o podOwner) (out []ruleFinding) {
 			f.Severity = findings.SeverityError
 		}
 		if sleep < gracePeriod(o.PodSpec) {
-			f.proposed = []proposedFix{{
-				description: fmt.Sprintf("give %s a preStop sleep of %d s", c.Name, sleep), cost: "needs Kubernetes 1.30 or later",
-				edits: []render.Edit{{Object: o.templateSource, Field: preStopField(i),
-					Value: map[string]any{"sleep": map[string]any{"seconds": sleep}}}},
-			}}
+			f.proposed = []proposedFix{w.installed.sleepFix(o, i, sleep)}
 		}
 		return []ruleFinding{f}
 	}
-	const inject = "sidecar.istio.io/inject"
-	if cmp.Or(tree.StringAt(metadata, "labels", inject), tree.StringAt(metadata, "annotations", inject)) != "true" ||
+	if o.PodSpec.HostNetwork || !isInjected(metadata, set.NamespaceLabels(o.Object)) ||
 		slices.ContainsFunc(slices.Concat(containers, o.PodSpec.InitContainers), func(c corev1.Container) bool { return c.Name == istioProxy }) {
 		return nil
 	}
@@ -154,6 +141,16 @@ func checkSidecars(o podOwner) (out []ruleFinding) {
 		out = append(out, f)
 	}
 	return out
+}
+
+// isInjected reports whether Istio adds its proxy to pods
+// (https://istio.io/latest/docs/setup/additional-setup/sidecar-injection/#controlling-the-injection-policy).
+func isInjected(pod, namespaceLabels map[string]any) bool {
+	const inject, revision = "sidecar.istio.io/inject", "istio.io/rev"
+	own := cmp.Or(tree.StringAt(pod, "labels", inject), tree.StringAt(pod, "annotations", inject))
+	byNamespace := tree.StringAt(namespaceLabels, "istio-injection")
+	hasRevision := cmp.Or(tree.StringAt(namespaceLabels, revision), tree.StringAt(pod, "labels", revision)) != ""
+	return own != "false" && byNamespace != "disabled" && (own == "true" || byNamespace == "enabled" || hasRevision)
 }
 
 const istioProxy = "istio-proxy"

@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/util/plural"
@@ -26,6 +28,8 @@ type surge struct {
 	replicas int
 	// extraPods is the number of pods beyond replicas without which the update never finishes.
 	extraPods int
+	// maxExtra is the most pods beyond replicas that an update runs, and maxMissing the most that it stops early.
+	maxExtra, maxMissing int
 	// overlaps is set if an old pod keeps running until a new one is ready.
 	overlaps bool
 	// field holds maxSurge and maxUnavailable. It is empty for a strategy that has neither.
@@ -43,10 +47,9 @@ func (o podOwner) surges() []surge {
 func (o podOwner) surgeAt(replicas int) surge {
 	if o.GetKind() == "Deployment" {
 		if o.ValuesByParam["strategy"] == workload.Recreate {
-			return surge{replicas: replicas}
+			return surge{replicas: replicas, maxMissing: replicas}
 		}
-		out, _ := o.rollingSurge(replicas, "rollingUpdate")
-		return out
+		return o.rollingSurge(replicas, "rollingUpdate")
 	}
 	ro, err := o.TypedRollout()
 	if err != nil || ro.Spec.Strategy.Canary == nil && ro.Spec.Strategy.BlueGreen == nil {
@@ -55,21 +58,25 @@ func (o podOwner) surgeAt(replicas int) surge {
 	canary := ro.Spec.Strategy.Canary
 	switch {
 	case canary == nil: // even with previewReplicaCount, the new ReplicaSet has its full size before the switch
-		return surge{replicas: replicas, extraPods: replicas, overlaps: true}
+		return surge{replicas: replicas, extraPods: replicas, maxExtra: replicas, overlaps: true}
 	case canary.TrafficRouting != nil:
-		return surge{replicas: replicas, extraPods: o.routedExtraPods(replicas, canary), overlaps: true}
+		extra := o.routedExtraPods(replicas, canary)
+		if !canary.DynamicStableScale {
+			return surge{replicas: replicas, extraPods: extra, maxExtra: replicas, overlaps: true}
+		}
+		return surge{replicas: replicas, extraPods: extra, maxExtra: extra, overlaps: true}
 	}
-	out, maxSurge := o.rollingSurge(replicas, "canary")
+	out := o.rollingSurge(replicas, "canary")
 	for _, weight := range weightsOf(canary) { // a step may add a pod to come closer to its weight
-		newPods, oldPods := rollouts.ReplicaCountsNearestWeight(replicas, min(weight, 100), 100, maxSurge)
+		newPods, oldPods := rollouts.ReplicaCountsNearestWeight(replicas, min(weight, 100), 100, out.maxExtra)
 		out.extraPods = max(out.extraPods, newPods+oldPods-replicas)
 		out.overlaps = out.overlaps || newPods > 0 && oldPods > 0
 	}
 	return out
 }
 
-// rollingSurge also returns maxSurge in pods. A rolling update that may stop an old pod first makes its own room.
-func (o podOwner) rollingSurge(replicas int, strategy string) (surge, int) {
+// rollingSurge returns the surge of a rolling update. One that may stop an old pod first makes its own room.
+func (o podOwner) rollingSurge(replicas int, strategy string) surge {
 	scaled := func(field string, roundUp bool) int {
 		value := cmp.Or(tree.MapAt(o.Object.Object, "spec", "strategy", strategy)[field], any("25%"))
 		n, _ := intstr.GetScaledValueFromIntOrPercent(new(intstr.Parse(fmt.Sprint(value))), replicas, roundUp) // other rules validate it
@@ -80,10 +87,11 @@ func (o podOwner) rollingSurge(replicas int, strategy string) (surge, int) {
 		maxUnavailable = max(maxUnavailable, 1)
 	}
 	out := surge{replicas: replicas, overlaps: maxUnavailable < replicas, field: "spec.strategy." + strategy}
+	out.maxExtra, out.maxMissing = maxSurge, min(maxUnavailable, replicas)
 	if maxUnavailable == 0 {
 		out.extraPods = 1
 	}
-	return out, maxSurge
+	return out
 }
 
 // routedExtraPods returns a lower bound for a canary with a traffic router. Even with dynamicStableScale,
@@ -153,5 +161,50 @@ func (s surge) recreateFixes(o podOwner) []proposedFix {
 	if tree.MapAt(o.Object.Object, "spec", "strategy", "rollingUpdate") != nil {
 		fix.edits = append(fix.edits, render.Edit{Object: o.Object, Op: yamledit.Delete, Field: s.field})
 	}
-	return []proposedFix{fix}
+	if !rejectsRecreate(o.Object) {
+		return []proposedFix{fix}
+	}
+	fix.obstacle = "server-side apply rejects it; " + recreateRemedy(o.Object)
+	stopAll := s.noSurgeFix(o, cost)
+	stopAll.description, stopAll.edits[1].Value = "set maxSurge to 0 and maxUnavailable to 100%", "100%"
+	return []proposedFix{fix, stopAll}
+}
+
+// rejectsRecreate reports whether a Deployment's tool cannot switch it to Recreate. Server-side apply keeps a
+// rollingUpdate that the API server has filled in, and Recreate forbids that field (ValidateDeploymentStrategy).
+func rejectsRecreate(o manifest.Object) bool {
+	policy, strategy := manifest.SyncPolicyOf(o), tree.MapAt(o.Object, "spec", "strategy")
+	return policy.AppliesServerSide && !policy.Replaces && !policy.Recreates &&
+		o.Deployer().GetKind() != "HelmRelease" &&
+		strategy["type"] != "Recreate" && len(tree.MapAt(strategy, "rollingUpdate")) == 0
+}
+
+// recreateRemedy returns the one-time step after which any tool can apply Recreate.
+func recreateRemedy(o manifest.Object) string {
+	return fmt.Sprintf(`first run kubectl patch deployment %s -n %s -p '{"spec":{"strategy":{"type":"Recreate",`+
+		`"rollingUpdate":null}}}'`, o.GetName(), o.GetNamespace())
+}
+
+// serverSideRecreateFinding reports a switch to Recreate that the deploying tool cannot apply.
+func serverSideRecreateFinding(c objectChange) []ruleFinding {
+	strategy := tree.MapAt(c.now.Object, "spec", "strategy")
+	_, namesRollingUpdate := strategy["rollingUpdate"]
+	applied := c.now
+	applied.Unstructured = c.was.Unstructured
+	if strategy["type"] != "Recreate" || namesRollingUpdate || !rejectsRecreate(applied) {
+		return nil
+	}
+	const outcome = "the API server rejects the change"
+	out := ruleFinding{workload: c.now, Finding: findings.Finding{
+		Rule: immutableRuleID, TriggerEvent: changeAppliedEvent, Severity: findings.SeverityError,
+		Summary: "Server-side apply keeps the default rollingUpdate of the existing Deployment, which Recreate " +
+			"forbids, so " + outcome + ".",
+		Violations: []findings.Violation{{BadOutcome: outcome}},
+		Fixes: []findings.Fix{
+			{Description: "keep RollingUpdate, with maxSurge: 0 and maxUnavailable: 100%", Unverified: true},
+			{Description: recreateRemedy(c.now) + ", and accept this finding", Unverified: true},
+		},
+	}}
+	setOrigin(&out.Finding, c.nowRevision.source.FieldOrigin(c.now, "spec.strategy.type"))
+	return []ruleFinding{out}
 }

@@ -138,7 +138,9 @@ func TestPrunedConfiguration(t *testing.T) {
 		"Flux":       {fluxDeployer("prune: true"), "", isWarning},
 		"no pruning": {argoDeployer("syncPolicy: {automated: {}}"), "", ""},
 		"PruneLast":  {argoDeployer("syncPolicy: {automated: {prune: true}, syncOptions: [PruneLast=true]}"), "", ""},
-		"no hash":    {argoDeployer(prunes), "generatorOptions: {disableNameSuffixHash: true}", ""},
+		"PruneLast after a skipped Rollout": {argoDeployer("syncPolicy: {automated: {prune: true}, " +
+			"syncOptions: [PruneLast=true, ApplyOutOfSyncOnly=true]}"), "", isWarning},
+		"no hash": {argoDeployer(prunes), "generatorOptions: {disableNameSuffixHash: true}", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -245,5 +247,28 @@ func TestARemovedDeploymentIsListed(t *testing.T) {
 	edited := checkRepository(t, now, check.Request{Against: old}).Diff.EditedRollouts
 	if len(edited) != 1 || edited[0].Rollouts[0].Name != "Deployment shop/cart" {
 		t.Errorf("got %+v, want the removal of Deployment shop/cart", edited)
+	}
+}
+
+func TestASwitchToRecreateUnderServerSideApply(t *testing.T) {
+	t.Parallel()
+	const explicit = "strategy: {rollingUpdate: {maxSurge: 1}}, "
+	for name, c := range map[string]struct {
+		deployer, before string
+		want             findings.Severity
+	}{
+		"Flux":                  {fluxDeployer(), "", isError},
+		"Argo CD, server-side":  {argoDeployer("syncPolicy: {syncOptions: [ServerSideApply=true]}"), "", isError},
+		"Argo CD, client-side":  {argoDeployer(), "", ""},
+		"the tool owns a field": {fluxDeployer(), explicit, ""},
+	} {
+		before, after := t.TempDir(), t.TempDir()
+		for dir, strategy := range map[string]string{before: c.before, after: "strategy: {type: Recreate}, "} {
+			fileTree{"deployer.yaml": c.deployer, "app/cart.yaml": deploymentNamed("cart", strategy)}.replace(t, dir)
+		}
+		r := checkRepository(t, after, check.Request{Against: before})
+		if got := findingOfRule(r, "immutable-field"); got.Severity != c.want {
+			t.Errorf("%s: %+v", name, got)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package check
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,8 +31,13 @@ type fixTrial struct {
 	workload manifest.Object
 	related  []manifest.Object
 	edits    []render.Edit
-	// patch has no diff if the edits could only be applied in memory.
-	patch render.Patch
+	// isConfined is set if the patch must leave other releases and overlays as they are.
+	isConfined bool
+	// patch has no diff if the edits could only be applied in memory. patchErr then tells why.
+	patch    render.Patch
+	patchErr error
+	// sharers are the other workloads that are rendered from the workload's manifest.
+	sharers []manifest.Object
 	// before and after are the findings of the workload and its related objects.
 	before, after []ruleFinding
 	err           error
@@ -50,7 +56,7 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 				"fixes that were not verified and have no diff: %d; --fix and --diff have no such limit", skipped))
 		}
 	}
-	v := newFixVerifier(w, f)
+	v := newFixVerifier(w, f, found)
 	w.Progress.For("verifying fixes", len(trials), func(i int) { v.run(trials[i]) })
 	for i, one := range found {
 		for _, p := range one.proposed {
@@ -64,6 +70,9 @@ func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
 // offer returns a proposed fix as a report shows it, or false if its trial failed. The trial is nil if
 // none has run.
 func (t *fixTrial) offer(f ruleFinding, p proposedFix) (findings.Fix, bool) {
+	if p.obstacle != "" {
+		p.cost += "; " + p.obstacle
+	}
 	fix := findings.Fix{Description: p.description, Cost: p.cost}
 	switch {
 	case t == nil || t.err == nil && !t.reproduces(f):
@@ -71,7 +80,7 @@ func (t *fixTrial) offer(f ruleFinding, p proposedFix) (findings.Fix, bool) {
 	case t.err != nil || !t.removes(f) || len(t.newErrors()) > 0 && !revealsErrors(f):
 		return fix, false
 	default:
-		fix.Diff, fix.Cost = t.patch.ReportedDiff(), t.costOf(f, p.cost, strings.Join(t.patch.SharedFiles, " and "))
+		fix.Diff, fix.Cost = t.patch.ReportedDiff(), t.costOf(f, p.cost, t.sharing())
 	}
 	return fix, true
 }
@@ -148,8 +157,8 @@ func trialKey(f ruleFinding, p proposedFix) string {
 }
 
 // costOf returns a proposed cost together with the side effects that the trial has found.
-// sharedFiles is how it refers to the shared files, if the patch has any.
-func (t *fixTrial) costOf(f ruleFinding, proposed, sharedFiles string) string {
+// sharing is a further part, or "".
+func (t *fixTrial) costOf(f ruleFinding, proposed, sharing string) string {
 	parts := []string{strings.TrimSuffix(proposed, ".")}
 	if t.leavesWarning(f) {
 		parts = append(parts, "a warning remains at "+plural.Count(sameRule(f, t.after)[0].Replicas, "replica"))
@@ -157,10 +166,19 @@ func (t *fixTrial) costOf(f ruleFinding, proposed, sharedFiles string) string {
 	if rules := t.newErrors(); len(rules) > 0 {
 		parts = append(parts, "the check then reports "+strings.Join(rules, " and "))
 	}
-	if len(t.patch.SharedFiles) > 0 {
-		parts = append(parts, "other releases or overlays also use "+sharedFiles)
+	return strings.Trim(strings.Join(append(parts, sharing), "; "), "; ")
+}
+
+// sharing returns a clause that names the other users of the changed files, or "" if there are none.
+func (t *fixTrial) sharing() string {
+	files := strings.Join(t.patch.SharedFiles, " and ")
+	switch {
+	case files == "":
+		return ""
+	case len(t.sharers) == 0:
+		return "other releases or overlays also use " + files
 	}
-	return strings.TrimPrefix(strings.Join(parts, "; "), "; ")
+	return files + " is also used by " + listWorkloads(t.sharers)
 }
 
 // sameRule returns the findings with the rule and the workload of f.
@@ -210,15 +228,38 @@ type fixVerifier struct {
 	*reportBuilder
 	objects *manifest.Set
 	byPDB   func() pdbIndex
+	// byManifest has the workloads by their manifest or template, and findingsOf the findings by their workload.
+	byManifest func() map[string][]manifest.Object
+	findingsOf func() map[*unstructured.Unstructured][]ruleFinding
 }
 
-func newFixVerifier(w *reportBuilder, f *manifest.Set) *fixVerifier {
-	return &fixVerifier{w, f, sync.OnceValue(func() pdbIndex { return workloadsByPDB(f) })}
+func newFixVerifier(w *reportBuilder, f *manifest.Set, found []ruleFinding) *fixVerifier {
+	return &fixVerifier{
+		reportBuilder: w, objects: f, byPDB: sync.OnceValue(func() pdbIndex { return workloadsByPDB(f) }),
+		byManifest: sync.OnceValue(func() map[string][]manifest.Object {
+			return lists.IndexBy(workloadsOf(f), w.FixSource.ManifestOf)
+		}),
+		findingsOf: sync.OnceValue(func() map[*unstructured.Unstructured][]ruleFinding {
+			workloadOf := func(f ruleFinding) *unstructured.Unstructured { return f.workload.Unstructured }
+			return lists.IndexBy(found, workloadOf)
+		}),
+	}
 }
 
 func (v *fixVerifier) run(t *fixTrial) {
-	t.patch, t.err = v.FixSource.TryEdits(t.edits)
-	if t.err != nil {
+	t.sharers = v.sharersOf(t.workload)
+	if !t.isConfined {
+		t.patch, t.patchErr = v.FixSource.TryEdits(t.edits)
+		t.isConfined = len(t.patch.SharedFiles) > 0 && v.hasUnwillingSharer(t)
+	}
+	if t.isConfined {
+		shared := t.sharing()
+		t.patch, t.patchErr = v.FixSource.TryConfinedEdits(t.edits)
+		if t.patchErr != nil && shared != "" {
+			t.patchErr = errors.New(shared + ", and no value or patch makes the edit for this workload alone")
+		}
+	}
+	if t.patchErr != nil {
 		t.patch.Objects, t.err = render.ApplyEdits(t.edits)
 		if t.err != nil {
 			return
@@ -251,17 +292,21 @@ func (v *fixVerifier) relatedObjects(t *fixTrial) []manifest.Object {
 	})
 }
 
-// checkCopies evaluates all rules for copies of the objects, because grouping modifies them.
-func (v *fixVerifier) checkCopies(objects []manifest.Object) ([]ruleFinding, error) {
-	copies := lists.Map(objects, render.CloneObject)
-	set, err := (&manifest.ParseResult{Objects: copies, Unrendered: v.objects.Unrendered,
+// groupCopies returns a set with copies of the objects, because grouping modifies them.
+func (v *fixVerifier) groupCopies(objects []manifest.Object) (*manifest.Set, error) {
+	return (&manifest.ParseResult{Objects: lists.Map(objects, render.CloneObject), Unrendered: v.objects.Unrendered,
 		TraefikSettings: v.objects.TraefikSettings}).GroupIntoSet(objects[0].GetNamespace())
+}
+
+// checkCopies evaluates all rules for the objects.
+func (v *fixVerifier) checkCopies(objects []manifest.Object) ([]ruleFinding, error) {
+	set, err := v.groupCopies(objects)
 	if err != nil {
 		return nil, err
 	}
 	o := Options{ArgoRolloutsVersion: v.ArgoRolloutsVersion, VersionSource: v.VersionSource, TraefikGroups: v.TraefikGroups,
-		AssumptionsByWorkload: v.AssumptionsByWorkload,
-		LocateField:           func(manifest.Object, string) render.Origin { return render.Origin{} }}
+		AssumptionsByWorkload: v.AssumptionsByWorkload, installed: v.installed,
+		LocateField: func(manifest.Object, string) render.Origin { return render.Origin{} }}
 	return newReportBuilder(o, v.evaluator).evaluateRules(set), nil
 }
 

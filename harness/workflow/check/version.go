@@ -19,6 +19,8 @@ import (
 type versionChoice struct {
 	// source is as Options.VersionSource.
 	version, source string
+	// pinned is the oldest version in the files, if they decide. It may be older than version.
+	pinned string
 	// caveats explain how the version may differ from the one that is installed.
 	caveats []string
 }
@@ -92,7 +94,7 @@ func (q Request) upgradeTarget() (string, error) {
 // not go below the oldest version that Reckon can run, so that each finding can be reproduced.
 func pinnedVersion(pins []render.ControllerPin) versionChoice {
 	pin, newest := pins[0], pins[len(pins)-1]
-	out := versionChoice{version: pin.Version, source: pin.Location}
+	out := versionChoice{version: pin.Version, source: pin.Location, pinned: pin.Version}
 	if oldest := toolchain.ComponentByName(scenario.ArgoRollouts).Oldest; scenario.IsNewerRelease(oldest, pin.Version) {
 		out.version, out.source = oldest, fmt.Sprintf("%s, which pins the unsupported %s", pin.Location, pin.Version)
 		out.caveats = append(out.caveats, fmt.Sprintf("%s pins Argo Rollouts %s; checked against %s, the oldest supported version",

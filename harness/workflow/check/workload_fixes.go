@@ -34,7 +34,8 @@ func (o podOwner) secondReplicaFixes() []proposedFix {
 
 func (o podOwner) allowEvictionFixes() []proposedFix {
 	pdb := o.SourceOf("limit")
-	fix := proposedFix{description: "give PodDisruptionBudget " + pdb.GetName() + " maxUnavailable: 1", weakens: "the PodDisruptionBudget",
+	fix := proposedFix{description: "give PodDisruptionBudget " + pdb.GetName() + " maxUnavailable: 1",
+		risk:  weakening("the PodDisruptionBudget"),
 		cost:  fmt.Sprintf("a drain leaves %d of %s running until the replacement is ready", o.pdbPods-1, plural.Count(o.pdbPods, "pod")),
 		edits: []render.Edit{{Object: pdb, Field: "spec.maxUnavailable", Value: int64(1)}}}
 	if o.FormatValue("budget") == "minAvailable" {
@@ -55,6 +56,7 @@ func (o podOwner) keepReplicasFixes() (out []proposedFix) {
 	if canIgnoreReplicas(o.Object) {
 		out = append(out, ignoreReplicasFix(o.Object))
 	}
+	autoscaler := o.SourceOf("maxReplicas")
 	return append(out, proposedFix{description: "remove spec.replicas", cost: deleteReplicasCost,
-		edits: []render.Edit{{Object: o.Object, Op: yamledit.Delete, Field: "spec.replicas"}}})
+		edits: []render.Edit{{Object: o.Object, Op: yamledit.Delete, Field: "spec.replicas", Because: &autoscaler}}})
 }

@@ -1,0 +1,104 @@
+package check
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/prestop"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
+)
+
+// A fixRisk is why a fix needs its owner's decision. --fix applies such a fix only if --rule names its rule.
+type fixRisk string
+
+// The risks that follow from the difference between a workload before and after a fix.
+const (
+	riskCopies     fixRisk = "it changes how many pods run at once"
+	riskDowntime   fixRisk = "it lets an update stop more pods before their replacements are ready"
+	riskOutage     fixRisk = "applying it restarts the pods, and this workload stops them all to do so"
+	riskData       fixRisk = "applying it restarts pods that may keep data"
+	riskStuckStart fixRisk = "applying it starts an update that may not finish"
+)
+
+func weakening(safeguard string) fixRisk { return fixRisk("it weakens " + safeguard) }
+
+const nameTheRule = "; to apply it anyway, name its rule with --rule"
+
+// objectionTo returns why a selection does not allow a fix, whatever files it changes, or "".
+func (v *fixVerifier) objectionTo(f ruleFinding, p proposedFix, s FixSelection) string {
+	if p.obstacle != "" || len(s.Rules) > 0 {
+		return p.obstacle
+	}
+	if risk := cmp.Or(v.derivedRisk(f, p.edits), p.risk); risk != "" {
+		return string(risk) + nameTheRule
+	}
+	return ""
+}
+
+// derivedRisk compares a finding's workload before and after some edits.
+func (v *fixVerifier) derivedRisk(f ruleFinding, edits []render.Edit) fixRisk {
+	if slices.ContainsFunc(edits, func(e render.Edit) bool { return e.Field == "spec.replicas" }) {
+		return riskCopies
+	}
+	edited, _ := render.ApplyEdits(edits) // a trial rejects edits that do not apply
+	related := v.relatedObjects(&fixTrial{workload: f.workload, related: f.related, edits: edits})
+	was, wasValid := v.ownerAmong(related)
+	now, isValid := v.ownerAmong(lists.Map(related, edited.Of))
+	if !wasValid || !isValid { // the fix repairs a workload that cannot run
+		return ""
+	}
+	before, after := was.surges(), now.surges()
+	hasSameCopies := func(a, b surge) bool { return a.replicas == b.replicas && a.maxExtra == b.maxExtra }
+	isAsAvailable := func(a, b surge) bool { return b.maxMissing <= a.maxMissing }
+	templateOf := func(o podOwner) map[string]any { return tree.MapAt(o.templateSource.Object, "spec", "template") }
+	switch {
+	case !slices.EqualFunc(before, after, hasSameCopies):
+		return riskCopies
+	case !slices.EqualFunc(before, after, isAsAvailable):
+		return riskDowntime
+	case reflect.DeepEqual(templateOf(was), templateOf(now)):
+		return ""
+	case now.mayKeepData(v.objects):
+		return riskData
+	case after[0].maxMissing >= after[0].replicas:
+		return riskOutage
+	case slices.ContainsFunc(v.findingsOf()[f.workload.Unstructured], blocksUpdates):
+		return riskStuckStart
+	}
+	return ""
+}
+
+// dataPorts are the default ports of ZooKeeper, etcd, MySQL, PostgreSQL, AMQP, Redis, Cassandra, Kafka,
+// Elasticsearch and MongoDB.
+var dataPorts = []int32{2181, 2379, 3306, 5432, 5672, 6379, 9042, 9092, 9200, 27017}
+
+// mayKeepData reports whether a restart may lose data, or run two pods on the same data.
+func (o podOwner) mayKeepData(f *manifest.Set) bool {
+	isDataPort := func(p corev1.ContainerPort) bool { return slices.Contains(dataPorts, p.ContainerPort) }
+	isNodeDirectory := func(v corev1.Volume) bool { return v.HostPath != nil }
+	serving := o.PodSpec.Containers[prestop.ServingContainer(o.PodSpec)]
+	return o.GetKind() == "StatefulSet" || o.mayHaveExclusiveClaim(f) ||
+		slices.ContainsFunc(o.PodSpec.Volumes, isNodeDirectory) || slices.ContainsFunc(serving.Ports, isDataPort)
+}
+
+func blocksUpdates(f ruleFinding) bool {
+	return slices.Contains([]findings.RuleID{surgeNodesRuleID, surgeQuotaRuleID}, f.Rule)
+}
+
+// ownerAmong reads the first of some objects as a workload, with the others around it.
+func (v *fixVerifier) ownerAmong(objects []manifest.Object) (podOwner, bool) {
+	set, err := v.groupCopies(objects)
+	if err != nil {
+		return podOwner{}, false
+	}
+	return lists.Find(readPodOwners(set), func(o podOwner) bool {
+		return o.err == nil && len(o.PodSpec.Containers) > 0 && idOf(o.Object) == idOf(objects[0])
+	})
+}
