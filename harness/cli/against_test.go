@@ -90,3 +90,35 @@ func TestAnEditOfARemoteChartFailsOnlyWithStrict(t *testing.T) {
 		})
 	}
 }
+
+func TestUnparsableValuesOfARemoteChartFail(t *testing.T) {
+	const application = `apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: forum, namespace: argocd}
+spec:
+  sources:
+  - {repoURL: "https://example.com/deploy.git", ref: here}
+  - repoURL: https://charts.example.com
+    chart: forum
+    helm: {valueFiles: [$here/forum.yaml], values: "size: 1"}
+`
+	for name, c := range map[string]struct {
+		file, text string
+		want       int
+	}{
+		"a valid file":          {"forum.yaml", "replicas: 3\n", exit.CodePass},
+		"an invalid file":       {"forum.yaml", "replicas: [3\n", exit.CodeFail},
+		"invalid inline values": {"app.yaml", strings.Replace(application, "size: 1", "size: [1", 1), exit.CodeFail},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			t.Chdir(dir)
+			commitFiles(t, dir,
+				map[string]string{"web.yaml": smallDeployment, "app.yaml": application, "forum.yaml": "replicas: 2\n"})
+			saveFile(t, c.file, c.text)
+			if code, stdout, stderr := inProcess(t, "check", ".", "--against", "HEAD"); code != c.want {
+				t.Errorf("exit code %d, want %d:\n%s%s", code, c.want, stdout, stderr)
+			}
+		})
+	}
+}

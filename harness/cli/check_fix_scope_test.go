@@ -204,6 +204,18 @@ func verifyScope(t *testing.T, c sharingCase) (changed int) {
 	return changed
 }
 
+// privateRelease deploys sharedChart twice, once with values that cannot be read.
+const privateRelease = `apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: prod}
+spec: {source: {repoURL: "https://example.com/shop", path: chart, helm: {valueFiles: [values-prod.yaml]}}}
+---
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: private}
+spec: {source: {repoURL: "https://example.com/shop", path: chart, helm: {valueFiles: ["https://example.com/a.yaml"]}}}
+`
+
 func TestFixNeedsADecisionOrANarrowerEdit(t *testing.T) {
 	worker := environment{name: "worker", replicas: 1, port: 80, hasDisk: true}
 	prod := environment{name: "prod", replicas: 9, port: 80}
@@ -238,7 +250,7 @@ func TestFixNeedsADecisionOrANarrowerEdit(t *testing.T) {
 		output, has string
 	}{
 		"Recreate": {files: sharedChart(worker, prod), output: "Edit of Deployment default/web: set spec.strategy to " +
-			`{"type":"Recreate"} Reason: it changes how many pods run at once; to apply it anyway, name its rule`},
+			`{"type":"Recreate"} Reason: it changes how many pods run at once; to allow that, name its rule`},
 		"Recreate for one release": {files: sharedChart(worker, prod), args: "--rule surge-volume",
 			has: "budget: false\nstrategy:\n  type: Recreate\n"},
 		"a default for one release": {files: sharedChart(environment{name: "a", replicas: 1, port: 80, hasBudget: true},
@@ -265,7 +277,15 @@ func TestFixNeedsADecisionOrANarrowerEdit(t *testing.T) {
 		"old cluster": {files: with(plain(""), ".reckon.yaml", "versions: {kubernetes: 1.28.3-eks-1}"),
 			args: "--rule shutdown-delay", has: "- sleep\n"},
 		"unquoted version": {files: with(plain(""), ".reckon.yaml", "versions: {kubernetes: 1.30}"),
-			output: ".reckon.yaml:1"},
+			output: ".reckon.yaml:1: versions.kubernetes: expected text, got the number 1.3: put it in quotes"},
+		"the edit of a declined sleep": {files: with(plain(""), ".reckon.yaml", "versions: {kubernetes: v1.28}"),
+			output: `{"command":["sleep","5"]}`, has: "tcpSocket"},
+		"another port": {files: plain("", "  - port: 80\n", "  - {port: 443, targetPort: https}\n"),
+			output: "the files do not show that this port is meant"},
+		"another version": {files: plain("", "  selector: {app: web}\n  ports", "  selector: {app: old}\n  ports"),
+			output: "the selector may be meant for pods that still run"},
+		"a release that is not rendered": {files: with(sharedChart(served), "apps.yaml", privateRelease),
+			output: "private also uses chart/templates/app.yaml, and is not rendered"},
 		"outside of a condition": {files: current(sharedChart(served)),
 			has: "seconds: 5\n          {{- if .Values.disk }}"},
 		"port from a value": {files: sharedChart(served), has: "  port: {{ .Values.port }}\n          {{- if"},

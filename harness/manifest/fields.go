@@ -17,6 +17,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -117,7 +118,7 @@ func UnknownFields(value any, t reflect.Type, path []string) []FieldWarning {
 			if fieldType := fields[name]; fieldType != nil {
 				out = append(out, UnknownFields(below, fieldType, append(path, name))...)
 			} else if !strings.HasPrefix(name, "$") { // a directive of a strategic merge patch
-				field := yamlpos.JoinPath(append(path, name))
+				field := yamlpos.JoinPath(append(path, redact.Key(path, name)))
 				out = append(out, FieldWarning{field, "unknown field " + field + " is ignored" +
 					suggest.DidYouMean(name, slices.Sorted(maps.Keys(fields)))})
 			}

@@ -184,6 +184,11 @@ func (f *file) parse() {
 				continue
 			}
 		}
+		if at := gluedSeparator.FindIndex(d.text); at != nil {
+			glued := document{d.line + bytes.Count(d.text[:at[0]], []byte("\n")), d.text[at[0]:]}
+			err := &documentError{ProblemJoined, `"---" must be on a line of its own`}
+			f.Problems = append(f.Problems, glued.problem(f.name, err))
+		}
 		first := len(f.Objects)
 		for _, one := range d.splitConcatenated() {
 			next := len(f.Objects)
@@ -200,6 +205,9 @@ func (f *file) parse() {
 		}
 	}
 }
+
+// gluedSeparator matches a document marker that is joined to the next line, which kubectl and Kustomize reject.
+var gluedSeparator = regexp.MustCompile(`(?m)^---(apiVersion|kind):`)
 
 // isLostIfJoined reports whether it matters that a parser drops an object. Exports are not applied.
 func isLostIfJoined(o Object) bool { return o.GetUID() == "" && isKnownKind(o.GroupVersionKind()) }

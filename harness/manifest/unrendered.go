@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"path"
 	"slices"
 	"strings"
 )
@@ -23,6 +24,8 @@ type UnrenderedSource struct {
 	Risk   Risk
 	// Chart is the name of the chart, if the source is one from another repository.
 	Chart string
+	// ChartDir is the directory of the chart, if an Application deploys one from this repository.
+	ChartDir string
 	// Namespace is where the source is deployed, or "" if that is unknown.
 	Namespace string
 	// FailedBuildDir is the directory of a kustomization that may deploy a workload and cannot be built.
@@ -56,6 +59,12 @@ const (
 
 // File returns the source's location without the line.
 func (u UnrenderedSource) File() string { return lineSuffix.ReplaceAllString(u.Location, "") }
+
+// UsesChartFile reports whether a file is a template, a subchart or the default values of the source's chart.
+func (u UnrenderedSource) UsesChartFile(file string) bool {
+	isIn := func(name string) bool { return strings.HasPrefix(file+"/", path.Join(u.ChartDir, name)+"/") }
+	return u.ChartDir != "" && slices.ContainsFunc([]string{"templates", "charts", "values.yaml"}, isIn)
+}
 
 // String returns the location, the name and the most specific description of the problem.
 func (u UnrenderedSource) String() string {

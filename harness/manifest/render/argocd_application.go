@@ -266,6 +266,8 @@ func (p *planner) reportSource(d *appSource, err error) {
 	source.Namespace = d.destinationNamespace
 	if e.cause == causeRemoteChart {
 		source.Chart = cmp.Or(d.Chart, path.Base(d.RepoURL))
+	} else if d.dir != "" && p.charts.isChart(d.dir) {
+		source.ChartDir = d.dir
 	}
 	p.report(source)
 }
@@ -274,7 +276,7 @@ func (p *planner) reportSource(d *appSource, err error) {
 func (p *planner) planSource(d *appSource) error {
 	if err := p.locateSource(d); err != nil {
 		_, conflict := d.explicitType() // Argo CD refuses it wherever the source is
-		return cmp.Or(conflict, err)
+		return cmp.Or(conflict, p.unparsableValues(d), err)
 	}
 	if err := d.applyOverrides(p.charts.repo, nil); err != nil {
 		return err

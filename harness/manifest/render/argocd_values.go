@@ -87,6 +87,28 @@ func (p *planner) readableValues(d *appSource) []map[string]any {
 	return out
 }
 
+// unparsableValues returns an error if a source has values that no chart can be rendered with, or nil.
+func (p *planner) unparsableValues(d *appSource) error {
+	for i, entry := range d.Helm.ValueFiles {
+		files, _ := p.valueFiles(d, entry) // they may be beside the chart
+		for _, file := range files {
+			_, err := p.values(file)
+			if _, wasRead := p.files[p.charts.repo.RealPath(file)]; err != nil && wasRead {
+				return &sourceError{causeInvalidValues, err.Error(), []string{"helm", "valueFiles", fmt.Sprint(i)}}
+			}
+		}
+	}
+	// Text that Reckon has generated from assumed input may be valid in a real deployment.
+	if d.app.createdBy != nil || d.app.set != nil || placeholder.MatchString(d.Helm.Values) {
+		return nil
+	}
+	_, err := d.inlineValues()
+	if e, ok := errors.AsType[*sourceError](err); ok && slices.Equal(e.field, []string{"helm", "values"}) {
+		return &sourceError{causeInvalidValues, e.detail, e.field}
+	}
+	return nil
+}
+
 // inlineValues returns the values and the parameters that are written in the source itself.
 func (d *appSource) inlineValues() ([]*values, error) {
 	var out []*values

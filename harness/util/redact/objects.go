@@ -30,7 +30,9 @@ func Object(o map[string]any) {
 		replaceData(o)
 	}
 	FindLists(tree.Node{Value: o}, func(path []string, items []any) {
-		replaceItems(path[len(path)-1], items, nil, replaceAll)
+		if text := encode(items); !strings.Contains(text, "sleep") || !sleepCommand.MatchString(text) {
+			replaceItems(path[len(path)-1], items, nil, replaceAll)
+		}
 	})
 	Requests(o)
 }

@@ -1,6 +1,10 @@
 package strictyaml
 
-import "github.com/goccy/go-yaml/ast"
+import (
+	"github.com/goccy/go-yaml/ast"
+
+	"reckon.dev/reckon/harness/util/redact"
+)
 
 // maxExpandedValues limits the number of values after alias expansion. A few nested aliases can
 // produce millions.
@@ -62,6 +66,7 @@ func (a *anchors) alias(node *ast.AliasNode) (ast.Node, error) {
 	name := node.Value.GetToken().Value
 	found, ok := a.named[name]
 	if !ok {
+		name = redact.Name(name)
 		return nil, Node{doc: a.doc, node: node}.Errorf("alias *%s is undefined: define the anchor &%s earlier in the file", name, name)
 	}
 	return found.node, a.add(node, found.size)

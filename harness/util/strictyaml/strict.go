@@ -231,6 +231,9 @@ func (n Node) child(key string, value ast.Node) Node {
 	if n.wrapped {
 		return Node{doc: n.doc, node: value, path: n.path}
 	}
+	if strings.ContainsAny(key, " :=") { // a missing colon or space joins a key and its value
+		key = redact.Key(strings.Split(n.path, "."), key)
+	}
 	return Node{doc: n.doc, node: value, path: join(n.path, pathSegment(key))}
 }
 
@@ -365,6 +368,9 @@ func (n Node) tryUnmarshal(t reflect.Type) error {
 		return n.Errorf("%v", err)
 	}
 	if err := json.Unmarshal(text, reflect.New(t).Interface()); err != nil {
+		if _, isDecimal := n.node.(*ast.FloatNode); isDecimal && t.Kind() == reflect.String {
+			return n.Errorf("expected text, got the number %s: put it in quotes", n.brief())
+		}
 		if _, ok := err.(*json.UnmarshalTypeError); ok {
 			return n.Errorf("expected %s, got %s", kindName(t), n.brief())
 		}

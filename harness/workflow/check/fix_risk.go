@@ -29,7 +29,7 @@ const (
 
 func weakening(safeguard string) fixRisk { return fixRisk("it weakens " + safeguard) }
 
-const nameTheRule = "; to apply it anyway, name its rule with --rule"
+const nameTheRule = "; to allow that, name its rule with --rule"
 
 // objectionTo returns why a selection does not allow a fix, whatever files it changes, or "".
 func (v *fixVerifier) objectionTo(f ruleFinding, p proposedFix, s FixSelection) string {

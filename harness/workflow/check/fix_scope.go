@@ -120,6 +120,23 @@ func (s FixSelection) spillover(was, now *checkedState, step []*candidate) error
 	return harm
 }
 
+// unknownSpillover returns an error if a step edits a chart that also has a release that is not rendered.
+func unknownSpillover(f *manifest.Set, step []*candidate) error {
+	harm := workloadHarm{reasons: map[findings.WorkloadRef]string{}}
+	for _, u := range f.Unrendered {
+		for _, c := range step {
+			if file, isUsed := lists.Find(c.Files, u.UsesChartFile); isUsed {
+				harm.error = fmt.Errorf("%s also uses %s, and is not rendered", u.Name, file)
+				harm.reasons[c.kind.workload] = harm.Error()
+			}
+		}
+	}
+	if harm.error == nil {
+		return nil
+	}
+	return harm
+}
+
 func (s FixSelection) describeSpillover(others []manifest.Object) string {
 	why := "for which it is not the right fix"
 	if len(s.Workloads) > 0 {

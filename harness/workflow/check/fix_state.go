@@ -94,6 +94,9 @@ func (s FixSelection) regression(was, now *checkedState, step []*candidate) erro
 	if after.Coverage.Total().Checked < before.Coverage.Total().Checked {
 		return errors.New("with it, a workload can no longer be checked")
 	}
+	if err := unknownSpillover(now.Manifests, step); err != nil {
+		return err
+	}
 	return s.spillover(was, now, step)
 }
 

@@ -178,8 +178,12 @@ func (w *reportBuilder) portFinding(o podOwner, in manifest.Object, field, name 
 		if likely[0].Name != "" {
 			edit.Value = likely[0].Name
 		}
-		out.proposed = []proposedFix{{description: fmt.Sprintf("use the port %v", edit.Value),
-			cost: "it does not help if another port is meant", edits: []render.Edit{edit}}}
+		fix := proposedFix{description: fmt.Sprintf("use the port %v", edit.Value),
+			cost: "it does not help if another port is meant", edits: []render.Edit{edit}}
+		if !isMisspelling(name, likely[0].Name) {
+			fix.risk = "the files do not show that this port is meant"
+		}
+		out.proposed = []proposedFix{fix}
 	}
 	return out
 }

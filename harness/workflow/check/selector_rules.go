@@ -163,6 +163,9 @@ func (w *reportBuilder) selectorFinding(rule findings.RuleID, o podOwner, m miss
 			differences = append(differences, fmt.Sprintf("%s=%s, but the pods have %s=%s", name, selected, name, has))
 			changes = append(changes, fmt.Sprintf("select %s=%s", name, has))
 			fix.edits = append(fix.edits, render.Edit{Object: m.Object, Field: yamlpos.JoinPath(append(slices.Clip(m.path), name)), Value: has})
+			if !isMisspelling(selected, has) {
+				fix.risk = "the selector may be meant for pods that still run, such as an older version"
+			}
 			continue
 		}
 		differences = append(differences, fmt.Sprintf("%s=%s, but the pods have no such label", name, selected))

@@ -115,3 +115,20 @@ damage:
   resource without a name: {overlay/cart.yaml: "apiVersion: v1\nkind: Secret\nstringData: {a: hushNoName}\n"}
   settings: {.reckon.yaml: "assume:\n- request: {headers: [Authorization=hushSettingsList]}\n"}
   settings as text: {.reckon.yaml: "assume:\n- request: {headers: hushSettingsText}\n"}
+  header without a colon: {.reckon.yaml: "assume:\n- request: {headers: {Authorization hushNoColon}}\n"}
+  header as an alias: {.reckon.yaml: "assume:\n- request: {headers: {Authorization: *hushA7lias}}\n"}
+  value as a template:
+    chart/values.yaml: 'password: "a{{hushFunction}}"'
+    chart/templates/b.yaml: "# {{ tpl .Values.password . }}"
+  variable without a space:
+    plain/x.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: a}
+      spec:
+        selector: {matchLabels: {a: other}}
+        template:
+          metadata: {labels: {a: a}}
+          spec: {containers: [{name: a, image: a, env: [{name: A, value:hushNoSpace}]}]}
+  joined separator:
+    plain/x.yaml: "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n---apiVersion: v1\nkind: Secret\ndata: {a: hushJoined}\n"
