@@ -87,6 +87,9 @@ func verifyFindings(t *testing.T, files map[string]string) int {
 	}
 	for diff, fixed := range byDiff {
 		git := exec.CommandContext(t.Context(), "git", "apply")
+		if files["chart/Chart.yaml"] != "" { // a report shows no Helm value as context
+			git.Args = append(git.Args, "--unidiff-zero", "-C0")
+		}
 		git.Stdin, git.Env = strings.NewReader(diff), append(os.Environ(), "GIT_CONFIG_GLOBAL="+os.DevNull)
 		if output, err := git.CombinedOutput(); err != nil {
 			t.Fatalf("git apply: %s\n%s", output, diff)

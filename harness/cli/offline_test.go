@@ -426,7 +426,7 @@ func TestJudgeWarnsOfChangedVerdict(t *testing.T) {
 	dir := runDir(t)
 	_, verdict, _ := inProcess(t, "report", "--format", "json", dir)
 	path := filepath.Join(dir, engine.VerdictFile)
-	for text, printed := range map[string]bool{verdict: false, "{}\n": true} {
+	for text, printed := range map[string]bool{verdict: false, `{"outcome": "invalid"}`: true} {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

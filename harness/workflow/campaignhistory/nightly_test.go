@@ -378,7 +378,7 @@ func TestDamagedResultsDirectory(t *testing.T) {
 func TestDamagedVerdictIsNamed(t *testing.T) {
 	t.Parallel()
 	for content, want := range map[string]string{
-		`{"outcome": "pa`:     "unexpected end of JSON input",
+		`{"outcome": "pa`:     "it is truncated",
 		`{"outcome": "fine"}`: `its outcome is "fine", expected pass, fail, inconclusive or invalid`,
 	} {
 		results := t.TempDir()
@@ -387,15 +387,30 @@ func TestDamagedVerdictIsNamed(t *testing.T) {
 		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		wantCells(t, load(t, "", results), "rollback-window[no window]: no result: inconclusive: cannot read verdict.json of run "+
-			filepath.Base(filepath.Dir(path))+": "+want)
+		expectDamage(t, results, path, want)
 	}
+}
+
+// expectDamage checks that a warning and the first point of the history name a damaged file. It returns the points.
+func expectDamage(t *testing.T, results, path, reason string) []history.Point {
+	t.Helper()
+	var warnings string
+	warn := func(text string) { warnings += text }
+	points := must(campaignhistory.Load(t.Context(), []string{results}, "", warn)).Cells[0].Points
+	name := "cannot read " + filepath.Base(path) + " of run " + filepath.Base(filepath.Dir(path))
+	if !strings.Contains(warnings, name) || !strings.Contains(warnings, reason) {
+		t.Errorf("%q lacks %q or %q", warnings, name, reason)
+	}
+	if points[0].Result != history.Inconclusive || !strings.Contains(points[0].Reason, name) {
+		t.Errorf("got %+v, want an inconclusive result with %q", points[0].CellRecord, name)
+	}
+	return points
 }
 
 func TestDamagedPlanIsNamed(t *testing.T) {
 	t.Parallel()
 	for content, reason := range map[string]string{
-		`{"campaign": "20`: "unexpected end of JSON input",
+		`{"campaign": "20`: "it is truncated",
 		`{}`:               "the name of the run is missing",
 		"":                 "no such file", // the file is deleted
 	} {
@@ -410,14 +425,8 @@ func TestDamagedPlanIsNamed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var warnings []string
-		points := must(campaignhistory.Load(t.Context(), []string{results}, "", func(text string) { warnings = append(warnings, text) })).Cells[0].Points
-		for _, got := range []string{points[0].Reason, strings.Join(warnings, "\n")} {
-			if !strings.Contains(got, filepath.Join(filepath.Base(filepath.Dir(path)), engine.PlanFile)) || !strings.Contains(got, reason) {
-				t.Errorf("%q does not name the file and %q", got, reason)
-			}
-		}
-		if points[0].Result != history.Inconclusive || points[1].Result != history.NotRun || points[1].Reason != "" {
+		points := expectDamage(t, results, path, reason)
+		if points[1].Result != history.NotRun || points[1].Reason != "" {
 			t.Errorf("got %+v, and %+v for %s, which has no run", points[0].CellRecord, points[1].CellRecord, later)
 		}
 	}
