@@ -102,7 +102,7 @@ func TestLongWaitsAreSkippedAndListed(t *testing.T) {
 		isSkipped bool
 	}{
 		"short timers":         {nil, false},
-		"an initial delay":     {[]string{"interval: 30s", "interval: 10s\n      initialDelay: 2h"}, true},
+		"an initial delay":     {[]string{"interval: 30s", "interval: 10s\n    initialDelay: 2h"}, true},
 		"an Experiment":        {[]string{"interval: 30s", "interval: 10s", "pause: {duration: 1m}", experiment}, true},
 		"a pause of no factor": {[]string{"interval: 30s", "interval: 7s", "duration: 1m", "duration: 2h"}, true},
 	} {
