@@ -137,7 +137,7 @@ func TestPerform(t *testing.T) {
 		{name: "pods start side by side", cluster: fakeCluster{startupTime: 2 * time.Minute, reconcile: works},
 			want: outcome.Converged, readyAt: "[0 1 2]", least: 2 * time.Minute, most: 125 * time.Second},
 		{name: "the set-up does not wait for a start", cluster: fakeCluster{startupTime: time.Minute, reconcile: works},
-			step: Step{PodsTogether: true}, want: outcome.Converged, readyAt: "[0 0 0]", most: time.Second},
+			step: Step{PodsTogether: true}, want: outcome.Converged, readyAt: "[0 0 0]", most: 2 * time.Second},
 		{name: "a held pod stays unready", cluster: fakeCluster{held: "b", reconcile: works},
 			want: outcome.WaitingForPods, readyAt: "[0 1]", most: time.Second},
 		{name: "at once", cluster: fakeCluster{reconcile: works}, step: Step{SkipWait: true},

@@ -121,12 +121,13 @@ damage:
     chart/values.yaml: 'password: "a{{hushFunction}}"'
     chart/templates/b.yaml: "# {{ tpl .Values.password . }}"
   variable without a space:
+    plain/fails.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata: [" # an unknown field alone is only a note
     plain/x.yaml: |
       apiVersion: apps/v1
       kind: Deployment
       metadata: {name: a}
       spec:
-        selector: {matchLabels: {a: other}}
+        selector: {matchLabels: {a: a}}
         template:
           metadata: {labels: {a: a}}
           spec: {containers: [{name: a, image: a, env: [{name: A, value:hushNoSpace}]}]}
