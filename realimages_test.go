@@ -206,7 +206,8 @@ func TestApplicationsOnRealPods(t *testing.T) {
 	run(t, applications, "./images")
 	const early, ready = judge.CauseStoppedEarly, judge.CauseReadyEarly
 	causes := map[string]judge.CauseKind{"apache": early, "closes": early, "closes-sleep": "", "gunicorn": early, "java": early, "nginx": early,
-		"no-handler": "", "no-probe": ready, "no-shell": judge.CauseHookFailed, "own-delay": "", "redis": early, "tcp-probe": ready,
+		"no-handler": "", "no-probe": ready, "no-shell": judge.CauseHookFailed, "own-delay": "", "redis": early,
+		"tcp-probe":       ready,
 		"fails-readiness": ""}
 	rows := scoresOf(t, applications, command+" as-written --question update")
 	for name, cause := range causes {
@@ -217,7 +218,8 @@ func TestApplicationsOnRealPods(t *testing.T) {
 			t.Errorf("%s: %+v does not agree with kubectl", name, rows[name].Results)
 		}
 	}
-	if row := rows["fails-readiness"]; row.Worst() != scorecard.Safe || !strings.Contains(row.Assume, "shutdownDelay: 5s") {
+	if row := rows["fails-readiness"]; row.Worst() != scorecard.Safe ||
+		!strings.Contains(row.Assume, "shutdownDelay: 5s") {
 		t.Errorf("fails-readiness: got %+v and the settings %s", row.Results, row.Assume)
 	}
 	for _, arguments := range []string{" fixed --question update", " canary shop"} {

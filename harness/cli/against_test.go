@@ -65,7 +65,8 @@ func TestAnEditOfARemoteChartFailsOnlyWithStrict(t *testing.T) {
 				t.Helper()
 				code, stdout, stderr := inProcess(t, append(strings.Fields(args), ".", "--against", "HEAD")...)
 				claimsFailure := strings.Contains(stdout, "The check fails") && code == exit.CodePass
-				if code != wantCode || claimsFailure || code == exit.CodePass && strings.Contains(unwrap(stdout), warning) != warns {
+				if code != wantCode || claimsFailure ||
+					code == exit.CodePass && strings.Contains(unwrap(stdout), warning) != warns {
 					t.Errorf("%s: exit code %d, want %d, and a warning: %t:\n%s%s", args, code, wantCode, warns, stdout, stderr)
 				}
 			}

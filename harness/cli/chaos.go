@@ -68,7 +68,8 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 	}
 	addWorkloadFlags(cmd, &f.Overrides)
 	addRealTimeFlag(cmd, &f.RealTime)
-	cmd.Flags().StringVar(&f.shard, "shard", "", "run one shard of the cases, such as 2/8; \"reckon merge\" combines the shards")
+	cmd.Flags().StringVar(&f.shard, "shard", "",
+		"run one shard of the cases, such as 2/8; \"reckon merge\" combines the shards")
 	f.pods.add(cmd)
 	cmd.MarkFlagsMutuallyExclusive("rollout", "deployment", "statefulset")
 	addChaosFlags(cmd, &sweep, "")

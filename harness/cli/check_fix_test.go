@@ -136,7 +136,8 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"overlay that was broken before": {args: ". --fix --rule drain", code: exit.CodeFail,
 			changed: []string{"base/all.yaml"}, files: map[string]string{
 				"base/kustomization.yaml": shared["base/kustomization.yaml"], "base/all.yaml": undrainableDeployment,
-				"prod/kustomization.yaml": shared["prod/kustomization.yaml"], "old/kustomization.yaml": "resources: [../base, gone.yaml]\n"}},
+				"prod/kustomization.yaml": shared["prod/kustomization.yaml"],
+				"old/kustomization.yaml":  "resources: [../base, gone.yaml]\n"}},
 		"claim for one pod": {files: mail(claim, podEnd, mount), args: ". --fix --rule surge-volume",
 			code: exit.CodeFail, changed: onlyMail, has: "replicas: 1"},
 		"replicas share a claim": {files: mail(claim, podEnd, mount, "replicas: 1", "replicas: 2\n  strategy: {type: Recreate}"),

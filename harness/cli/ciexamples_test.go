@@ -149,7 +149,8 @@ func TestNoJobUploadsContainerLogs(t *testing.T) {
 				continue
 			}
 			uploads++
-			if want := top + "/**/logs/application" + suffix; !slices.Contains(excluded, want) && !slices.Contains(paths, "!"+want) {
+			if want := top + "/**/logs/application" + suffix; !slices.Contains(excluded, want) &&
+				!slices.Contains(paths, "!"+want) {
 				t.Errorf("%s uploads %s, and does not exclude %s", file, path, want)
 			}
 		}

@@ -21,9 +21,10 @@ func TestDamagedResultFilesAreNamedWithARemedy(t *testing.T) {
 	}
 	// DIR is the directory of the damaged file.
 	for pattern, codes := range map[string]map[string]int{
-		"campaigns/2*/campaign.json": {"report RESULTS": usage, "report DIR": usage, "history RESULTS": usage, "history DIR": usage},
-		"runs/2*/plan.json":          {"report RESULTS": invalid, "report DIR": pass, "history RESULTS": pass},
-		"runs/2*/verdict.json":       {"report RESULTS": invalid, "report DIR": pass, "history RESULTS": pass},
+		"campaigns/2*/campaign.json": {"report RESULTS": usage, "report DIR": usage, "history RESULTS": usage,
+			"history DIR": usage},
+		"runs/2*/plan.json":    {"report RESULTS": invalid, "report DIR": pass, "history RESULTS": pass},
+		"runs/2*/verdict.json": {"report RESULTS": invalid, "report DIR": pass, "history RESULTS": pass},
 	} {
 		t.Run(filepath.Base(pattern), func(t *testing.T) {
 			t.Parallel()
@@ -38,7 +39,8 @@ func TestDamagedResultFilesAreNamedWithARemedy(t *testing.T) {
 			for reason, damage := range damages {
 				saveFile(t, files[0], damage(string(intact)))
 				for command, want := range codes {
-					code, _, stderr := inProcess(t, strings.Fields(strings.NewReplacer("RESULTS", results, "DIR", dir).Replace(command))...)
+					code, _, stderr := inProcess(t,
+						strings.Fields(strings.NewReplacer("RESULTS", results, "DIR", dir).Replace(command))...)
 					for _, part := range []string{name, filepath.Base(dir), reason, "; restore the file"} {
 						if code != want || !strings.Contains(stderr, part) || strings.Count(stderr, "restore") != 1 {
 							t.Errorf("%s: exit code %d, want %d and %q once in %s", command, code, want, part, stderr)
@@ -56,7 +58,8 @@ func TestADamagedPackedPlanIsNamed(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(results, "campaigns/2*/campaign.json"))
 	saveFile(t, files[0], `{"packed": "AAAA"}`)
 	for _, command := range []string{"report", "history"} {
-		if code, _, stderr := inProcess(t, command, results); code != exit.CodeUsage || !strings.Contains(stderr, "campaign.json: packed: ") {
+		if code, _, stderr := inProcess(t, command, results); code != exit.CodeUsage ||
+			!strings.Contains(stderr, "campaign.json: packed: ") {
 			t.Errorf("%s: exit code %d, %s", command, code, stderr)
 		}
 	}

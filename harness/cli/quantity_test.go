@@ -16,20 +16,23 @@ func TestExtremeQuantitiesAreRefused(t *testing.T) {
 			"\n  template: {metadata: {labels: {app: web}}, spec: {" + pod + "}}\n---\n"
 	}
 	const deployment, rollout = "apiVersion: apps/v1\nkind: Deployment", "apiVersion: argoproj.io/v1alpha1\nkind: Rollout"
-	const plain, requests = "containers: [{name: web, image: web}]", "containers: [{name: web, image: web, resources: {requests: {cpu: X}}}]"
+	const plain, requests = "containers: [{name: web, image: web}]",
+		"containers: [{name: web, image: web, resources: {requests: {cpu: X}}}]"
 	beside := func(header, spec string) string {
 		return workload(deployment, "replicas: 2", plain+", volumes: [{name: v, persistentVolumeClaim: {claimName: web}}]") +
 			header + "\n" + meta + "spec: " + spec
 	}
 	for name, c := range map[string]struct{ text, commands string }{
-		"a request":   {workload(deployment, "replicas: 2", requests), "check FILE; plan deployment --deployment FILE"},
-		"a sizeLimit": {workload(deployment, "replicas: 2", plain+", volumes: [{name: v, emptyDir: {sizeLimit: X}}]"), "check FILE"},
-		"a Rollout":   {workload(rollout, "strategy: {canary: {}}", requests), "check FILE; predict rollout --rollout FILE"},
+		"a request": {workload(deployment, "replicas: 2", requests), "check FILE; plan deployment --deployment FILE"},
+		"a sizeLimit": {workload(deployment, "replicas: 2", plain+", volumes: [{name: v, emptyDir: {sizeLimit: X}}]"),
+			"check FILE"},
+		"a Rollout": {workload(rollout, "strategy: {canary: {}}", requests), "check FILE; predict rollout --rollout FILE"},
 		"an analysis": {workload(rollout, "strategy: {canary: {analysis: {templates: [{templateName: web}]}}}", plain) +
 			"apiVersion: argoproj.io/v1alpha1\nkind: AnalysisTemplate\n" + meta +
 			"spec: {metrics: [{name: m, provider: {job: {spec: {template: {spec: {" + requests + "}}}}}}]}", "check FILE"},
 		"a quota": {beside("apiVersion: v1\nkind: ResourceQuota", "{hard: {cpu: X}}"), "check FILE"},
-		"a claim": {beside("apiVersion: v1\nkind: PersistentVolumeClaim", "{accessModes: [ReadWriteMany], resources: {requests: {storage: X}}}"),
+		"a claim": {beside("apiVersion: v1\nkind: PersistentVolumeClaim",
+			"{accessModes: [ReadWriteMany], resources: {requests: {storage: X}}}"),
 			"check FILE; plan deployment --deployment FILE"},
 		"an autoscaler": {beside("apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler",
 			"{scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 3, "+

@@ -130,8 +130,10 @@ func TestResumeErrorsAreOneLine(t *testing.T) {
 		"another parameter":       {whole, "--resume --set replicas=3", 2, "--resume cannot be combined with --set: it reuses the saved plan"},
 		"another --fail-on": {completedCampaign(t, nil), "--resume --fail-on unsafe", 2,
 			"campaign 20261130T120000Z-rollback-versions was not started with --fail-on unsafe"},
-		"requests":             {whole, "--resume --requests", 2, "campaign 20261130T120000Z-rollback-versions was not started with --requests"},
-		"real images":          {whole, "--resume --real-images", 2, "campaign 20261130T120000Z-rollback-versions was not started with --real-images"},
+		"requests": {whole, "--resume --requests", 2,
+			"campaign 20261130T120000Z-rollback-versions was not started with --requests"},
+		"real images": {whole, "--resume --real-images", 2,
+			"campaign 20261130T120000Z-rollback-versions was not started with --real-images"},
 		"another filter":       {whole, "--resume --label-filter x", 2, "--resume cannot be combined with --label-filter: it reuses the saved plan"},
 		"a campaign under way": {held, "--resume", 6, "campaign 20261130T120000Z-rollback-versions is being run by process "},
 		// The flag is accepted, so the comparison with the saved plan, which sends no requests, is reached.

@@ -15,7 +15,8 @@ func TestResumeRefusesEveryUnlistedFlag(t *testing.T) {
 		if err := cmd.ParseFlags([]string{"--resume", "--new", "--parallel=2", "--results", t.TempDir()}); err != nil {
 			t.Fatal(err)
 		}
-		if err := cmd.RunE(cmd, nil); err == nil || !strings.Contains(err.Error(), "--resume cannot be combined with --new: ") {
+		if err := cmd.RunE(cmd, nil); err == nil ||
+			!strings.Contains(err.Error(), "--resume cannot be combined with --new: ") {
 			t.Errorf("%s: got %v", cmd.Name(), err)
 		}
 	}

@@ -249,7 +249,8 @@ func markersIn(text []byte) []string {
 func TestNoValueLeavesTheRepository(t *testing.T) {
 	m := newMarkedTree(t).enter()
 	m.run("test", "plain", "--all", "--print-drill", "--against", "HEAD")
-	m.write(map[string]string{"repo/test.yaml": m.run("test", "plain", "--workload", "web", "--print-drill", "--real-images")})
+	m.write(map[string]string{"repo/test.yaml": m.run("test", "plain", "--workload", "web", "--print-drill",
+		"--real-images")})
 	m.use(usesWithoutCluster)
 }
 
@@ -310,7 +311,8 @@ func TestAGeneratedDrillGetsItsHeadersFromTheSettings(t *testing.T) {
 		expectNoMarkers(t, "the cell", string(cell.Params))
 	}
 	m.write(map[string]string{"repo/.reckon.yaml": "assume: [{request: {headers: {Authorization: other}}}]"})
-	if _, err := realCell(generated); err == nil || !strings.Contains(err.Error(), ".reckon.yaml does not have the value") {
+	if _, err := realCell(generated); err == nil ||
+		!strings.Contains(err.Error(), ".reckon.yaml does not have the value") {
 		t.Errorf("after the header has changed, the error is %v", err)
 	}
 }

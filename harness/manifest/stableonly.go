@@ -44,7 +44,9 @@ func (r RoutedRollout) ZeroedRules() (out []RouteRule) {
 
 // backendLists returns the lists of backends in a route object, one for each of its rules.
 func backendLists(o Object) []tree.Node {
-	patterns := lists.Map(routelayout.OfKind(o.GetKind()).Backends, func(path string) string { return strings.TrimSuffix(path, ".*") })
+	patterns := lists.Map(routelayout.OfKind(o.GetKind()).Backends, func(path string) string {
+		return strings.TrimSuffix(path, ".*")
+	})
 	return tree.Select(o.Object, patterns...)
 }
 
@@ -99,5 +101,6 @@ func (r RoutedRollout) leadsTo(backend tree.Node, service string) bool {
 	if host := tree.StringAt(b, "destination", "host"); host != "" {
 		return r.IsHostOf(host, service)
 	}
-	return b["name"] == service && (b["kind"] == nil || b["kind"] == "Service") && (b["namespace"] == nil || b["namespace"] == r.GetNamespace())
+	return b["name"] == service && (b["kind"] == nil || b["kind"] == "Service") &&
+		(b["namespace"] == nil || b["namespace"] == r.GetNamespace())
 }

@@ -131,7 +131,8 @@ func (v checkView) counts(where string) string {
 	errors := lists.Count(failing, func(p findings.Problem) bool { return p.Severity != findings.SeverityWarning })
 	out, warning := []string{count(errors, "error") + where}, "warning"
 	if v.Diff != nil {
-		out[0], warning = count(errors, "new error")+where+" since "+findings.NameBase(v.Diff.From, v.Diff.MergeBase), "new warning"
+		out[0], warning = count(errors, "new error")+where+" since "+findings.NameBase(v.Diff.From, v.Diff.MergeBase),
+			"new warning"
 	}
 	if n := len(v.warnings) + len(failing) - errors; n > 0 {
 		out = append(out, count(n, warning))

@@ -35,7 +35,8 @@ var harmKinds = [otherHarm]struct {
 	noRelease: {
 		[]string{stuckGuard, healthyStoppedGuard, judge.ControllerPanicGuard, "aborted-by-controller", "refused-pods"},
 		[]findings.RuleID{findings.RuleIDInvalidSpec, "broken-reference", "controller-panic", "immutable-field", "update", "size",
-			"surge-quota", "surge-nodes", "surge-volume", "pruned-config", "analysis-query", "analysis-condition", "traefik-api-group",
+			"surge-quota", "surge-nodes", "surge-volume", "pruned-config", "analysis-query", "analysis-condition",
+			"traefik-api-group",
 			"slow-start"},
 	},
 	overload: {[]string{"overload", "canary-overload", "missing", "missing-pods", "missing-percent"}, []findings.RuleID{"apply"}},

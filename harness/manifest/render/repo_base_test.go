@@ -55,10 +55,13 @@ func TestFindBase(t *testing.T) {
 		"a merge commit":          {head: "merged", revision: "origin/main", want: "main"},
 		"an uncommitted merge":    {head: "topic", then: "merge --no-commit v1", revision: "v1", want: "main"},
 		"unrelated histories":     {head: "unrelated", revision: "v1", want: "main", text: "shares no commit"},
-		"no commit yet":           {head: "topic", then: "checkout --orphan new", revision: "v1", want: "main", text: "shares no"},
-		"a shallow branch":        {head: "topic", clone: "--depth=1", revision: "origin/main", want: "main", text: "fetch-depth"},
-		"a shallow merge commit":  {head: "merged", clone: "--depth=1", revision: "origin/main", want: "main"},
-		"a clone of enough depth": {head: "topic", clone: "--depth=2", revision: "origin/main", want: "fork", isMergeBase: true},
+		"no commit yet": {head: "topic", then: "checkout --orphan new", revision: "v1", want: "main",
+			text: "shares no"},
+		"a shallow branch": {head: "topic", clone: "--depth=1", revision: "origin/main", want: "main",
+			text: "fetch-depth"},
+		"a shallow merge commit": {head: "merged", clone: "--depth=1", revision: "origin/main", want: "main"},
+		"a clone of enough depth": {head: "topic", clone: "--depth=2", revision: "origin/main", want: "fork",
+			isMergeBase: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -153,7 +153,8 @@ func TestLineEndsDoNotChangeAnError(t *testing.T) {
 	t.Parallel()
 	for _, end := range []string{"\n", "\r\n", "\r"} {
 		text := strings.Join([]string{"# a", "# b", "rules:", "  drian: off", ""}, end)
-		if _, err := load(newRepository(t, ".reckon.yaml", text)); err == nil || !strings.Contains(err.Error(), ".reckon.yaml:4: ") {
+		if _, err := load(newRepository(t, ".reckon.yaml", text)); err == nil ||
+			!strings.Contains(err.Error(), ".reckon.yaml:4: ") {
 			t.Errorf("%q: got %v, want an error in line 4", end, err)
 		}
 	}

@@ -30,14 +30,16 @@ func (b *PodBalancer) Router() Router {
 var (
 	ALBWithIPTargets = PodBalancer{"an ALB with IP targets", "Use a canary with pingPong, or instance targets",
 		"read: the controller deregisters the old pods before the new ones are healthy (`docs/features/bluegreen.md` in Argo Rollouts " +
-			"v1.9.1), also with `--aws-verify-target-group` (argo-rollouts#4834); a canary's stable Service switches in the same way",
+			"v1.9.1), also with `--aws-verify-target-group` (argo-rollouts#4834); a canary's stable Service switches in " +
+			"the same way",
 		albDelay, "assumed: as for ALB above"}
 	NLBWithIPTargets = PodBalancer{"an NLB with IP targets", "Use instance targets, or put a proxy in front of the Service",
 		"assumed: the same controller registers its targets as those of an ALB",
 		2 * time.Minute,
 		"read: users measured about 2 minutes in 2022 and 2023 (aws-load-balancer-controller#2366, #3270)"}
 	BoundTargetGroup = PodBalancer{"a target group with IP targets", "Use instance targets, or put a proxy in front of the Service",
-		"read: pods get no readiness gate for a target group whose Service selects them later (aws-load-balancer-controller#2061)",
+		"read: pods get no readiness gate for a target group whose Service selects them later " +
+			"(aws-load-balancer-controller#2061)",
 		albDelay, "assumed: the target group belongs to an ALB"}
 	GKEEndpointGroup = PodBalancer{"a GKE load balancer with network endpoint groups", "Put a proxy in front of the Service",
 		"read: users report 5 to 36 s of errors (ingress-gce#638; argo-rollouts#4710, #4772)",

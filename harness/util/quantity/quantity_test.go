@@ -20,8 +20,9 @@ func TestParse(t *testing.T) {
 	for value, want := range map[any]string{
 		"500m": "500m", int64(2): "2", 0.5: "500m", "1024Mi": "1Gi", "1E": "1E", "1e999": "1e999", "1e-0999": "1e-9",
 		"1e1000": extreme, "1e-999999999": extreme, "-.5E+0001000": extreme, "e-99999999": extreme, "1.e4294967297": extreme,
-		json.Number("1e99999"): extreme, strings.Repeat("9", 1001) + "Ki": extreme, "0." + strings.Repeat("0", 1<<20): extreme,
-		"": invalid, "much": invalid, "1e1000x": invalid, nil: invalid,
+		json.Number("1e99999"): extreme, strings.Repeat("9", 1001) + "Ki": extreme,
+		"0." + strings.Repeat("0", 1<<20): extreme,
+		"":                                invalid, "much": invalid, "1e1000x": invalid, nil: invalid,
 	} {
 		q, err := quantity.Parse(value)
 		got := q.String()
@@ -39,10 +40,11 @@ func TestParse(t *testing.T) {
 func TestTheTypeDecidesWhatIsAQuantity(t *testing.T) {
 	t.Parallel()
 	for pod, field := range map[string]string{
-		"containers: [{}, {resources: {limits: {cpu: X}}}]":                     "containers.resources.limits.cpu",
-		"volumes: [{emptyDir: {sizeLimit: X}}]":                                 "volumes.emptyDir.sizeLimit",
-		"volumes: [{emptyDir: {SIZELIMIT: X}}]":                                 "volumes.emptyDir.SIZELIMIT",
-		"containers: [{env: [{valueFrom: {resourceFieldRef: {divisor: X}}}]}]":  "containers.env.valueFrom.resourceFieldRef.divisor",
+		"containers: [{}, {resources: {limits: {cpu: X}}}]": "containers.resources.limits.cpu",
+		"volumes: [{emptyDir: {sizeLimit: X}}]":             "volumes.emptyDir.sizeLimit",
+		"volumes: [{emptyDir: {SIZELIMIT: X}}]":             "volumes.emptyDir.SIZELIMIT",
+		"containers: [{env: [{valueFrom: {resourceFieldRef: {divisor: X}}}]}]": "containers.env.valueFrom." +
+			"resourceFieldRef.divisor",
 		"containers: [{env: [{value: X}], args: [X]}], nodeSelector: {hard: X}": "",
 	} {
 		var object map[string]any
@@ -51,7 +53,8 @@ func TestTheTypeDecidesWhatIsAQuantity(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := quantity.FromUnstructured(object, &appsv1.Deployment{})
-		if field == "" && err != nil || field != "" && (err == nil || !strings.HasPrefix(err.Error(), "spec.template.spec."+field+":")) {
+		if field == "" && err != nil ||
+			field != "" && (err == nil || !strings.HasPrefix(err.Error(), "spec.template.spec."+field+":")) {
 			t.Errorf("%s: got %v, want an error in %q", pod, err, field)
 		}
 	}
@@ -59,7 +62,8 @@ func TestTheTypeDecidesWhatIsAQuantity(t *testing.T) {
 
 // A value that is let through is small enough to compute with, and means what it means to Kubernetes.
 func FuzzParse(f *testing.F) {
-	for _, seed := range []string{"1", "1.5Gi", "1e999", "1e-999", "1e1000", " 1e-999999999", "+.1E+00999", "1e4294967297", "1e1_000"} {
+	for _, seed := range []string{"1", "1.5Gi", "1e999", "1e-999", "1e1000", " 1e-999999999", "+.1E+00999",
+		"1e4294967297", "1e1_000"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

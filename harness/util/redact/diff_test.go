@@ -213,7 +213,8 @@ func TestDiffsOfValuesFiles(t *testing.T) {
 
 func TestNoEditOfLinesShowsAVariable(t *testing.T) {
 	t.Parallel()
-	text := strings.NewReplacer("leak:", "a:", "name: leak", "a: leaked", "leak", "leaked").Replace(documents["containers"])
+	text := strings.NewReplacer("leak:", "a:", "name: leak", "a: leaked", "leak",
+		"leaked").Replace(documents["containers"])
 	lines := slices.Collect(strings.Lines(text))
 	rapid.Check(t, func(t *rapid.T) {
 		edited := slices.Clone(lines)

@@ -10,13 +10,15 @@ import (
 func TestObjectsLoseTheirValuesAndKeepWhatDecidesValidity(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ object, kept string }{
-		"any kind":     {`{spec: {jobTemplate: {containers: [{args: [leak], env: [{name: A, value: leak}]}]}}}`, `"name":"A"`},
-		"empty value":  {`{env: [{name: A, value: ""}]}`, `"value":""`},
-		"wrong type":   {`{env: [{name: A, value: 31337}]}`, `"value":0`},
-		"count":        {`{args: [{name: count, value: "3"}, {name: token, value: leak}]}`, `"value":"3"`},
-		"reference":    {`{provider: {web: {headers: [{key: Auth, value: "leak {{args.t}}"}]}}}`, `{{args.t}}`},
-		"provider":     {`{provider: {web: {url: "https://a:leak@b/c?d=leak", jsonBody: {a: leak}}}}`, `@b/c?d=`},
-		"OAuth":        {`{provider: {prometheus: {query: up, authentication: {oauth2: {clientSecret: leak}}}}}`, `"query":"up"`},
+		"any kind": {`{spec: {jobTemplate: {containers: [{args: [leak], env: [{name: A, value: leak}]}]}}}`,
+			`"name":"A"`},
+		"empty value": {`{env: [{name: A, value: ""}]}`, `"value":""`},
+		"wrong type":  {`{env: [{name: A, value: 31337}]}`, `"value":0`},
+		"count":       {`{args: [{name: count, value: "3"}, {name: token, value: leak}]}`, `"value":"3"`},
+		"reference":   {`{provider: {web: {headers: [{key: Auth, value: "leak {{args.t}}"}]}}}`, `{{args.t}}`},
+		"provider":    {`{provider: {web: {url: "https://a:leak@b/c?d=leak", jsonBody: {a: leak}}}}`, `@b/c?d=`},
+		"OAuth": {`{provider: {prometheus: {query: up, authentication: {oauth2: {clientSecret: leak}}}}}`,
+			`"query":"up"`},
 		"step plugin":  {`{plugin: {name: p, config: {a: [leak]}}}`, `"name":"p"`},
 		"set header":   {`{headers: {request: {set: {key: leak, Host: shop}, remove: [a]}}}`, `"Host":"shop"`},
 		"Gateway API":  {`{headers: [{type: Exact, name: a, value: leak}]}`, `"type":"Exact"`},

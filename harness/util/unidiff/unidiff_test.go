@@ -28,8 +28,9 @@ func TestGitAppliesDiff(t *testing.T) {
 		if err := os.WriteFile(file, []byte(c.before), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		diff, _ := unidiff.DiffHiding(name, c.before, c.after, unidiff.Hiding{IsHidden: func(line int) bool { return line%3 == 0 },
-			MustApply: true})
+		diff, _ := unidiff.DiffHiding(name, c.before, c.after,
+			unidiff.Hiding{IsHidden: func(line int) bool { return line%3 == 0 },
+				MustApply: true})
 		git := exec.CommandContext(t.Context(), "git", "apply")
 		git.Dir, git.Stdin = filepath.Dir(file), strings.NewReader(diff)
 		output, err := git.CombinedOutput()

@@ -164,7 +164,9 @@ func (l *loader) recordCampaigns(all []campaign.MergeInput) ([]*history.Record, 
 		}
 	}
 	records, damaged, errs := make([]*history.Record, len(all)), make([][]error, len(all)), make([]error, len(all))
-	parallel.For(len(all), func(i int) { records[i], damaged[i], errs[i] = recordCampaign(all[i], indexes[all[i].ResultsDir]) })
+	parallel.For(len(all), func(i int) {
+		records[i], damaged[i], errs[i] = recordCampaign(all[i], indexes[all[i].ResultsDir])
+	})
 	for _, text := range lists.Unique(append(warnings, lists.Map(slices.Concat(damaged...), error.Error)...)) {
 		l.warn(text)
 	}

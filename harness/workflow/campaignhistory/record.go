@@ -36,7 +36,8 @@ type recordBuilder struct {
 // recordCampaign summarizes a campaign from its stored verdicts. It reads no recording. damaged describes
 // the files of its runs that cannot be read.
 func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (r *history.Record, damaged []error, err error) {
-	b := &recordBuilder{manifest: c.Manifest, runs: runs, setupIndex: map[string]int{}, unreadableByCell: map[string]error{},
+	b := &recordBuilder{manifest: c.Manifest, runs: runs, setupIndex: map[string]int{},
+		unreadableByCell: map[string]error{},
 		Record: history.Record{Format: history.RecordFormat, ID: c.ID, Began: c.StartTime.UTC(), Drill: drillName(c.Manifest),
 			Dir: c.Dir(c.ResultsDir)}}
 	switch {

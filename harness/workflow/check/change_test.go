@@ -22,8 +22,9 @@ func TestOnlyAnObjectThatIsKnownToBeGoneIsRemoved(t *testing.T) {
 	}
 	withValues := func(values string) string { return application("cart", "app", ", helm: {valuesObject: {"+values+"}}") }
 	clusters := fileTree{"app/Chart.yaml": cartChart, "app/templates/user.yaml": user,
-		"app/templates/keys.yaml": "{{ if .Values.broken }}{{ fail `no` }}{{ end }}{{ if not .Values.bare }}\n" + keys + "{{ end }}",
-		"east/app.yaml":           withValues(""), "west/app.yaml": withValues("")}
+		"app/templates/keys.yaml": "{{ if .Values.broken }}{{ fail `no` }}{{ end }}{{ if not .Values.bare }}\n" + keys +
+			"{{ end }}",
+		"east/app.yaml": withValues(""), "west/app.yaml": withValues("")}
 	apart := fileTree{"app/user.yaml": user, "keys/keys.yaml": keys, "keys/kustomization.yaml": "resources: [keys.yaml]\n",
 		"argo/app.yaml": application("cart", "app", ""), "argo/keys.yaml": application("keys", "keys", "")}
 	for name, c := range map[string]struct {
@@ -35,10 +36,13 @@ func TestOnlyAnObjectThatIsKnownToBeGoneIsRemoved(t *testing.T) {
 		"one cluster is removed":       {clusters, fileTree{"east/app.yaml": "# gone\n"}, ""},
 		"one cluster loses the object": {clusters, fileTree{"east/app.yaml": withValues("bare: true")}, "object-removed"},
 		"one fails, and one loses it": {clusters,
-			fileTree{"east/app.yaml": withValues("broken: true"), "west/app.yaml": withValues("bare: true")}, "object-removed unchecked"},
-		"its own build fails":        {apart, fileTree{"keys/kustomization.yaml": "resources: [gone.yaml]\n"}, "unchecked"},
-		"its Application is damaged": {apart, fileTree{"argo/keys.yaml": application("keys", "keys", "") + "a: [\n"}, "unchecked"},
-		"its own source loses it":    {apart, fileTree{"keys/keys.yaml": strings.Replace(keys, "keys", "other", 1)}, "object-removed"},
+			fileTree{"east/app.yaml": withValues("broken: true"), "west/app.yaml": withValues("bare: true")},
+			"object-removed unchecked"},
+		"its own build fails": {apart, fileTree{"keys/kustomization.yaml": "resources: [gone.yaml]\n"}, "unchecked"},
+		"its Application is damaged": {apart, fileTree{"argo/keys.yaml": application("keys", "keys", "") + "a: [\n"},
+			"unchecked"},
+		"its own source loses it": {apart, fileTree{"keys/keys.yaml": strings.Replace(keys, "keys", "other", 1)},
+			"object-removed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -69,7 +73,8 @@ func TestApplyIsCertainUnlessHelmPatchesARollout(t *testing.T) {
 	}
 	release := func(more string) fileTree {
 		return chart("Rollout").with(fileTree{"release.yaml": shopObject("helm.toolkit.fluxcd.io/v2", "HelmRelease", "cart",
-			"{chart: {spec: {chart: ./app, sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}}}"+more+"}")})
+			"{chart: {spec: {chart: ./app, sourceRef: {kind: GitRepository, name: flux-system, namespace: "+
+				"flux-system}}}"+more+"}")})
 	}
 	for name, c := range map[string]struct {
 		files fileTree
@@ -94,7 +99,8 @@ func TestApplyIsCertainUnlessHelmPatchesARollout(t *testing.T) {
 
 func TestAChartMayJoinASeparatorToTheNextLine(t *testing.T) {
 	t.Parallel()
-	glued := "---\n{{- if true -}}\n" + strings.TrimPrefix(cartWorkload("Deployment", "replicas: 2"), "---\n") + "{{ end }}\n"
+	glued := "---\n{{- if true -}}\n" + strings.TrimPrefix(cartWorkload("Deployment", "replicas: 2"), "---\n") +
+		"{{ end }}\n"
 	files := fileTree{"app/Chart.yaml": cartChart, "app/templates/a.yaml": cartAutoscaler + glued}
 	r, f := expectRule(t, files, "apply", findings.SeverityError, 1)
 	line := 1 + strings.Count(cartAutoscaler+glued[:strings.Index(glued, "replicas: 2")], "\n")

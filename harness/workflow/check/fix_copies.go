@@ -20,7 +20,7 @@ var (
 	// releaseLabel matches the label that a chart gives to its objects, with a literal name and version.
 	releaseLabel = regexp.MustCompile(`(?m)^\s+helm\.sh/chart: *["']?[\w.-]+-v?\d+\.\d+`)
 	// addOnImage matches an image of Kubernetes' own add-ons.
-	addOnImage = regexp.MustCompile(`(?m)^[\s-]+image: *["']?(registry\.k8s\.io|k8s\.gcr\.io)/`)
+	addOnImage = regexp.MustCompile(`(?m)^[\s-]+image: *["']?(\w+\.k8s|k8s\.\w+)\.io/`)
 	rbacPart   = regexp.MustCompile(`(?m)^kind: *ClusterRole(Binding)?\s*$`)
 )
 

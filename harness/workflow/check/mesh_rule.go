@@ -66,7 +66,9 @@ func isBoundToMesh(vs manifest.Object) bool {
 func (r routedRollout) appliesInMesh(route manifest.Object, service string) bool {
 	hosts := tree.StringsAt(route.Object, "spec", "hosts")
 	return route.GetKind() == "VirtualService" && isBoundToMesh(route) && (len(hosts) == 0 ||
-		slices.ContainsFunc(hosts, func(host string) bool { return strings.HasPrefix(host, "*") || r.IsHostOf(host, service) }))
+		slices.ContainsFunc(hosts, func(host string) bool {
+			return strings.HasPrefix(host, "*") || r.IsHostOf(host, service)
+		}))
 }
 
 // meshFixes returns the fix that applies a VirtualService inside the mesh, unless its routes could reject or
@@ -105,7 +107,8 @@ var serviceAddress = regexp.MustCompile(`^(\w+:///?)?(([a-z0-9-]+)(?:\.([a-z0-9-
 func indexCalls(f *manifest.Set) map[string][]serviceCall {
 	out := map[string][]serviceCall{}
 	for _, o := range slices.Concat(f.Workloads, f.Rollouts, f.DuplicateRollouts) {
-		for _, value := range manifest.NamesAt(f.PodTemplate(o), "spec.containers.*.env.*.value", "spec.containers.*.args.*") {
+		for _, value := range manifest.NamesAt(f.PodTemplate(o), "spec.containers.*.env.*.value",
+			"spec.containers.*.args.*") {
 			for _, word := range strings.FieldsFunc(value, func(c rune) bool { return strings.ContainsRune(" ,=", c) }) {
 				// A bare name is more often a label than an address.
 				if m := serviceAddress.FindStringSubmatch(word); m != nil && m[1]+m[5]+m[6] != "" {

@@ -30,7 +30,8 @@ func (w *reportBuilder) checkRegistration(f *manifest.Set, ro manifest.Object) [
 	switched := manifest.NamesAt(ro.Object, "spec.strategy.blueGreen.activeService", "spec.strategy.canary.stableService")
 	for _, service := range r.Find("Service", "", switched) {
 		// An ALB's rules name the root Service, and the controller adds the stable one to the action.
-		for _, o := range slices.Concat([]manifest.Object{service}, f.RoutesNaming(ro, service.GetName()), r.RouterObjects(albLayout)) {
+		for _, o := range slices.Concat([]manifest.Object{service}, f.RoutesNaming(ro, service.GetName()),
+			r.RouterObjects(albLayout)) {
 			balancer := r.podBalancer(o, service)
 			if balancer == nil {
 				continue
@@ -114,8 +115,9 @@ func endpointGroupsOf(service manifest.Object) (out endpointGroups) {
 
 // isGKEGateway reports whether a route's parent is a Gateway of GKE, which always uses endpoint groups.
 func (r routedRollout) isGKEGateway(parent map[string]any) bool {
-	return slices.ContainsFunc(r.Find("Gateway", tree.StringAt(parent, "namespace"), manifest.NamesAt(parent, "name")), func(o manifest.Object) bool {
-		whole, _ := o.Whole() // a Gateway that cannot be read has no class
-		return strings.HasPrefix(tree.StringAt(whole.Object, "spec", "gatewayClassName"), "gke-l7-")
-	})
+	return slices.ContainsFunc(r.Find("Gateway", tree.StringAt(parent, "namespace"), manifest.NamesAt(parent, "name")),
+		func(o manifest.Object) bool {
+			whole, _ := o.Whole() // a Gateway that cannot be read has no class
+			return strings.HasPrefix(tree.StringAt(whole.Object, "spec", "gatewayClassName"), "gke-l7-")
+		})
 }

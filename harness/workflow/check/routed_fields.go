@@ -56,14 +56,19 @@ func newRoutedRollout(f *manifest.Set, ro manifest.Object) routedRollout {
 
 // unknownPlugins returns the Rollout's router plugins that manifest.WeightedRouters does not have.
 func (r routedRollout) unknownPlugins() []string {
-	return lists.Filter(slices.Sorted(maps.Keys(tree.MapAt(r.Canary, "trafficRouting", "plugins"))), func(name string) bool {
-		return !slices.ContainsFunc(manifest.WeightedRouters, func(known routelayout.Layout) bool { return known.Router == name })
-	})
+	return lists.Filter(slices.Sorted(maps.Keys(tree.MapAt(r.Canary, "trafficRouting", "plugins"))),
+		func(name string) bool {
+			return !slices.ContainsFunc(manifest.WeightedRouters, func(known routelayout.Layout) bool {
+				return known.Router == name
+			})
+		})
 }
 
 // hasStep reports whether a step has a value other than 0 at a path.
 func (r routedRollout) hasStep(path string) bool {
-	return slices.ContainsFunc(tree.Select(r.Canary, "steps.*."+path), func(v tree.Node) bool { return v.Value != int64(0) })
+	return slices.ContainsFunc(tree.Select(r.Canary, "steps.*."+path), func(v tree.Node) bool {
+		return v.Value != int64(0)
+	})
 }
 
 // fields returns the routed fields of all objects that a GitOps tool deploys. The controller creates the

@@ -53,8 +53,10 @@ func (w *reportBuilder) checkSlowStart(_ *manifest.Set, o podOwner) []ruleFindin
 		return report(findings.SeverityError, o.Object, deadlineField,
 			fmt.Sprintf("the progress deadline aborts every update after %g s", deadline.Seconds()))
 	case probe != nil && probe.Exec == nil && timeToRestart(probe) < startup: // a command may pass at any time
-		return report(findings.SeverityWarning, o.templateSource, fmt.Sprintf("spec.template.spec.containers[%d].%s", i, name),
-			fmt.Sprintf("its %s restarts the container within %g s, unless that probe passes before the application answers requests",
+		return report(findings.SeverityWarning, o.templateSource,
+			fmt.Sprintf("spec.template.spec.containers[%d].%s", i, name),
+			fmt.Sprintf("its %s restarts the container within %g s, unless that probe passes before the application "+
+				"answers requests",
 				name, timeToRestart(probe).Seconds()))
 	case missesDeadline:
 		return report(findings.SeverityWarning, o.Object, deadlineField,

@@ -25,7 +25,8 @@ func TestSlowStart(t *testing.T) {
 		"a short startup probe": {"Deployment", "", "startupProbe: {" + tcp + ", failureThreshold: 5}, ", "warning"},
 		"a deadline":            {"Deployment", deadline, ready, "warning"},
 		"ready at once":         {"Deployment", deadline, "", ""},
-		"an abort":              {"Rollout", deadline + "progressDeadlineAbort: true, strategy: {canary: {}}, ", ready, "error"},
+		"an abort": {"Rollout", deadline + "progressDeadlineAbort: true, strategy: {canary: {}}, ", ready,
+			"error"},
 	} {
 		group := map[bool]string{true: "argoproj.io/v1alpha1", false: "apps/v1"}[c.kind == "Rollout"]
 		file := writtenToFile(t, blockObject(group, c.kind, "web", c.spec+"selector: {matchLabels: {app: web}}, "+
@@ -36,7 +37,9 @@ func TestSlowStart(t *testing.T) {
 		}
 		for startup, want := range map[*time.Duration]string{new(time.Minute): c.want, nil: ""} {
 			r := check.Run(source.Objects, check.Options{ArgoRolloutsVersion: "v1.10.1", LocateField: source.FieldOrigin,
-				AssumptionsByWorkload: func(objects.Object) settingsfile.Assumptions { return settingsfile.Assumptions{StartupTime: startup} }})
+				AssumptionsByWorkload: func(objects.Object) settingsfile.Assumptions {
+					return settingsfile.Assumptions{StartupTime: startup}
+				}})
 			var got []string
 			for _, f := range slices.Concat(r.Findings, r.Advisories) {
 				if f.Rule == check.RuleSlowStart {

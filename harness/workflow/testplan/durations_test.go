@@ -24,21 +24,27 @@ func TestRunsUseTheStartupTime(t *testing.T) {
 		// value is what field is shortened to, if it is.
 		field, value string
 	}{
-		"a Deployment":           {manifests: withProbe(deployment, ""), settings: "2m", field: startup, value: "5s"},
-		"no probe":               {manifests: deployment, settings: "2m", isUnprobed: true, field: startup, value: "5s"},
-		"after a shorter delay":  {manifests: withProbe(routedYAML(""), "") + ingressYAML("web"), settings: "2m", field: startup, value: "8s"},
-		"beyond the deadline":    {manifests: withProbe(hasty, ""), settings: "2m", field: startup},
-		"a real probe":           {manifests: withProbe(deployment, "initialDelaySeconds: 300"), settings: "4s", isReal: true, field: delay, value: "18s"},
-		"a real start":           {manifests: withProbe(deployment, "initialDelaySeconds: 300"), settings: "200s", isReal: true, field: startup},
-		"a real probe of no use": {manifests: withProbe(deployment, "initialDelaySeconds: 300"), settings: "0s", isReal: true, field: delay},
+		"a Deployment": {manifests: withProbe(deployment, ""), settings: "2m", field: startup, value: "5s"},
+		"no probe":     {manifests: deployment, settings: "2m", isUnprobed: true, field: startup, value: "5s"},
+		"after a shorter delay": {manifests: withProbe(routedYAML(""), "") + ingressYAML("web"), settings: "2m",
+			field: startup, value: "8s"},
+		"beyond the deadline": {manifests: withProbe(hasty, ""), settings: "2m", field: startup},
+		"a real probe": {manifests: withProbe(deployment, "initialDelaySeconds: 300"), settings: "4s",
+			isReal: true, field: delay, value: "18s"},
+		"a real start": {manifests: withProbe(deployment, "initialDelaySeconds: 300"), settings: "200s",
+			isReal: true, field: startup},
+		"a real probe of no use": {manifests: withProbe(deployment, "initialDelaySeconds: 300"), settings: "0s",
+			isReal: true, field: delay},
 	} {
 		t.Run(name, func(t *testing.T) {
-			q := inRepository(t, map[string]string{"web.yaml": c.manifests, ".reckon.yaml": "assume: [{startupTime: " + c.settings + "}]"})
+			q := inRepository(t, map[string]string{"web.yaml": c.manifests,
+				".reckon.yaml": "assume: [{startupTime: " + c.settings + "}]"})
 			q.All, q.Questions, q.Overrides.RealImages = true, []scorecard.Question{scorecard.QuestionUpdate}, c.isReal
 			g, got := mustGenerate(t, q), ""
 			for _, cell := range g.Plan.Cells {
 				changes := cell.ShortenedTimes()
-				if i := slices.IndexFunc(changes, func(s judge.Substitution) bool { return s.Field == c.field }); i >= 0 && cell.RunsRealImages == c.isReal {
+				if i := slices.IndexFunc(changes, func(s judge.Substitution) bool { return s.Field == c.field }); i >= 0 &&
+					cell.RunsRealImages == c.isReal {
 					got = changes[i].Applied
 				}
 			}
@@ -51,7 +57,8 @@ func TestRunsUseTheStartupTime(t *testing.T) {
 
 func TestNoRunWaitsOutALongTimer(t *testing.T) {
 	const experiment = "{experiment: {duration: 3h, templates: [{name: a, specRef: canary}]}}"
-	const measured = "{experiment: {duration: 3h, templates: [{name: a, specRef: canary}], analyses: [{name: a, templateName: errors}]}}"
+	const measured = "{experiment: {duration: 3h, templates: [{name: a, specRef: canary}], analyses: [{name: a, " +
+		"templateName: errors}]}}"
 	const analysis = "{templates: [{templateName: errors}]}"
 	canary := func(spec, steps string) string {
 		return strings.Replace(routedYAML(spec), "{pause: {}}", steps, 1) + ingressYAML("web")
@@ -63,11 +70,15 @@ func TestNoRunWaitsOutALongTimer(t *testing.T) {
 		"an Experiment and pause": canary("", experiment+", {pause: {duration: 2h}}"),
 		"a measured Experiment":   canary("", measured) + errorRateTemplate,
 		"no prediction":           canary("minReadySeconds: 3600, ", experiment+", {pause: {duration: 2h}}"),
-		"a deadline":              canary("progressDeadlineSeconds: 7200, progressDeadlineAbort: true, ", "{pause: {duration: 3h}}"),
-		"an initial delay":        canary("", "{analysis: "+analysis+"}") + delayed,
-		"blue-green": workloadYAML("Rollout", "web", 3, "strategy: {blueGreen: {activeService: web, autoPromotionSeconds: 10800, "+
-			"scaleDownDelaySeconds: 7200, abortScaleDownDelaySeconds: 3600, prePromotionAnalysis: "+analysis+"}}") + serviceYAML("web", "web") + delayed,
-		"a Deployment": workloadYAML("Deployment", "web", 3, "minReadySeconds: 3600, progressDeadlineSeconds: 7200") + serviceYAML("web", "web"),
+		"a deadline": canary("progressDeadlineSeconds: 7200, progressDeadlineAbort: true, ",
+			"{pause: {duration: 3h}}"),
+		"an initial delay": canary("", "{analysis: "+analysis+"}") + delayed,
+		"blue-green": workloadYAML("Rollout", "web", 3,
+			"strategy: {blueGreen: {activeService: web, autoPromotionSeconds: 10800, "+
+				"scaleDownDelaySeconds: 7200, abortScaleDownDelaySeconds: 3600, prePromotionAnalysis: "+analysis+"}}") +
+			serviceYAML("web", "web") + delayed,
+		"a Deployment": workloadYAML("Deployment", "web", 3, "minReadySeconds: 3600, progressDeadlineSeconds: 7200") +
+			serviceYAML("web", "web"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			q := inRepository(t, map[string]string{"web.yaml": manifests})

@@ -142,7 +142,8 @@ func (t timeline) isIndefinitePause(step string) bool {
 func (t timeline) updateLength() time.Duration {
 	ro := t.Workload()
 	total := t.analysisLength(blueGreenPath+".prePromotionAnalysis") +
-		t.waited(t.duration(ro, blueGreenPath+".autoPromotionSeconds")) + t.analysisLength(blueGreenPath+".postPromotionAnalysis")
+		t.waited(t.duration(ro, blueGreenPath+".autoPromotionSeconds")) +
+		t.analysisLength(blueGreenPath+".postPromotionAnalysis")
 	for _, step := range userobjects.Items(ro, canaryPath+".steps") {
 		experiment := t.waited(t.duration(ro, step+".experiment.duration"))
 		for _, analysis := range userobjects.Items(ro, step+".experiment.analyses") {

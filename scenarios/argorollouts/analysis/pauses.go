@@ -114,7 +114,8 @@ func (p *Params) realUpdateLength() time.Duration {
 // skippedWaits lists the skipping, unless the speedup's own substitutions cover all that it affects.
 func (p *Params) skippedWaits() []judge.Substitution {
 	length := p.timeline().updateLength()
-	if p.skippingTimeline().updateLength() == length && (p.SimulatedSecondsPerSecond() > 1 || p.realUpdateLength() == length) {
+	if p.skippingTimeline().updateLength() == length &&
+		(p.SimulatedSecondsPerSecond() > 1 || p.realUpdateLength() == length) {
 		return nil
 	}
 	return []judge.Substitution{{Object: userobjects.Title(p.UserObjects().Workload()),

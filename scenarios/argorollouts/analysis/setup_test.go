@@ -121,7 +121,8 @@ func TestLongWaitsAreSkippedAndListed(t *testing.T) {
 }
 
 func TestALongUpdateIsRunWithANote(t *testing.T) {
-	p, err := planFile(t, "correct", "duration: 1m", "duration: 10m", "interval: 30s", "interval: 7s", "count: 3", "count: 31")
+	p, err := planFile(t, "correct", "duration: 1m", "duration: 10m", "interval: 30s", "interval: 7s", "count: 3",
+		"count: 31")
 	if err != nil {
 		t.Fatal(err)
 	}

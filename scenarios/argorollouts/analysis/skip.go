@@ -68,7 +68,8 @@ func (s *waitSkipper) skipIfDue(ctx context.Context, ro *v1alpha1.Rollout) error
 	}
 	// The next call must not see the old timestamps.
 	return cmp.Or(s.driver.Recorder.Sync(ctx, recording.ResourceRollouts),
-		s.driver.Recorder.Sync(ctx, recording.ResourceAnalysisRuns), s.driver.Recorder.Sync(ctx, recording.ResourceExperiments))
+		s.driver.Recorder.Sync(ctx, recording.ResourceAnalysisRuns),
+		s.driver.Recorder.Sync(ctx, recording.ResourceExperiments))
 }
 
 // runningTimers returns the timers of an update that only waits. It returns none if anything else is in progress.
@@ -196,11 +197,14 @@ func (s *waitSkipper) analysisTimers(run *v1alpha1.AnalysisRun) (timers []runnin
 // isSettled reports whether an endless metric would keep passing for as long as the Rollout stays as it is.
 func (s *waitSkipper) isSettled(m recordedMetric) bool {
 	t, last := s.timeline(), m.lastMeasurement()
-	if s.ReadsPodHealth || last.Phase != v1alpha1.AnalysisPhaseSuccessful || last.StartedAt == nil { // restarts keep changing
+	// restarts keep changing
+	if s.ReadsPodHealth || last.Phase != v1alpha1.AnalysisPhaseSuccessful || last.StartedAt == nil {
 		return false
 	}
 	interval, _ := m.spec.Interval.Duration() // the controller has accepted it
-	written := lists.Filter(metricsOf(t.OfKind(kindTemplate)...), func(f metricField) bool { return f.get("name") == m.Name })
+	written := lists.Filter(metricsOf(t.OfKind(kindTemplate)...), func(f metricField) bool {
+		return f.get("name") == m.Name
+	})
 	return len(written) > 0 && !slices.ContainsFunc(written, func(f metricField) bool {
 		lookback, settles := t.settlingLookback(f)
 		// The measurement must have seen only the current weight, even if the controller is behind.
@@ -218,7 +222,8 @@ func backdater[T any, P interface {
 	return func(ctx context.Context, d time.Duration) error {
 		for {
 			o := P(new(T))
-			if err := c.Get(ctx, client.ObjectKeyFromObject(recorded), o); err != nil || !timestamp(o).Equal(timestamp(recorded)) {
+			if err := c.Get(ctx, client.ObjectKeyFromObject(recorded), o); err != nil ||
+				!timestamp(o).Equal(timestamp(recorded)) {
 				return client.IgnoreNotFound(err)
 			}
 			patch := client.MergeFromWithOptions(o.DeepCopyObject().(P), client.MergeFromWithOptimisticLock{})

@@ -153,7 +153,8 @@ func (s *script) update(ctx context.Context, version string) (promoted bool, hig
 		if endingOf(&ro.Status) != undecided {
 			return true, nil
 		}
-		return false, errors.Join(retries.retryDue(ctx), s.endJobs(ctx), approvals.approveIfDue(ctx, ro), waits.skipIfDue(ctx, ro))
+		return false, errors.Join(retries.retryDue(ctx), s.endJobs(ctx), approvals.approveIfDue(ctx, ro),
+			waits.skipIfDue(ctx, ro))
 	})
 	return promoted, highestStep, err
 }

@@ -148,7 +148,8 @@ func (l *loader) fromValues(values fields, location string) Settings {
 }
 
 // processVariable matches variables that describe istiod's pod or its Go runtime.
-var processVariable = regexp.MustCompile(`^(GO[A-Z]+|LD_.*|KUBECONFIG|REVISION|PILOT_CERT_PROVIDER|CA_TRUSTED_NODE_ACCOUNTS)$`)
+var processVariable = regexp.MustCompile(
+	`^(GO[A-Z]+|LD_.*|KUBECONFIG|REVISION|PILOT_CERT_PROVIDER|CA_TRUSTED_NODE_ACCOUNTS)$`)
 
 // keepsVariable reports whether one of istiod's variables is a feature flag. Others may be credentials.
 func (l *loader) keepsVariable(name, value, location string) bool {

@@ -100,9 +100,11 @@ func TestUnknownValuesBecomeOnesThatTheClusterAccepts(t *testing.T) {
 		"quota":     {limits + quota, kindQuota, "spec.hard", "{persistentvolumeclaims:1,requests.storage:3Gi}"},
 		"size":      {limits + coreObject(kindClaim, "c", "spec: {resources: {requests: {storage: '${SIZE}'}}}"), kindClaim, size, "2Gi"},
 		"written":   {limits + coreObject(kindClaim, "c", "spec: {resources: {requests: {storage: 1Gi}}}"), kindClaim, size, "1Gi"},
-		"class":     {coreObject(kindClaim, "c", "spec: {storageClassName: '${C}'}"), kindClaim, "spec.storageClassName", redact.Placeholder("${C}")},
-		"key":       {coreObject("ConfigMap", "c", "data: {'${K}': x}"), "ConfigMap", "data", "{" + redact.Placeholder("${K}") + ":"},
-		"real key":  {coreObject("ConfigMap", "c", "data: {DB_HOST: x}"), "ConfigMap", "data", "{DB_HOST:"},
+		"class": {coreObject(kindClaim, "c", "spec: {storageClassName: '${C}'}"), kindClaim, "spec.storageClassName",
+			redact.Placeholder("${C}")},
+		"key": {coreObject("ConfigMap", "c", "data: {'${K}': x}"), "ConfigMap", "data",
+			"{" + redact.Placeholder("${K}") + ":"},
+		"real key": {coreObject("ConfigMap", "c", "data: {DB_HOST: x}"), "ConfigMap", "data", "{DB_HOST:"},
 	} {
 		if got := summarize(Get(collectFirst(t, web+tt.others).Find(tt.kind, "c"), tt.field)); !strings.HasPrefix(got, tt.want) {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)

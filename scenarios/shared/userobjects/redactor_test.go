@@ -16,7 +16,8 @@ func TestBodiesLoseValuesAndKeepTheirStructure(t *testing.T) {
 	const pod = `{"containers":[{"name":"app","args":["leak"],"env":[{"name":"A","value":"leak"}],` +
 		`"readinessProbe":{"httpGet":{"httpHeaders":[{"name":"X","value":"leak"}]}},"lifecycle":{"preStop":{"exec":{"command":["leak"]}}}}]}`
 	for name, tt := range map[string]struct{ resource, body, kept string }{
-		"workload":    {"replicasets.apps", `{"spec":{"template":{"spec":` + pod + `}}}`, `{"name":"A","value":"` + redact.Placeholder("leak")},
+		"workload": {"replicasets.apps", `{"spec":{"template":{"spec":` + pod + `}}}`,
+			`{"name":"A","value":"` + redact.Placeholder("leak")},
 		"revision":    {"controllerrevisions.apps", `{"data":{"spec":{"template":{"spec":` + pod + `}}},"revision":9007199254740993}`, "9007199254740993"},
 		"experiment":  {"experiments.argoproj.io", `{"spec":{"templates":[{"template":{"spec":` + pod + `}}]}}`, `"name":"app"`},
 		"analysis":    {"analysisruns.argoproj.io", `{"spec":{"args":[{"name":"a","value":"leak"}]},"status":{"message":"hunter2-env"}}`, `"name":"a"`},

@@ -125,7 +125,8 @@ func TestAPodFollowsItsReadiness(t *testing.T) {
 }
 
 func TestOnlyANewPodRefusesDuringItsStart(t *testing.T) {
-	old, starting, started := newPod("a", corev1.ConditionTrue), newPod("b", corev1.ConditionTrue), newPod("c", corev1.ConditionTrue)
+	old, starting, started := newPod("a", corev1.ConditionTrue), newPod("b", corev1.ConditionTrue),
+		newPod("c", corev1.ConditionTrue)
 	r := newRig(t, echo.Config{}, podstop.Settings{}, old)
 	for pod, d := range map[*corev1.Pod]time.Duration{starting: time.Hour, started: time.Millisecond} {
 		r.cfg.RefusalTime = d
