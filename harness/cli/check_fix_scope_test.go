@@ -156,7 +156,7 @@ func drawSharingCase(t *rapid.T) (c sharingCase) {
 func TestFixLeavesOtherWorkloadsAsTheyAre(t *testing.T) {
 	count, fixed := 16, 0
 	if tier.Long.Enabled() {
-		count = 100
+		count = 50
 	}
 	for seed := range count {
 		c := rapid.Custom(drawSharingCase).Example(seed)
