@@ -60,14 +60,16 @@ func TestAnEditOfARemoteChartFailsOnlyWithStrict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir, results := t.TempDir(), t.TempDir()
 			t.Chdir(dir)
-			commitFiles(t, dir, map[string]string{"web.yaml": "# web\n" + c.workload, "app.yaml": application(c.chart, "1.0.0")})
+			commitFiles(t, dir, map[string]string{"web.yaml": "# web\n" + c.workload,
+				"app.yaml": application(c.chart, "1.0.0")})
 			expect := func(args string, wantCode int, warns bool) {
 				t.Helper()
 				code, stdout, stderr := inProcess(t, append(strings.Fields(args), ".", "--against", "HEAD")...)
 				claimsFailure := strings.Contains(stdout, "The check fails") && code == exit.CodePass
 				if code != wantCode || claimsFailure ||
 					code == exit.CodePass && strings.Contains(unwrap(stdout), warning) != warns {
-					t.Errorf("%s: exit code %d, want %d, and a warning: %t:\n%s%s", args, code, wantCode, warns, stdout, stderr)
+					t.Errorf("%s: exit code %d, want %d, and a warning: %t:\n%s%s", args, code, wantCode, warns, stdout,
+						stderr)
 				}
 			}
 			test := "test --results " + results

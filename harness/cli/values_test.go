@@ -148,7 +148,8 @@ func newMarkedTree(t *testing.T) *markedTree {
 	incidents := filesBelow(t, "../tools/snapshot/testdata/incidents")
 	m.inputs["watch.json"] = strings.NewReplacer(
 		`"name":"app"`, `"name":"app","env":[{"name":"A","value":"hushWatchedVariable"}]`,
-		`"canary":{"canaryService"`, `"canary":{"analysis":{"args":[{"name":"a","value":"hushWatchedArg"}]},"canaryService"`,
+		`"canary":{"canaryService"`,
+		`"canary":{"analysis":{"args":[{"name":"a","value":"hushWatchedArg"}]},"canaryService"`,
 		`"name":"primary"`, `"name":"primary","headers":{"request":{"set":{"a":"hushWatchedHeader"}}}`,
 	).Replace(incidents["watch.json"])
 	m.inputs["controller.log"] = strings.NewReplacer("checkout", "pay",
@@ -260,7 +261,8 @@ func TestTheMarkersAreNextToFixes(t *testing.T) {
 	m := newMarkedTree(t).enter()
 	report := m.run("check", "plain", "-v", "--against", "HEAD") + m.run("check", ".", "-v")
 	for _, want := range []string{"+++ b/chart/values.yaml", "+++ b/deploy/file-values.yaml", "+++ b/deploy/apps.yaml",
-		"+++ b/overlay/kustomization.yaml", "+++ b/plain/rollout.yaml", "+++ b/plain/workloads.yaml", "env[PASSWORD].value"} {
+		"+++ b/overlay/kustomization.yaml", "+++ b/plain/rollout.yaml", "+++ b/plain/workloads.yaml",
+		"env[PASSWORD].value"} {
 		if !strings.Contains(report, want) {
 			t.Errorf("the reports lack %q", want)
 		}
@@ -373,7 +375,8 @@ func watchMarkedCluster(t *testing.T, th *liveCluster) {
 	}}
 	var watches []*command
 	for _, format := range formatFlags(useOfExistingCluster.command) {
-		args := []string{"watch", "-v", "-n", s.namespace, "rollout/checkout", "--results", filepath.Join(m.dir, format[1])}
+		args := []string{"watch", "-v", "-n", s.namespace, "rollout/checkout", "--results",
+			filepath.Join(m.dir, format[1])}
 		watches = append(watches, s.start(append(args, format...)...))
 		watches[len(watches)-1].await("watching marked/checkout")
 	}

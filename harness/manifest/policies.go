@@ -28,7 +28,8 @@ func (f *Set) policiesOf(w Object) (out []Object) {
 		return out
 	}
 	return append(out, Object{Unstructured: &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": w.GetNamespace(), "labels": labels}}}})
+		"apiVersion": "v1", "kind": "Namespace",
+		"metadata": map[string]any{"name": w.GetNamespace(), "labels": labels}}}})
 }
 
 // NamespaceLabels returns the labels that the files give to the namespace of a workload.

@@ -74,7 +74,8 @@ func (r RoutedRollout) IsScaledToZero() bool {
 // Services returns the names of the Services in the strategy.
 func (r RoutedRollout) Services() []string {
 	return NamesAt(tree.MapAt(r.Object.Object, "spec", "strategy"), "canary.stableService", "canary.canaryService",
-		"canary.pingPong.pingService", "canary.pingPong.pongService", "blueGreen.activeService", "blueGreen.previewService")
+		"canary.pingPong.pingService", "canary.pingPong.pongService", "blueGreen.activeService",
+		"blueGreen.previewService")
 }
 
 // Find returns the objects with the given names.

@@ -34,7 +34,8 @@ func (r RoutedRollout) ZeroedRules() (out []RouteRule) {
 	}
 	for _, route := range r.RouterObjects(routelayout.OfKind(routelayout.KindHTTPRoute)) {
 		for _, list := range backendLists(route) {
-			if backends := list.Children(); len(backends) > 0 && lists.Count(backends, r.isStableBackend) == len(backends) {
+			if backends := list.Children(); len(backends) > 0 &&
+				lists.Count(backends, r.isStableBackend) == len(backends) {
 				out = append(out, RouteRule{route, list})
 			}
 		}

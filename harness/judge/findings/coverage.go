@@ -113,7 +113,9 @@ func (c Coverage) Hiding() []UnrenderedSource {
 
 // HasRemoteSources reports whether some workloads may be in another repository, or need another tool.
 func (c Coverage) HasRemoteSources() bool {
-	return slices.ContainsFunc(c.Unrendered, func(s UnrenderedSource) bool { return s.Risk == RiskExternal || s.IsAddOn })
+	return slices.ContainsFunc(c.Unrendered, func(s UnrenderedSource) bool {
+		return s.Risk == RiskExternal || s.IsAddOn
+	})
 }
 
 func joinNonEmpty(separator string, parts ...string) string {

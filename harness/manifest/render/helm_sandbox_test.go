@@ -30,7 +30,8 @@ func TestSeparatingKeepsHelmsDocuments(t *testing.T) {
 	parts := rapid.SampledFrom([]string{"\n---", "\n--- ", "\n", "\r\n", " ", "a: 1", "# b"})
 	rapid.Check(t, func(t *rapid.T) {
 		text := strings.Join(rapid.SliceOf(parts).Draw(t, "parts"), "")
-		if got := separateDocuments(text); !maps.Equal(releaseutil.SplitManifests(got), releaseutil.SplitManifests(text)) {
+		if got := separateDocuments(text); !maps.Equal(releaseutil.SplitManifests(got),
+			releaseutil.SplitManifests(text)) {
 			t.Fatalf("%q became %q", text, got)
 		}
 	})

@@ -51,10 +51,11 @@ func TestFindBase(t *testing.T) {
 		"a missing directory":     {head: "topic", revision: "../before", text: "commit ../before is not in this"},
 		"HEAD":                    {head: "topic", revision: "HEAD", want: "topic"},
 		"an ancestor":             {head: "topic", revision: "origin/root", want: "root"},
-		"a descendant":            {head: "fork", revision: "v1", want: "fork", isMergeBase: true, text: "only uncommitted"},
-		"a merge commit":          {head: "merged", revision: "origin/main", want: "main"},
-		"an uncommitted merge":    {head: "topic", then: "merge --no-commit v1", revision: "v1", want: "main"},
-		"unrelated histories":     {head: "unrelated", revision: "v1", want: "main", text: "shares no commit"},
+		"a descendant": {head: "fork", revision: "v1", want: "fork", isMergeBase: true,
+			text: "only uncommitted"},
+		"a merge commit":       {head: "merged", revision: "origin/main", want: "main"},
+		"an uncommitted merge": {head: "topic", then: "merge --no-commit v1", revision: "v1", want: "main"},
+		"unrelated histories":  {head: "unrelated", revision: "v1", want: "main", text: "shares no commit"},
 		"no commit yet": {head: "topic", then: "checkout --orphan new", revision: "v1", want: "main",
 			text: "shares no"},
 		"a shallow branch": {head: "topic", clone: "--depth=1", revision: "origin/main", want: "main",
@@ -66,7 +67,8 @@ func TestFindBase(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := filepath.Join(t.TempDir(), "clone")
-			gitOutput(t, origin, fmt.Sprintf("clone -q --no-single-branch -b %s %s file://%s %s", c.head, c.clone, origin, dir))
+			gitOutput(t, origin, fmt.Sprintf("clone -q --no-single-branch -b %s %s file://%s %s", c.head, c.clone,
+				origin, dir))
 			if c.then != "" {
 				gitOutput(t, dir, c.then)
 			}

@@ -19,7 +19,8 @@ func TestParse(t *testing.T) {
 	const extreme, invalid = "extreme", "invalid"
 	for value, want := range map[any]string{
 		"500m": "500m", int64(2): "2", 0.5: "500m", "1024Mi": "1Gi", "1E": "1E", "1e999": "1e999", "1e-0999": "1e-9",
-		"1e1000": extreme, "1e-999999999": extreme, "-.5E+0001000": extreme, "e-99999999": extreme, "1.e4294967297": extreme,
+		"1e1000": extreme, "1e-999999999": extreme, "-.5E+0001000": extreme, "e-99999999": extreme,
+		"1.e4294967297":        extreme,
 		json.Number("1e99999"): extreme, strings.Repeat("9", 1001) + "Ki": extreme,
 		"0." + strings.Repeat("0", 1<<20): extreme,
 		"":                                invalid, "much": invalid, "1e1000x": invalid, nil: invalid,

@@ -22,7 +22,8 @@ var (
 	// literalLists are the lists of containers, probes, hooks and analyses whose values may be credentials.
 	literalLists = []string{"env", "command", "args", "httpHeaders"}
 	// headerFields hold the headers that a route, a canary step or a metric provider sets or matches.
-	headerFields = []string{"headers", "withoutHeaders", "headerValue", "requestHeaderModifier", "request_headers_to_add"}
+	headerFields = []string{"headers", "withoutHeaders", "headerValue", "requestHeaderModifier",
+		"request_headers_to_add"}
 	// providerFields hold a metric provider's credentials, or the body of its request.
 	providerFields = []string{"clientSecret", "body", "jsonBody"}
 	// DataFields hold the values of a ConfigMap or Secret. A later one overrides an earlier one.

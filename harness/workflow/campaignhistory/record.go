@@ -29,7 +29,7 @@ type recordBuilder struct {
 	runs     campaign.RunIndex
 	// setupIndex holds the position of each of Setups, by its text.
 	setupIndex map[string]int
-	// unreadableByCell has an entry for each cell whose runs were read. It is nil if no file was damaged.
+	// unreadableByCell holds, for each cell whose runs were read, the error for a damaged file, or nil.
 	unreadableByCell map[string]error
 }
 
@@ -38,8 +38,9 @@ type recordBuilder struct {
 func recordCampaign(c campaign.MergeInput, runs campaign.RunIndex) (r *history.Record, damaged []error, err error) {
 	b := &recordBuilder{manifest: c.Manifest, runs: runs, setupIndex: map[string]int{},
 		unreadableByCell: map[string]error{},
-		Record: history.Record{Format: history.RecordFormat, ID: c.ID, Began: c.StartTime.UTC(), Drill: drillName(c.Manifest),
-			Dir: c.Dir(c.ResultsDir)}}
+		Record: history.Record{Format: history.RecordFormat, ID: c.ID, Began: c.StartTime.UTC(),
+			Drill: drillName(c.Manifest),
+			Dir:   c.Dir(c.ResultsDir)}}
 	switch {
 	case c.Test != nil:
 		err = b.addTest()

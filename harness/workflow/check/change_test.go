@@ -20,13 +20,16 @@ func TestOnlyAnObjectThatIsKnownToBeGoneIsRemoved(t *testing.T) {
 		return strings.NewReplacer("name: cart", "name: "+name, "path: app", "path: "+path+values).
 			Replace(argoDeployer("syncPolicy: {automated: {prune: true}}"))
 	}
-	withValues := func(values string) string { return application("cart", "app", ", helm: {valuesObject: {"+values+"}}") }
+	withValues := func(values string) string {
+		return application("cart", "app", ", helm: {valuesObject: {"+values+"}}")
+	}
 	clusters := fileTree{"app/Chart.yaml": cartChart, "app/templates/user.yaml": user,
 		"app/templates/keys.yaml": "{{ if .Values.broken }}{{ fail `no` }}{{ end }}{{ if not .Values.bare }}\n" + keys +
 			"{{ end }}",
 		"east/app.yaml": withValues(""), "west/app.yaml": withValues("")}
-	apart := fileTree{"app/user.yaml": user, "keys/keys.yaml": keys, "keys/kustomization.yaml": "resources: [keys.yaml]\n",
-		"argo/app.yaml": application("cart", "app", ""), "argo/keys.yaml": application("keys", "keys", "")}
+	apart := fileTree{"app/user.yaml": user, "keys/keys.yaml": keys,
+		"keys/kustomization.yaml": "resources: [keys.yaml]\n",
+		"argo/app.yaml":           application("cart", "app", ""), "argo/keys.yaml": application("keys", "keys", "")}
 	for name, c := range map[string]struct {
 		before, edits fileTree
 		// want has the rules of the new findings.
@@ -72,7 +75,8 @@ func TestApplyIsCertainUnlessHelmPatchesARollout(t *testing.T) {
 		return fileTree{"app/Chart.yaml": cartChart, "app/templates/a.yaml": workload + autoscaler}
 	}
 	release := func(more string) fileTree {
-		return chart("Rollout").with(fileTree{"release.yaml": shopObject("helm.toolkit.fluxcd.io/v2", "HelmRelease", "cart",
+		return chart("Rollout").with(fileTree{"release.yaml": shopObject("helm.toolkit.fluxcd.io/v2",
+			"HelmRelease", "cart",
 			"{chart: {spec: {chart: ./app, sourceRef: {kind: GitRepository, name: flux-system, namespace: "+
 				"flux-system}}}"+more+"}")})
 	}

@@ -87,7 +87,8 @@ func unrenderedSource(s manifest.UnrenderedSource) findings.UnrenderedSource {
 		manifest.RiskBroken: findings.RiskBroken, manifest.RiskExternal: findings.RiskExternal, manifest.RiskNone: findings.RiskNone,
 		manifest.RiskUndeployed: findings.RiskUndeployed}
 	return findings.UnrenderedSource{Location: parseLocation(s.Location), Name: s.Name, Cause: s.Cause, Detail: s.Detail,
-		Remedy: s.Remedy, Risk: risks[s.Risk], Digest: s.Digest, IsAddOn: s.IsAddOn, MayHideOtherKinds: s.MayHideOtherKinds}
+		Remedy: s.Remedy, Risk: risks[s.Risk], Digest: s.Digest, IsAddOn: s.IsAddOn,
+		MayHideOtherKinds: s.MayHideOtherKinds}
 }
 
 func inputOf(in manifest.Input) findings.Input {

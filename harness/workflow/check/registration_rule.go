@@ -27,7 +27,8 @@ func (w *reportBuilder) checkRegistration(f *manifest.Set, ro manifest.Object) [
 	if r.Canary["pingPong"] != nil || r.IsScaledToZero() {
 		return nil
 	}
-	switched := manifest.NamesAt(ro.Object, "spec.strategy.blueGreen.activeService", "spec.strategy.canary.stableService")
+	switched := manifest.NamesAt(ro.Object, "spec.strategy.blueGreen.activeService",
+		"spec.strategy.canary.stableService")
 	for _, service := range r.Find("Service", "", switched) {
 		// An ALB's rules name the root Service, and the controller adds the stable one to the action.
 		for _, o := range slices.Concat([]manifest.Object{service}, f.RoutesNaming(ro, service.GetName()),

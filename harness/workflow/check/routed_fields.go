@@ -161,7 +161,8 @@ func (r routedRollout) selectorFields() []routedField {
 // subsetFields returns the hash that the controller adds to two subsets of a DestinationRule.
 func (r routedRollout) subsetFields() (out []routedField) {
 	settings := tree.MapAt(r.Canary, "trafficRouting", "istio")
-	for _, o := range deployedByGitOps(r.Find("DestinationRule", "", manifest.NamesAt(settings, "destinationRule.name"))) {
+	for _, o := range deployedByGitOps(r.Find("DestinationRule", "",
+		manifest.NamesAt(settings, "destinationRule.name"))) {
 		for _, subset := range tree.Select(o.Object, "spec.subsets.*") {
 			if slices.Contains(manifest.SubsetNames(settings), tree.StringAt(subset.Map(), "name")) {
 				out = append(out, routedField{liveField: controllerField(o, append(subset.Path, "labels", podTemplateHashLabel)...),

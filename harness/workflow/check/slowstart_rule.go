@@ -32,7 +32,8 @@ func (w *reportBuilder) checkSlowStart(_ *manifest.Set, o podOwner) []ruleFindin
 	report := func(severity findings.Severity, in manifest.Object, field, harm string) []ruleFinding {
 		out := ruleFinding{workload: o.Object, Finding: findings.Finding{
 			Rule: RuleSlowStart, TriggerEvent: "a pod starts", Severity: severity,
-			Summary:    fmt.Sprintf("By the settings, the application needs %g s to start, but %s.", startup.Seconds(), harm),
+			Summary: fmt.Sprintf("By the settings, the application needs %g s to start, but %s.",
+				startup.Seconds(), harm),
 			Violations: []findings.Violation{{BadOutcome: "a new pod does not start in time"}},
 		}}
 		w.locate(&out.Finding, in, field)
@@ -42,7 +43,8 @@ func (w *reportBuilder) checkSlowStart(_ *manifest.Set, o podOwner) []ruleFindin
 	c := o.PodSpec.Containers[i]
 	seconds, _ := spec["progressDeadlineSeconds"].(int64)
 	deadline := outcome.ProgressDeadline(int(seconds))
-	missesDeadline := o.GetKind() != "StatefulSet" && cmp.Or(c.ReadinessProbe, c.StartupProbe) != nil && deadline < startup
+	missesDeadline := o.GetKind() != "StatefulSet" && cmp.Or(c.ReadinessProbe, c.StartupProbe) != nil &&
+		deadline < startup
 	name, probe := "livenessProbe", c.LivenessProbe
 	if c.StartupProbe != nil {
 		name, probe = "startupProbe", c.StartupProbe

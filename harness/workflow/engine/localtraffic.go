@@ -77,8 +77,9 @@ func (s *localSender) Start(ctx context.Context, cfg driver.TrafficConfig) error
 		return err
 	}
 	s.pods, err = simpods.Start(s.ctx, simpods.Config{Client: kube.CoreV1(), Namespace: s.run.namespace,
-		App:  func(pod *corev1.Pod) echo.Config { return simulatedApp(pod, cfg) },
-		Stop: podstop.Settings{Shutdown: podstop.Shutdown(cfg.Shutdown), PreStop: cfg.PreStop}, RefusalTime: cfg.RefusalTime})
+		App:         func(pod *corev1.Pod) echo.Config { return simulatedApp(pod, cfg) },
+		Stop:        podstop.Settings{Shutdown: podstop.Shutdown(cfg.Shutdown), PreStop: cfg.PreStop},
+		RefusalTime: cfg.RefusalTime})
 	if err != nil {
 		return err
 	}

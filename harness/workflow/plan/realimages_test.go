@@ -16,7 +16,8 @@ func TestPatchesOfRealImagesAreCheckedAtPlanning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const drill = "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  scenarios:\n  - name: deployment\n" +
+	const drill = "apiVersion: reckon/v1\nkind: Drill\nmetadata: {name: d}\nspec:\n  scenarios:\n  - name: " +
+		"deployment\n" +
 		"    params: {deployment: %q, script: [update, {patch: {spec: {template: {spec: {containers: [%s]}}}}}]}\n"
 	for container, isRefused := range map[string]bool{
 		"{name: app, image: other}":                       true,

@@ -102,7 +102,9 @@ func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, ch
 	out := scopeOf(in.Report, selected)
 	unread := out.Unread
 	out.Against, out.MergeBase, out.Unread = q.Against, in.Report.Diff.MergeBase, nil
-	out.Unchecked = lists.Filter(in.Report.Diff.AddedAdvisories, func(f findings.Finding) bool { return f.Source != nil })
+	out.Unchecked = lists.Filter(in.Report.Diff.AddedAdvisories, func(f findings.Finding) bool {
+		return f.Source != nil
+	})
 	for _, f := range unread {
 		hasChanged := slices.ContainsFunc(changes, func(c change) bool { return c.now.Ref == f.Workload() })
 		if hasChanged || containsFinding(in.Report.Diff.Added, f) {

@@ -85,7 +85,8 @@ func (s *waitSkipper) runningTimers(ro *v1alpha1.Rollout) []runningTimer {
 		}
 		timers = append(timers, s.experimentTimers(e)...)
 		for _, run := range e.Status.AnalysisRuns {
-			runs = append(runs, runningNames(&v1alpha1.RolloutAnalysisRunStatus{Name: run.AnalysisRun, Status: run.Phase})...)
+			runs = append(runs, runningNames(&v1alpha1.RolloutAnalysisRunStatus{Name: run.AnalysisRun,
+				Status: run.Phase})...)
 		}
 	}
 	if len(timers)+len(runs) == 0 { // a background analysis does not keep the update waiting
@@ -93,7 +94,8 @@ func (s *waitSkipper) runningTimers(ro *v1alpha1.Rollout) []runningTimer {
 	}
 	for _, name := range append(runs, runningNames(status.Canary.CurrentBackgroundAnalysisRunStatus)...) {
 		run := &v1alpha1.AnalysisRun{}
-		if !s.readRecorded(recording.ResourceAnalysisRuns, name, run) || run.Status.Phase != v1alpha1.AnalysisPhaseRunning ||
+		if !s.readRecorded(recording.ResourceAnalysisRuns, name, run) ||
+			run.Status.Phase != v1alpha1.AnalysisPhaseRunning ||
 			run.Status.StartedAt == nil || run.Spec.Terminate {
 			return nil
 		}

@@ -303,7 +303,8 @@ func sameRowApartFromTime(a, b rollouts.Row) bool {
 			reason, _, _ := strings.Cut(event, ":")
 			return reason
 		})
-		r.RunningExperiment, r.RoutedExperiment = withoutDuration(r.RunningExperiment), withoutDuration(r.RoutedExperiment)
+		r.RunningExperiment, r.RoutedExperiment = withoutDuration(r.RunningExperiment),
+			withoutDuration(r.RoutedExperiment)
 	}
 	return sameState(a, b)
 }

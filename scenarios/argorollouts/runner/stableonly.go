@@ -26,11 +26,13 @@ func (p *RolloutPlan) losesStableOnlyRule(l *trafficLoad, stable int) bool {
 func (p *RolloutPlan) stableOnlyWarnings() (out []string) {
 	zeroed, unweighted := p.stableOnlyRules()
 	if zeroed != "" {
-		out = append(out, "at a canary weight of 100, all requests for "+zeroed+" fail, because the Gateway API plugin sets "+
+		out = append(out, "at a canary weight of 100, all requests for "+zeroed+" fail, because the Gateway "+
+			"API plugin sets "+
 			"the weight of its only backend to 0. A run does not measure this; see the rule zero-weight of reckon check")
 	}
 	if unweighted != "" {
-		out = append(out, unweighted+" bypasses the canary's weights, and keeps sending requests to the stable pods while "+
+		out = append(out, unweighted+" bypasses the canary's weights, and keeps sending requests to the "+
+			"stable pods while "+
 			"dynamicStableScale removes them. Its load is not counted; see the rule unweighted-route of reckon check")
 	}
 	return out
