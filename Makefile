@@ -86,6 +86,10 @@ test-random: build
 	$(SHARED) $(GO) run ./harness/tools/randomdrill -version $(RANDOM_ON) -seed $(RANDOM_SEED) > bin/random.yaml
 	$(RECKON) run bin/random.yaml --version argo-rollouts=$(RANDOM_ON)
 
+# Measures the Argo Rollouts gate on a mutated controller. GATE_POWER takes flags, such as -seed 2 or -help.
+gate-power:
+	$(SHARED) $(GO) run ./harness/tools/gatepower $(GATE_POWER)
+
 # Runs a drill idle and beside busy loops, and counts the verdicts that differ. SOAK_DRILL may include flags
 # of `reckon run`.
 SOAK_DRILL ?= deployments

@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/scenarios"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -97,7 +98,16 @@ func options() (*jsonschema.ForOptions, error) {
 	}}
 	durations.TypeSchemas[reflect.TypeFor[rolloutspec.Step]()] = step
 	return durations, cmp.Or(addMoveSchema(durations, rolloutscript.Grammar, rolloutscript.ScriptMove{}.MappingForm()),
-		addMoveSchema(durations, moves.Shared, moves.Move{}.MappingForm()))
+		addMoveSchema(durations, moves.Shared, moves.Move{}.MappingForm()), addStatesMoveSchema(durations))
+}
+
+// addStatesMoveSchema adds the moves of rollout-states, which are a type of their own with the shared fields.
+func addStatesMoveSchema(options *jsonschema.ForOptions) error {
+	shared := options.TypeSchemas[reflect.TypeFor[moves.Move]()]
+	err := addMoveSchema(options, rolloutstates.Grammar, rolloutstates.Move{}.MappingForm())
+	options.TypeSchemas[reflect.TypeFor[rolloutstates.Move]()] = options.TypeSchemas[reflect.TypeFor[moves.Move]()]
+	options.TypeSchemas[reflect.TypeFor[moves.Move]()] = shared
+	return err
 }
 
 // addMoveSchema adds the JSON schema of the moves of a grammar to options. A move is written as a

@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/rollback"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 	"reckon.dev/reckon/scenarios/argorollouts/upgrademidflight"
 	"reckon.dev/reckon/scenarios/imported"
@@ -53,6 +54,7 @@ func inGroup(g Group) []scenario.Scenario {
 			canary.RoutingScenario.AsScenario(),
 			upgradeidle.Scenario.AsScenario(),
 			upgrademidflight.Scenario.AsScenario(),
+			rolloutstates.Scenario.AsScenario(),
 		}
 	case GroupKubernetes:
 		return []scenario.Scenario{

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -72,7 +73,10 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 		"run one shard of the cases, such as 2/8; \"reckon merge\" combines the shards")
 	f.pods.add(cmd)
 	cmd.MarkFlagsMutuallyExclusive("rollout", "deployment", "statefulset")
-	addChaosFlags(cmd, &sweep, "")
+	addFaultFlags(cmd, &sweep, "")
+	cmd.Flags().DurationVar(&sweep.Budget, "budget", 0,
+		"end the sweep after this time, such as 10m; failures are still rerun (default: no limit)")
+	cmd.Flags().Int64Var(&sweep.Seed, "seed", 1, "seed for the order of the cases")
 	f.cluster.addFiles(cmd)
 	a.addSourceFlag(cmd)
 	cmd.Flags().IntVar(&f.Parallel, "parallel", 0, fmt.Sprintf("number of parallel runs (default %d)", chaos.DefaultParallel))
@@ -81,28 +85,29 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 	f.resume.add(cmd, resumeUsage, "from", "kubeconfig", "trust", "budget", requireCompleteFlag)
 	completeBy(cmd, resumeFlag, completeCampaigns(&f.results, cobra.ShellCompDirectiveNoFileComp))
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
-		return cmp.Or(f.check(), checkParallel(cmd, f.Parallel), f.pods.check(cmd.Flags().Changed))
+		return cmp.Or(checkBudget(sweep.Budget), f.check(), checkParallel(cmd, f.Parallel), f.pods.check(cmd.Flags().Changed))
 	})
 	return cmd
 }
 
-// addChaosFlags registers the flags that select and order a sweep's cases. prefix starts their help.
-func addChaosFlags(cmd *cobra.Command, o *campaign.ChaosOptions, prefix string) {
+// addFaultFlags registers the flags that a sweep has both alone and in a gate. prefix starts their help.
+func addFaultFlags(cmd *cobra.Command, o *campaign.ChaosOptions, prefix string) {
 	cmd.Flags().StringSliceVar(&o.Faults, "faults", nil, prefix+"faults to inject (default "+strings.Join(chaos.FaultNames(), ",")+")")
-	cmd.Flags().DurationVar(&o.Budget, "budget", 0,
-		prefix+"end the sweep after this time, such as 10m; failures are still rerun (default: no limit)")
 	cmd.Flags().BoolVar(&o.RequireComplete, requireCompleteFlag, false, prefix+"exit with 3 if the sweep did not run all its cases")
-	cmd.Flags().Int64Var(&o.Seed, "seed", 1, prefix+"seed for the order of the cases")
 	complete(cmd, "faults", chaos.FaultNames())
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
-		switch {
-		case o.Budget < 0:
-			return fmt.Errorf("--budget: invalid value %s, expected a duration such as 10m, or 0 for no limit", o.Budget)
-		case cmd.Flags().Changed("faults") && len(o.Faults) == 0:
+		if cmd.Flags().Changed("faults") && len(o.Faults) == 0 {
 			return errors.New("--faults is empty: specify a value or omit the flag")
 		}
 		return nil
 	})
+}
+
+func checkBudget(budget time.Duration) error {
+	if budget < 0 {
+		return fmt.Errorf("--budget: invalid value %s, expected a duration such as 10m, or 0 for the default", budget)
+	}
+	return nil
 }
 
 func (a *app) chaos(cmd *cobra.Command, args []string, f *campaignFlags, o campaign.ChaosOptions) (chaos.Result, error) {

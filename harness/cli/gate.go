@@ -23,6 +23,9 @@ type gateFlags struct {
 	// istioPlanFlags determine the runs of an Istio gate, and istioDecisionFlags only its result.
 	istioPlanFlags, istioDecisionFlags []string
 	allowNotRun                        bool
+	cases                              caseFlags
+	// where holds the flags that make other machines run the gate.
+	where campaignFlags
 }
 
 // defaultBaselines is the directory of the committed recordings of each release.
@@ -32,10 +35,16 @@ func newGate(a *app) *cobra.Command {
 	f := &gateFlags{}
 	cmd := f.command(a)
 	cmd.Short = "Test whether a controller upgrade is safe"
-	cmd.Long = `Run the same drill on the old and the new version of a component, compare the
-runs, and pass or fail the upgrade. OLD and NEW are releases, or source
+	cmd.Long = `Run the same test cases on the old and the new version of a component, compare
+the runs, and pass or fail the upgrade. OLD and NEW are releases, or source
 directories as in --version. "latest" is the newest release, and v1.9.x is the
 newest patch of v1.9. If that is not newer than OLD, nothing runs.
+
+For argo-rollouts, the cases are generated from its API and --seed. After each
+move, every object is compared. A case that differs is repeated, and any
+difference that recurs fails the gate. With --drill, --baselines, --rollout,
+--set, --guard or --provider kind, the gate runs a drill instead, and compares it
+with predictions.
 
 Each cell (one test case of the drill) gets one of these results. The name in
 parentheses is the one that -o json uses.
@@ -52,22 +61,23 @@ A problem that both versions have does not fail the gate, and neither does a
 difference in timing. A difference with too few runs to rule out chance is shown
 as "no confirmed change", and counts as unchanged.
 
-With --chaos, the gate then runs reckon chaos on both versions, each with its own
+With --chaos, the gate then runs reckon chaos on both versions, each for another
 --budget. A confirmed failure that only the new version has fails the gate.
 
 ` + istioGateHelp + `
 
 Use reckon plan gate to preview the runs, and --resume to continue an interrupted
-gate.
+gate. --shard and --on split the generated cases across machines.
 
 ` + exitCodes{
 		exit.CodePass:         "passed: nothing became less safe or changed unexpectedly; or up to date",
 		exit.CodeFail:         "failed: the new version is less safe, or changed unexpectedly",
 		exit.CodeInconclusive: "undecided: runs are missing or invalid, or repeated runs disagree",
-		exit.CodeRefused:      "the campaign cannot be resumed",
+		exit.CodeRefused:      "the campaign cannot be resumed, or the cluster is not trusted",
 		exit.CodeNotRun:       "with --allow-not-run: a version needs a newer Go, so nothing ran",
 	}.help(exit.CodeUsage, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed)
 	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --manifests ./manifests",
+		"reckon gate argo-rollouts v1.10.1 ../my-fork@v1.10.1 --budget 30m --seed 7",
 		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines", "reckon gate argo-rollouts v1.9.2 latest",
 		"reckon gate kubernetes v1.33.4 v1.34.3 --manifests ./manifests", "reckon gate istio 1.29.5 1.30.2 --manifests ./manifests",
 		"reckon gate istio 1.30.2 --manifests ./manifests --against origin/main", "reckon gate --resume")
@@ -87,11 +97,20 @@ gate.
 	cmd.Flags().BoolVar(&f.allowNotRun, "allow-not-run", false,
 		"exit with 8 instead of 2 if a version needs a newer Go than the go command can get")
 	f.addChaosFlags(cmd)
+	cmd.Flags().StringVar(&f.where.shard, "shard", "",
+		"run one shard of the generated cases, such as 2/8; \"reckon merge\" combines the shards")
+	f.where.pods.add(cmd)
+	f.where.cluster.addFiles(cmd)
+	cmd.MarkFlagsMutuallyExclusive("recorded", "shard")
+	cmd.MarkFlagsMutuallyExclusive("recorded", "on")
+	cmd.MarkFlagsMutuallyExclusive("chaos", "on")
+	addPreRunCheck(cmd, func(cmd *cobra.Command) error { return f.where.pods.check(cmd.Flags().Changed) })
 	f.istioDecisionFlags = declareFlags(cmd, f.addIstioDecisionFlags)
 	setFlagGroup(cmd, istioFlags, f.istioDecisionFlags...)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html", "junit", "sarif")
-	f.resume.add(cmd, resumeUsage, append([]string{"from", "allow-not-run", "requests"}, f.istioDecisionFlags...)...)
+	f.resume.add(cmd, resumeUsage,
+		append([]string{"from", "allow-not-run", "requests", "kubeconfig", "trust"}, f.istioDecisionFlags...)...)
 	return cmd
 }
 
@@ -109,11 +128,12 @@ func (f *gateFlags) addChaosFlags(cmd *cobra.Command) {
 	var enabled bool
 	var o campaign.ChaosOptions
 	cmd.Flags().BoolVar(&enabled, "chaos", false, "also run a chaos sweep on both versions, and fail on confirmed failures that are new")
-	addChaosFlags(cmd, &o, "with --chaos: ")
+	addFaultFlags(cmd, &o, "with --chaos: ")
 	cmd.MarkFlagsMutuallyExclusive("chaos", "recorded")
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
-		dependent := []string{"faults", "budget", "seed", requireCompleteFlag}
+		dependent := []string{"faults", requireCompleteFlag}
 		if enabled {
+			o.Budget, o.Seed = f.cases.budget, f.cases.seed
 			f.Chaos = &o
 		} else if i := slices.IndexFunc(dependent, cmd.Flags().Changed); i >= 0 && !cmd.Flags().Changed(resumeFlag) {
 			return fmt.Errorf("--%s requires --chaos", dependent[i])
@@ -154,7 +174,9 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	addRealTimeFlag(cmd, &f.RealTime)
 	a.addSourceFlag(cmd)
 	cmd.Flags().StringVar(&f.Drill, "drill", "",
-		"drill file, built-in drill or scenario to run on both versions (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
+		"drill file, built-in drill or scenario to run on both versions, such as rollouts-upgrade "+
+			"(default: generated cases for argo-rollouts, deployments for kubernetes)")
+	f.cases.add(cmd)
 	addRenamedFlag(cmd, &f.ManifestsPath, "manifests",
 		"also upgrade from OLD to NEW with these manifests deployed, and check that they are not disrupted; for istio, the mesh "+
 			"to compare: a directory, a file, or - for standard input")
@@ -187,7 +209,7 @@ func addBaselinesFlag(cmd *cobra.Command, dir *string, help string) {
 }
 
 func (a *app) gate(ctx context.Context, f *gateFlags) error {
-	f.Resolver = a.newResolver(ctx, false)
+	f.Resolver = a.newResolver(ctx, f.where.shard != "")
 	p, err := f.Plan(ctx)
 	if err != nil {
 		return err
@@ -196,17 +218,10 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 		if f.HasNothingNewer() {
 			return a.printUpToDate(f)
 		}
-		sides, err := f.LoadRecordedRuns(ctx, f.recorded, p)
-		if err != nil {
-			return err
-		}
-		result, err := f.Decide(sides, nil)
-		if err != nil {
-			return err
-		}
-		return a.gatePrinter(f)(result, sides)
+		return f.DecideRecorded(ctx, f.recorded, p, a.gatePrinter(f))
 	}
-	w, err := a.newExecutor(&campaignFlags{results: f.results})
+	f.where.results, f.where.Parallel = f.results, f.Parallel
+	w, err := a.newExecutor(&f.where)
 	if err != nil {
 		return exit.UsageError(err)
 	}
@@ -222,7 +237,7 @@ func (a *app) resumeGate(cmd *cobra.Command, args []string, f *gateFlags) error 
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	w, err := a.newExecutor(&campaignFlags{Overrides: f.Overrides, results: f.results})
+	w, err := a.newExecutor(&campaignFlags{Overrides: f.Overrides, results: f.results, cluster: f.where.cluster})
 	if err != nil {
 		return exit.UsageError(err)
 	}

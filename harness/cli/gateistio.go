@@ -94,5 +94,8 @@ func (f *gateFlags) setTarget(cmd *cobra.Command, args []string) error {
 	if f.output == "sarif" && !f.ComparesProxyConfig() {
 		return errors.New("-o sarif " + only)
 	}
+	if err := f.selectCases(cmd.Flags().Changed); err != nil {
+		return err
+	}
 	return f.ApplySettings(cmd.Context(), f.settingsFile)
 }

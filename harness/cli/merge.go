@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/chaos"
 	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/upgradegate"
 )
 
 func newMerge(a *app) *cobra.Command {
@@ -21,8 +22,8 @@ func newMerge(a *app) *cobra.Command {
 		Long: `Combine the results of "reckon run --shard" into one campaign below --results.
 A DIR is a shard's results directory, a directory of those, or a campaign
 directory. All shards must come from the same plan. Missing cells are listed,
-and "reckon run --resume" runs them. The same holds for "reckon chaos", and for
-"reckon test", whose shards give one scorecard.
+and "reckon run --resume" runs them. The same holds for "reckon chaos", for
+"reckon gate", and for "reckon test", whose shards give one scorecard.
 
 ` + exitCodes{
 			exit.CodePass:         "all runs passed",
@@ -64,6 +65,9 @@ func (a *app) merge(ctx context.Context, paths []string, f *campaignFlags) error
 	if err != nil {
 		return &exit.Error{Code: exit.CodeInconclusive,
 			Err: fmt.Errorf("%w. Pass only the directories that belong together", err)}
+	}
+	if pieces[0].Gate != nil {
+		return upgradegate.Merge(ctx, w, pieces, missing, a.gatePrinter(&gateFlags{output: f.output}))
 	}
 	return w.Merge(ctx, pieces, missing)
 }

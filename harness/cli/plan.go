@@ -115,7 +115,7 @@ func (a *app) outputPlan(p *plan.Plan, output string) error {
 
 func (a *app) outputGatePlan(g *upgradegate.Gate, p *plan.Plan, output string) error {
 	view := newPlanView(p)
-	view.UserManifests, view.manifestsSummary = upgradegate.UserManifests(p), g.DescribeManifests(p)
+	view.UserManifests, view.manifestsSummary = g.UserManifests(p), g.DescribeManifests(p)
 	return a.printJSONOrText(output, view, view.print)
 }
 

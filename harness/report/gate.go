@@ -26,6 +26,7 @@ func WriteGateText(w io.Writer, g GateResult, o TextOptions) error {
 func (t *textWriter) printFullGate(g GateResult) {
 	t.lead(g.lead())
 	t.rows(g.cellTable())
+	t.printCaseDetails(g)
 	for _, c := range g.Cells {
 		for _, detail := range c.Details {
 			t.printDetail(c.Cell, detail, len(detail.Rows))

@@ -44,7 +44,7 @@ func (g GateResult) lead() lead {
 
 // background returns what does not affect the decision: existing problems, counts and notes.
 func (g GateResult) background() []string {
-	return slices.Concat(g.resultCounts(), g.existingProblems(), readinessNote(g.verdicts()),
+	return slices.Concat(g.resultCounts(), g.describeCases(), g.existingProblems(), readinessNote(g.verdicts()),
 		lists.Map(g.Notes, func(note string) string { return "Note: " + note }))
 }
 
@@ -115,7 +115,7 @@ func (g GateResult) firstFinding(classes ...gate.UpgradeEffect) []string {
 	if len(cells) == 0 {
 		return nil
 	}
-	finding := fmt.Sprintf("Test case %s: %s.", cells[0].Cell, g.finding(cells[0]))
+	finding := fmt.Sprintf("Test case %s: %s.", strings.TrimPrefix(cells[0].Cell, "case "), g.finding(cells[0]))
 	if h := worstHeadline(cells[0].Verdicts); h.Word == WordUnsafe {
 		return []string{fmt.Sprintf("%s (on %s).", h.Sentence, g.NewVersion), finding}
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -79,6 +81,26 @@ type Definition[P any] struct {
 	// ShortenTimes returns valid parameters with the long durations of a user's manifest shortened, or
 	// params itself if there are none. It is called when a run on a new cluster is planned.
 	ShortenTimes func(params P, in ShorteningInput) P
+	// Repeatable is set if the script waits for an idle controller after every change, and sets the
+	// readiness of pods itself. Nothing in such a run depends on time, so no sampler runs.
+	Repeatable func(P) *RepeatableRun
+}
+
+// RepeatableRun lists what a repeatable run needs.
+type RepeatableRun struct {
+	// Resources are all that the run records.
+	Resources []Resource
+	// HasScriptedPlugins gives the controller the plugins of package scriptedplugin.
+	HasScriptedPlugins bool
+	// ControllerArgs are further flags of the Argo Rollouts controller.
+	ControllerArgs []string
+}
+
+// A Resource is an API resource that a run records.
+type Resource struct {
+	schema.GroupVersionResource
+	// CustomKind is set if the run has to create a CRD for it.
+	CustomKind string
 }
 
 // IsLargeWorkload reports whether any of these pod counts keeps the controllers busy for seconds.
@@ -147,6 +169,7 @@ func (d Definition[P]) AsScenario() Scenario {
 		ExpectedDuration:      erase(d.ExpectedDuration),
 		MaxPods:               erase(d.MaxPods),
 		IsHeavy:               erase(d.IsHeavy),
+		Repeatable:            erase(d.Repeatable),
 		NeedsDedicatedCluster: erase(d.NeedsDedicatedCluster),
 		Releases:              erase(d.Releases),
 		UsesLeaderElection:    erase(d.UsesLeaderElection),

@@ -40,11 +40,14 @@ func NewSupervisor(opts Options) *Supervisor {
 	return &Supervisor{opts: opts, baseEnv: baseEnv(), spawner: newSpawner()}
 }
 
-// baseEnv returns the only variables that children inherit from this process: PATH and TMPDIR.
+// baseEnv returns the only variables that children inherit from this process. A program that was built
+// with -cover writes its counters to GOCOVERDIR.
 func baseEnv() []string {
 	env := []string{"PATH=" + os.Getenv("PATH")}
-	if dir := os.Getenv("TMPDIR"); dir != "" {
-		env = append(env, "TMPDIR="+dir)
+	for _, name := range []string{"TMPDIR", "GOCOVERDIR"} {
+		if dir := os.Getenv(name); dir != "" {
+			env = append(env, name+"="+dir)
+		}
 	}
 	return env
 }

@@ -31,8 +31,8 @@ type Request struct {
 	ipv4Only bool
 }
 
-// ParseRequest parses NAME, NAME@VERSION, NAME=VERSION or NAME=DIRECTORY. The value is a directory
-// if it contains a path separator or starts with a dot.
+// ParseRequest parses NAME, NAME@VERSION, NAME=VERSION or NAME=DIRECTORY[@RELEASE]. The value is a
+// directory if it contains a path separator or starts with a dot.
 func ParseRequest(s string) (Request, error) {
 	i := strings.IndexAny(s, "@=")
 	if i < 0 {
@@ -50,6 +50,9 @@ func ParseRequest(s string) (Request, error) {
 		return Request{}, fmt.Errorf("invalid component %q: expected a value after %q", s, s[i:i+1])
 	case strings.HasPrefix(value, ".") || strings.ContainsRune(value, filepath.Separator):
 		r.SourceDir = value
+		if dir, release, _ := strings.Cut(value, "@"); semver.IsValid(release) {
+			r.SourceDir, r.Version = dir, release
+		}
 	default:
 		r.Version = value
 	}

@@ -10,7 +10,9 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/modfile"
@@ -48,7 +50,27 @@ func (s *directorySource) Identify() (sourceIdentity, error) {
 	}
 	s.version = "dir:" + s.hash[:12]
 	s.meter.event.Version = s.version
-	return sourceIdentity{Version: s.version, Kind: FromDirectory, Inputs: append([]string{s.hash, s.ldflags()}, s.packages()...)}, nil
+	inputs := slices.Concat([]string{s.hash, s.ldflags()}, s.packages(), s.userFlags())
+	return sourceIdentity{Version: s.version, Kind: FromDirectory, Inputs: inputs}, nil
+}
+
+// userFlags returns the flags of the user's GOFLAGS that apply to a directory.
+func (s *directorySource) userFlags() []string {
+	given := strings.Fields(lookup(s.session.env, "GOFLAGS"))
+	return slices.DeleteFunc([]string{"-cover", "-race"}, func(flag string) bool { return !slices.Contains(given, flag) })
+}
+
+// coverFlag selects the packages of the module that Reckon does not patch. The cover tool ignores an
+// overlay, and the patches keep the program on loopback.
+func (s *directorySource) coverFlag(ctx context.Context) (string, error) {
+	args := []string{"list", "-deps", "-f", "{{with .Module}}{{if .Main}}{{$.ImportPath}}{{end}}{{end}}"}
+	out, err := s.runOnline(ctx, goRun{dir: s.dir, args: append(args, s.packages()...)})
+	covered := slices.DeleteFunc(strings.Fields(string(out)), func(name string) bool {
+		return slices.ContainsFunc(s.component.Edits, func(e SourcePatch) bool {
+			return name == path.Join(s.component.Module, path.Dir(e.File))
+		})
+	})
+	return "-coverpkg=" + strings.Join(covered, ","), s.explain(err)
 }
 
 // ldflags returns linker flags that make the binary report the release that the directory is based
@@ -83,7 +105,15 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 	if err != nil {
 		return Origin{}, err
 	}
-	flags = append(flags, "-ldflags="+s.ldflags())
+	flags = slices.Concat(flags, s.userFlags(), []string{"-ldflags=" + s.ldflags()})
+	s.component.CGO = s.component.CGO || slices.Contains(flags, "-race")
+	if slices.Contains(flags, "-cover") {
+		covered, err := s.coverFlag(ctx)
+		if err != nil {
+			return Origin{}, err
+		}
+		flags = append(flags, covered)
+	}
 	if err := s.compile(ctx, s.dir, s.packages(), flags, dir, work); err != nil {
 		return Origin{}, err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -159,7 +160,7 @@ func compareMoves(undisturbed []Run, pairs []pairedMove) (Difference, bool) {
 
 // compareMove returns the changes from the closest undisturbed state after the move at index i.
 func compareMove(undisturbed []Run, i int, m move) (changes []Change, same bool) {
-	changes = slices.MinFunc(lists.Map(undisturbed, func(r Run) []Change { return m.state.changesFrom(r.moves[i].state) }),
+	changes = slices.MinFunc(lists.Map(undisturbed, func(r Run) []Change { return changesBetween(r.moves[i].state, m.state) }),
 		func(a, b []Change) int { return len(a) - len(b) })
 	return changes, len(changes) == 0 && !m.isUnsettled()
 }
@@ -190,7 +191,7 @@ func compareGuards(undisturbed []Run, v judge.Verdict) (worse []Difference, unkn
 		}
 	}
 	measured := lists.Filter(v.Guards, isMeasured)
-	for _, id := range keysOf(usual) {
+	for _, id := range states.KeysOf(usual) {
 		if !slices.ContainsFunc(measured, func(g judge.GuardResult) bool { return g.ID == id }) {
 			unknown = fmt.Sprintf("the guard %s has no result", id)
 		}

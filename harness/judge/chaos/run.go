@@ -1,17 +1,16 @@
 package chaos
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/recording"
 )
 
@@ -44,7 +43,7 @@ type move struct {
 	// startsAtOnce is set if the script did not wait for the previous move to settle.
 	startsAtOnce bool
 	// state holds the objects just before the next move, or at the end of the script.
-	state state
+	state states.State
 	// reconvergence is nil if the move was not measured.
 	reconvergence *judge.Reconvergence
 }
@@ -86,7 +85,7 @@ func ReadRun(recorded io.Reader, v judge.Verdict) (Run, error) {
 		return Run{}, err
 	}
 	defer r.Close()
-	p := replay{Run: Run{Verdict: v}, current: objects{}, byVersion: map[uint64]*object{}, versions: versions{}}
+	p := replay{Run: Run{Verdict: v}, objects: states.NewReplay(r.Header, states.Disturbed), byVersion: map[uint64]*states.Object{}}
 	for {
 		record, err := r.Next()
 		switch {
@@ -95,44 +94,34 @@ func ReadRun(recorded io.Reader, v judge.Verdict) (Run, error) {
 		case err != nil:
 			return Run{}, err
 		case record.Object != nil:
-			p.addObject(record.Object)
+			p.addObject(record)
 		case record.Step != nil:
 			p.addStep(record.Step)
 		case record.ControllerWrite != nil && len(p.moves) > 0:
 			p.requests = append(p.requests, request{*record.ControllerWrite, p.moves[len(p.moves)-1].number, p.newestAtMove})
-		case record.Gap != nil && !record.Gap.Lossless && kinds[record.Gap.Resource] != "":
+		case record.Gap != nil && !record.Gap.Lossless && states.IsCompared(record.Gap.Resource):
 			p.lostResource = record.Gap.Resource
 		}
 	}
 }
 
-// A replay collects the objects of a recording. It summarizes them only at the end, because an object
-// can refer to a pod template hash before the ReplicaSet with that hash is recorded.
+// A replay collects the moves and writes of a recording.
 type replay struct {
 	Run
-	current   objects
-	byVersion map[uint64]*object
-	versions  versions
+	objects   *states.Replay
+	byVersion map[uint64]*states.Object
 	// snapshots holds the objects after each move.
-	snapshots    []objects
+	snapshots    []states.Snapshot
 	requests     []request
 	skippedMoves int
 	// newest is the highest resourceVersion so far, and newestAtMove its value when the move began.
 	newest, newestAtMove uint64
 }
 
-func (p *replay) addObject(recorded *recording.Object) {
-	if kinds[recorded.Resource] == "" {
-		return
-	}
-	id := recorded.Resource + "/" + recorded.Namespace + "/" + recorded.Name
-	recorded.Body = slices.Clone(recorded.Body) // the reader reuses its buffer
-	o := &object{Object: recorded, previous: p.current[id]}
-	_ = json.Unmarshal(recorded.Body, &o.view) // a field of another type is skipped, and the rest is still decoded
-	p.versions.learn(o)
-	p.current[id], p.byVersion[o.ResourceVersion], p.newest = o, o, max(p.newest, o.ResourceVersion)
-	if o.Change == recording.Deleted {
-		delete(p.current, id)
+func (p *replay) addObject(record recording.Record) {
+	if o := p.objects.Add(record); o != nil {
+		p.byVersion[o.ResourceVersion] = o
+		p.newest = max(p.newest, o.ResourceVersion)
 	}
 }
 
@@ -140,7 +129,7 @@ func (p *replay) addObject(recorded *recording.Object) {
 // includes the quiet period that ends a script.
 func (p *replay) addStep(step *recording.StepEvent) {
 	if len(p.moves) > 0 {
-		p.snapshots[len(p.moves)-1] = maps.Clone(p.current)
+		p.snapshots[len(p.moves)-1] = p.objects.Snapshot()
 	}
 	m, isMove := parseMove(step.Name)
 	if !isMove || step.Phase != "begin" {
@@ -162,7 +151,7 @@ func (p *replay) addStep(step *recording.StepEvent) {
 
 func (p *replay) finish() Run {
 	for i, snapshot := range p.snapshots {
-		p.moves[i].state = p.versions.summarize(snapshot)
+		p.moves[i].state = p.objects.State(snapshot)
 	}
 	p.Writes = p.describeWrites()
 	return p.Run

@@ -6,17 +6,18 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/states"
 )
 
 // fakeRun returns a run of one move. Its letter is "." for the undisturbed state, "?" for a fault
 // without effect, and otherwise the name of a damaged object.
 func fakeRun(letter rune) Run {
 	r := Run{Verdict: judge.Verdict{RunID: "run", Faults: []judge.FaultResult{{EffectCount: 1}}},
-		moves: []move{{number: 1, text: "update", state: state{}}}}
+		moves: []move{{number: 1, text: "update", state: states.State{}}}}
 	if letter == '?' {
 		r.Verdict.Faults[0].EffectCount = 0
 	} else if letter != '.' {
-		r.moves[0].state[string(letter)] = fields{}
+		r.moves[0].state[string(letter)] = states.Fields{}
 	}
 	return r
 }

@@ -2,10 +2,12 @@ package chaos
 
 import (
 	"fmt"
-	"reflect"
 	"strings"
 
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // A Write is one write request of the controller.
@@ -54,7 +56,7 @@ func (p *replay) describeWrites() (out []Write) {
 		case produced[r.ResourceVersion] || r.ResourceVersion <= r.newestAtMove: // a write that changes nothing returns the old version
 			w.Description += ": no change"
 		default:
-			if effect := p.versions.effectOf(o); effect != "" {
+			if effect := p.effectOf(o); effect != "" {
 				w.Description += ": " + effect
 			}
 		}
@@ -75,51 +77,35 @@ func (p *replay) targetOf(r request) string {
 		}
 	}
 	if target == nil {
-		return strings.TrimSpace(r.Resource + " " + p.versions.replaceIn(name))
+		return strings.TrimSpace(r.Resource + " " + p.objects.Normalize(name))
 	}
-	return strings.TrimSpace(p.versions.nameOf(target) + " " + subresource)
+	return strings.TrimSpace(p.objects.NameOf(target) + " " + subresource)
 }
 
+// maxEffects limits the changed fields that the description of a write lists.
+const maxEffects = 4
+
 // effectOf describes how a version of an object differs from the one before it.
-func (vs versions) effectOf(o *object) string {
-	after := vs.fieldsOf(o)
-	if o.previous == nil {
-		if n := after[fieldReplicas]; n != "" {
+func (p *replay) effectOf(o *states.Object) string {
+	after := p.objects.FieldsOf(o)
+	if o.Previous == nil {
+		if n := after[replicasPath]; n != "" {
 			return n + " replicas"
 		}
 		return ""
 	}
-	var parts []string
-	before := vs.fieldsOf(o.previous)
-	for _, field := range keysOf(before, after) {
-		switch from, to := before[field], after[field]; {
-		case from == to:
-		case field == fieldReplicas || field == fieldAvailable:
-			parts = append(parts, fmt.Sprintf("%s to %s %s", from, to, field))
-		case to == "":
-			parts = append(parts, field+" cleared")
-		case from == "":
-			parts = append(parts, field+" "+bracket(to))
-		default:
-			parts = append(parts, fmt.Sprintf("%s %s to %s", field, bracket(from), bracket(to)))
-		}
-	}
-	if len(parts) == 0 {
-		parts = changedKeys(o.previous.decode(), o.decode())
-	}
-	return strings.Join(parts, "; ")
+	changes := changesBetween(states.State{"": p.objects.FieldsOf(o.Previous)}, states.State{"": after})
+	return text.JoinFirst(lists.Map(changes, describeWritten), maxEffects, "; ")
 }
 
-// changedKeys returns the names of the fields of metadata, spec and status that differ.
-func changedKeys(before, after map[string]any) (out []string) {
-	for _, section := range []string{"metadata", "spec", "status"} {
-		from, _ := before[section].(map[string]any)
-		to, _ := after[section].(map[string]any)
-		for _, key := range keysOf(from, to) {
-			if key != "resourceVersion" && key != "generation" && !reflect.DeepEqual(from[key], to[key]) {
-				out = append(out, key)
-			}
-		}
+func describeWritten(c Change) string {
+	switch {
+	case c.Field == fieldReplicas || c.Field == fieldAvailable:
+		return fmt.Sprintf("%s to %s %s", c.Undisturbed, c.Observed, c.Field)
+	case c.Observed == states.Unset:
+		return c.Field + " cleared"
+	case c.Undisturbed == states.Unset:
+		return c.Field + " " + bracket(c.Observed)
 	}
-	return out
+	return fmt.Sprintf("%s %s to %s", c.Field, bracket(c.Undisturbed), bracket(c.Observed))
 }

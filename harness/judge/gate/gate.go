@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/stats"
@@ -48,6 +49,8 @@ type Decision struct {
 	// Outcome is pass, fail or inconclusive.
 	Outcome judge.Outcome `json:"outcome"`
 	Cells   []CellResult  `json:"cells"`
+	// Exercised is set if the gate has generated cases.
+	Exercised *Exercised `json:"exercised,omitempty"`
 	// Notes name the versions that the models do not cover.
 	Notes []string `json:"notes,omitempty"`
 	// Comparison holds the underlying differences. Its cells correspond, in order, to the paired
@@ -61,6 +64,12 @@ type CellResult struct {
 	compare.CellID
 	Class   UpgradeEffect `json:"class"`
 	Reasons []string      `json:"reasons,omitempty"`
+	// Case is the number of a generated case, for --case. Features lists what it exercises.
+	Case     int      `json:"case,omitempty"`
+	Features []string `json:"features,omitempty"`
+	// Difference is where the versions of such a case first differ, and Race where two runs of one version do.
+	Difference *states.Difference `json:"difference,omitempty"`
+	Race       *states.Difference `json:"race,omitempty"`
 	// IsIncomplete marks a chaos sweep in which some cases were not run. Reasons then gives its coverage.
 	IsIncomplete bool `json:"incomplete,omitempty"`
 	// RepetitionsNeeded estimates how many runs of each version would make an inconclusive result

@@ -79,6 +79,7 @@ func (r Resource) Name() string { return r.GVR.GroupResource().String() }
 type Recorder struct {
 	// injections counts the faults that the script has injected.
 	injections atomic.Int64
+	logLines   atomic.Int64
 
 	cfg     Config
 	clock   clock.WithTicker
@@ -247,8 +248,12 @@ func (r *Recorder) LogLineRecorder(component string) func(line string) {
 func (r *Recorder) ProcessLogLineRecorder(component string, process int) func(line string) {
 	return func(line string) {
 		r.emit(recording.Record{Log: &recording.Log{Component: component, ProcessNumber: process, Line: line}})
+		r.logLines.Add(1)
 	}
 }
+
+// LogLineCount returns the number of log lines that have been recorded.
+func (r *Recorder) LogLineCount() int64 { return r.logLines.Load() }
 
 // RedactLine returns a log line as Config.Redact leaves it.
 func (r *Recorder) RedactLine(line string) string {

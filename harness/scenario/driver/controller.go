@@ -14,7 +14,8 @@ type Controller interface {
 	// Install applies the CRDs that a release needs before it starts.
 	Install(ctx context.Context, version string) error
 	// Start starts a release next to any running instance and waits until it is healthy. If it
-	// exits or stays unhealthy, Start returns ErrNotReached with the tail of its log.
+	// exits or stays unhealthy, Start returns ErrNotReached with the tail of its log. An empty version
+	// means the one that was started last.
 	Start(ctx context.Context, version string) error
 	// CheckRunning returns ErrNotReached if no instance is running or one has exited unexpectedly.
 	// It returns nil while every instance that was started and not stopped is running.

@@ -23,6 +23,8 @@ type Activity struct {
 	Reconciles, Failures int
 	// Timers counts the items that were ever added to a work queue with a delay.
 	Timers int
+	// Finished counts the items of all work queues that have been processed.
+	Finished int
 }
 
 // A controller loops if it reconciles each Rollout minLoopReconciles times within loopPeriod, to no effect.

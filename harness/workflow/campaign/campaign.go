@@ -42,7 +42,7 @@ const (
 )
 
 // Manifest is a campaign's plan, stored in campaign.json. It is written before anything is built,
-// and only a chaos sweep extends it. Results are in the run directories.
+// and only a chaos sweep and the reruns of a gate extend it. Results are in the run directories.
 type Manifest struct {
 	Format string `json:"format"`
 	ID     string `json:"id"`
@@ -88,10 +88,32 @@ type GateSpec struct {
 	// SearchCellCount is the number of extra cells to run. Each one is a sequence of moves that a
 	// search of the controller's simulation found to be unsafe.
 	SearchCellCount int `json:"search,omitempty"`
+	// Cases is set if the gate generates its drill.
+	Cases *CaseOptions `json:"cases,omitempty"`
 	// Chaos is set if the gate also runs a chaos sweep on both versions.
 	Chaos    *ChaosOptions `json:"chaos,omitempty"`
 	Istio    IstioOptions  `json:"istio,omitzero"`
 	Settings GateSettings  `json:"settings,omitzero"`
+}
+
+// CaseOptions select the generated cases of a gate.
+type CaseOptions struct {
+	Seed int64 `json:"seed"`
+	// Count is the number of cases. If Only lists some by their numbers, the gate runs nothing else.
+	Count int   `json:"count"`
+	Only  []int `json:"only,omitempty"`
+}
+
+// Numbers returns the numbers of the selected cases, in ascending order.
+func (o CaseOptions) Numbers() []int {
+	if len(o.Only) > 0 {
+		return slices.Compact(slices.Sorted(slices.Values(o.Only)))
+	}
+	out := make([]int, o.Count)
+	for i := range out {
+		out[i] = i + 1
+	}
+	return out
 }
 
 // GateSettings holds what a gate has taken from a settings file, so that it resumes with the same.

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/judge/chaos"
-	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -66,6 +66,9 @@ func (m *Manifest) validateChaos() error {
 
 // Extend adds cells to the campaign and saves its manifest.
 func (c *Campaign) Extend(results string, cells ...plan.Cell) error {
+	own := *c.Plan // manifests that were read from the same bytes share their plan
+	own.Cells = slices.Clip(own.Cells)
+	c.Plan = &own
 	for _, cell := range cells {
 		key, err := SummarizePrediction(cell)
 		if err != nil {
@@ -74,5 +77,5 @@ func (c *Campaign) Extend(results string, cells ...plan.Cell) error {
 		c.Plan.Cells, c.SelectedCells, c.Predictions[cell.Name] = append(c.Plan.Cells, cell), append(c.SelectedCells, cell.Name), key
 	}
 	c.PlanHash = c.Plan.Hash()
-	return atomicfile.WriteJSON(filepath.Join(c.Dir(results), ManifestFile), c.Manifest)
+	return c.write(filepath.Join(c.Dir(results), ManifestFile))
 }

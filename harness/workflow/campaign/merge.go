@@ -44,12 +44,17 @@ const maxSearchDepth = 4
 func FindMergeInputs(paths []string) ([]MergeInput, error) {
 	var out []MergeInput
 	for _, path := range paths {
-		some, err := FindBelow(path, func(m *Manifest) bool { return m.Gate == nil && (m.Chaos == nil || m.Chaos.Gate == "") })
+		some, err := FindBelow(path, func(m *Manifest) bool {
+			return (m.Gate == nil || m.ShardInfo != nil) && (m.Chaos == nil || m.Chaos.Gate == "")
+		})
 		if err != nil {
 			return nil, err
 		}
 		if len(some) == 0 {
 			return nil, fmt.Errorf("no results found in %s, expected the --results directory of `reckon test --shard` or `reckon run --shard`", path)
+		}
+		if m := some[0]; m.Gate != nil && m.ShardInfo == nil {
+			return nil, fmt.Errorf("%s is a whole gate, expected the results of `reckon gate --shard`", path)
 		}
 		out = append(out, some...)
 	}
@@ -212,8 +217,16 @@ func Merge(ctx context.Context, results string, inputs []MergeInput, began time.
 	reckon string) (c *Campaign, done []CompletedRun, lost []string, err error) {
 	first := inputs[0]
 	m := Manifest{StartTime: began, ReckonVersion: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan,
-		Test: first.Test}
-	return MergeInto(ctx, results, m, first.Plan.CellsNamed(first.allCells()), inputs)
+		Test: first.Test, Gate: first.Gate}
+	cells := first.Plan.CellsNamed(first.allCells())
+	if m.Gate != nil { // each shard has added its own reruns
+		cells = slices.DeleteFunc(cells, plan.Cell.IsRerun)
+		for _, p := range inputs {
+			cells = append(cells, lists.Filter(p.Cells(), plan.Cell.IsRerun)...)
+		}
+		m.Plan = &plan.Plan{Drill: m.Plan.Drill, Resolved: m.Plan.Resolved, Cells: cells}
+	}
+	return MergeInto(ctx, results, m, cells, inputs)
 }
 
 // MergeInto is like Merge, but the caller supplies the manifest and the cells of the new campaign.

@@ -106,6 +106,9 @@ func newSide(spec *campaign.GateSpec, cells []plan.Cell) []gateCell {
 	var out []gateCell
 	hasTwin := map[string]bool{}
 	for _, c := range cells {
+		if spec.Cases != nil && c.IsRepeatable() { // another seed gives other cases, so only the decision is followed
+			continue
+		}
 		name, _ := splitName(c)
 		twin := slices.IndexFunc(out, func(o gateCell) bool {
 			return !hasTwin[o.name] && o.Scenario == c.Scenario && bytes.Equal(o.Params, c.Params) && maps.Equal(o.Versions, c.Versions)

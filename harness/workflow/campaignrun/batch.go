@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -15,8 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
-// A Batch is some of the runs of a campaign that grows while it runs. Its cells differ only in their
-// scripts.
+// A Batch is some of the runs of a campaign that grows while it runs.
 type Batch struct {
 	Campaign *campaign.Campaign
 	// Done holds completed runs, whose binaries the new ones must match.
@@ -72,6 +72,19 @@ func (x *Executor) CampaignID() string { return x.campaign.ID }
 // Printf prints a line of progress.
 func (x *Executor) Printf(format string, args ...any) { x.progress.Printf(format, args...) }
 
+// RunMoreCells adds cells to the current campaign of a gate, and runs each of them once.
+func (x *Executor) RunMoreCells(ctx context.Context, cells []plan.Cell) ([]scheduler.Result, []int, error) {
+	if err := x.campaign.Extend(x.flags.ResultsDir, cells...); err != nil {
+		return nil, nil, &exit.Error{Code: exit.CodeInvalid, Err: err}
+	}
+	runs := lists.Map(cells, func(c plan.Cell) campaign.PendingRun { return campaign.PendingRun{Cell: c, Repetition: 1} })
+	results, codes, err := x.RunBatch(ctx, Batch{Campaign: x.campaign, Done: x.done, Runs: runs})
+	if len(codes) > 0 {
+		x.Printf("the reruns are incomplete; continue with `reckon gate --resume %s`", x.campaign.ID)
+	}
+	return results, codes, err
+}
+
 // RunBatch runs a batch on this machine or in the campaign's Job, and removes its clusters. A run that
 // the deadline left out or stopped has the error exit.ErrRunMissing. Besides the results, it returns
 // exit codes for an interruption or an incomplete cleanup.
@@ -88,15 +101,11 @@ func (x *Executor) RunBatch(ctx context.Context, b Batch) ([]scheduler.Result, [
 	}
 	s := suiteForRuns(b.Runs, b.Campaign.Plan.Parallel, b.withDeadline(x.Now, own.newSuite(b.Campaign.Plan).RunCell))
 	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
-		parts, err := x.engine.BuildComponents(ctx, cells[0])
-		if err != nil {
+		if err := own.buildComponents(ctx, cells); err != nil {
 			return err
 		}
-		for _, c := range cells {
-			own.parts[c.Name] = parts
-		}
 		x.engine.RegisterUpcomingCells(cells)
-		return own.checkBinaries(cells[:1])
+		return own.checkBinaries(cells)
 	}
 	results, codes, err := own.runSuite(ctx, s)
 	if err != nil {

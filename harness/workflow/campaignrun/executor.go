@@ -174,6 +174,9 @@ func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun,
 	if n, ok := remaining.PacedRuns(); ok && c.Job == nil {
 		x.progress.FollowPace(n)
 	}
+	if c.Gate != nil && c.Gate.Cases != nil {
+		x.progress.OmitSteps()
+	}
 	if c.Test != nil {
 		x.progress.ShowAnswers(func(cell string, v judge.Verdict) string { return labelForRun(c.Test.Scorecard, cell, v) })
 	}
@@ -198,6 +201,11 @@ func (x *Executor) prepare(ctx context.Context, cells []plan.Cell) error {
 	if err := prepareNodeImages(ctx, x.engine, cells); err != nil {
 		return err
 	}
+	return x.buildComponents(ctx, cells)
+}
+
+// buildComponents builds what the cells need, once for all that need the same.
+func (x *Executor) buildComponents(ctx context.Context, cells []plan.Cell) error {
 	needs := func(c plan.Cell) string {
 		return fmt.Sprint(c.Provider, c.Versions, c.UpgradeVersions, c.PluginPaths, engine.BuildRequests(c))
 	}

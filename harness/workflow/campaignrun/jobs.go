@@ -42,24 +42,30 @@ func (x *Executor) openJobCluster(ctx context.Context, pods *campaign.JobSpec) (
 
 // startInJob starts a new campaign whose cells run in a Job.
 func (x *Executor) startInJob(ctx context.Context, m campaign.Manifest, cells []plan.Cell) error {
-	m.Job = &x.flags.Job
-	for _, c := range cells {
-		if err := job.CheckRunnableInPod(c); err != nil {
-			return exit.UsageError(fmt.Errorf("--on: %w", err))
-		}
-	}
-	if _, err := plan.SplitIntoShards(cells, m.Job.Shards); err != nil {
-		return exit.UsageError(fmt.Errorf("--shards: %w", err))
-	}
-	access, err := x.openJobCluster(ctx, m.Job)
+	access, err := x.beginInJob(ctx, m, cells)
 	if err != nil {
-		return err
-	}
-	if err := x.begin(m, cells); err != nil {
 		return err
 	}
 	defer x.campaign.Unlock()
 	return x.runInJob(ctx, access, x.campaign.AllRuns())
+}
+
+// beginInJob saves a new campaign, if a Job can run its cells.
+func (x *Executor) beginInJob(ctx context.Context, m campaign.Manifest, cells []plan.Cell) (*trust.Access, error) {
+	m.Job = &x.flags.Job
+	for _, c := range cells {
+		if err := job.CheckRunnableInPod(c); err != nil {
+			return nil, exit.UsageError(fmt.Errorf("--on: %w", err))
+		}
+	}
+	if _, err := plan.SplitIntoShards(cells, m.Job.Shards); err != nil {
+		return nil, exit.UsageError(fmt.Errorf("--shards: %w", err))
+	}
+	access, err := x.openJobCluster(ctx, m.Job)
+	if err != nil {
+		return nil, err
+	}
+	return access, x.begin(m, cells)
 }
 
 // resumeInJob collects the results of the campaign's Job, or creates a Job for the remaining runs.

@@ -15,6 +15,12 @@ import (
 // Merge combines the shards of a campaign into one campaign and prints its results. lacks names the
 // missing shards, as campaign.FindMissingShardsOrCells returns them.
 func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lacks []string) error {
+	return x.merge(ctx, pieces, lacks, func(missing []scheduler.Result) error { return x.report(missing) })
+}
+
+// merge combines the shards, and calls finish with the runs that they do not have.
+func (x *Executor) merge(ctx context.Context, pieces []campaign.MergeInput, lacks []string,
+	finish func(missing []scheduler.Result) error) error {
 	c, done, lost, err := campaign.Merge(ctx, x.flags.ResultsDir, pieces, x.engine.Clock.Now(), x.engine.ReckonVersion)
 	if err != nil {
 		return &exit.Error{Code: exit.CodeInvalid, Err: err}
@@ -37,7 +43,7 @@ func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lack
 			progress.PrintError(x.Stderr, name+" is missing")
 		}
 	}
-	return x.report(missing)
+	return finish(missing)
 }
 
 // missingRuns returns a result with exit.ErrRunMissing for each run that is not done.

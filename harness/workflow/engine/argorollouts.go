@@ -60,13 +60,17 @@ func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelC
 		return s.startProxiedRollouts(ctx, rec)
 	}
 	first := s.run.cell.Versions[scenario.ArgoRollouts]
-	if s.run.upgrades(scenario.ArgoRollouts) {
+	if s.run.upgrades(scenario.ArgoRollouts) || s.run.repeatable() != nil {
 		releases := &rolloutsUpgrader{runtime: s, rec: rec}
 		if err := releases.start(ctx, first); err != nil {
 			return controllerHooks{}, err
 		}
 		go watchPart(ctx, fail, argorollouts.ComponentName, releases.running[0].Process)
-		configure := func(st *driver.Driver) { st.Controller, st.ProbeController = releases, releases.probe }
+		configure := func(st *driver.Driver) {
+			st.Controller = releases
+			st.ProbeController = releases.probe
+			st.CountRequests = releases.countRequests
+		}
 		return controllerHooks{configureDriver: configure, end: releases.unwatch}, nil
 	}
 	started, err := s.startRolloutsRelease(ctx, rec, first, 0)
@@ -102,6 +106,9 @@ func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder
 		Binary: binary, Version: scenario.ModelVersion(version), Kubeconfig: r.cluster.Kubeconfig(),
 		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: instance > 0, InstanceNumber: instance,
 		OnLogLine: s.logLineHandler(rec, instance), Clock: r.engine.Clock, ExtraArgs: r.traefikFlags(),
+	}
+	if needs := r.repeatable(); needs != nil {
+		config.ExtraArgs = needs.ControllerArgs
 	}
 	if r.shares() {
 		config.WatchNamespace, config.LogDir = r.namespace, r.dir.FilePath(LogDir)

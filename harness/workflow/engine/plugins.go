@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/infra/component/argorollouts/scriptedplugin"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -71,11 +72,27 @@ func (e *Engine) probePlugins(ctx context.Context, cell plan.Cell) error {
 	return nil
 }
 
+// scriptedPlugins returns Reckon's own plugins. Their launcher is removed with the cluster.
+func scriptedPlugins(host cluster.ProcessHost) ([]argorollouts.Plugin, error) {
+	dir, err := os.MkdirTemp(host.TempDir(), "launcher-")
+	if err != nil {
+		return nil, err
+	}
+	path, err := scriptedplugin.WriteLauncher(dir)
+	return []argorollouts.Plugin{
+		{Name: scriptedplugin.RouterName, Path: path},
+		{Name: scriptedplugin.StepName, Path: path, IsStep: true},
+	}, err
+}
+
 // configurePlugins gives the cell's plugins to the controller that config is for. The ConfigMap is in the
 // controller's namespace, which on a shared cluster is the run's own.
 func (s *processRuntime) configurePlugins(ctx context.Context, host cluster.ProcessHost, config *argorollouts.Config) error {
 	r := s.run
 	plugins, err := pluginsOf(r.cell)
+	if needs := r.repeatable(); needs != nil && needs.HasScriptedPlugins {
+		plugins, err = scriptedPlugins(host)
+	}
 	if err != nil || len(plugins) == 0 {
 		return err
 	}
@@ -87,7 +104,8 @@ func (s *processRuntime) configurePlugins(ctx context.Context, host cluster.Proc
 	if err := c.Create(ctx, configMap); client.IgnoreAlreadyExists(err) != nil {
 		return fmt.Errorf("creating ConfigMap %s: %w", configMap.Name, err)
 	}
-	if !r.proxies(scenario.ArgoRollouts) { // behind the API proxy, the script's faults can make a plugin fail
+	// Behind the API proxy, the script's faults can make a plugin fail. With a scripted plugin, the controller is at fault.
+	if !r.proxies(scenario.ArgoRollouts) && r.repeatable() == nil {
 		record := config.OnLogLine
 		config.OnLogLine = func(line string) {
 			record(line)

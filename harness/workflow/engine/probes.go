@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -63,6 +64,7 @@ func rolloutsProbe(page recorder.MetricsEndpoint, namespace string) driver.Probe
 				out.Queued += n
 			case s.Series == "workqueue_work_duration_seconds_count":
 				out.Queued -= n
+				out.Finished += n
 			case s.Series == "workqueue_retries_total": // counts every delayed addition, not only retries
 				out.Timers += n
 			case s.Series == "rollout_reconcile_count" && ours:
@@ -73,6 +75,29 @@ func rolloutsProbe(page recorder.MetricsEndpoint, namespace string) driver.Probe
 		}
 		return out, err
 	}
+}
+
+// countRequests returns the API requests that an Argo Rollouts controller has made, by verb and resource.
+// Requests that failed are counted apart.
+func countRequests(ctx context.Context, metricsURL string) (map[string]int, error) {
+	page := recorder.MetricsEndpoint{URL: metricsURL, NamePrefixes: []string{"controller_clientset_k8s_request_total"}}
+	samples, err := recorder.MetricsSampler("", 0, page).Sample(ctx)
+	out := map[string]int{}
+	for _, s := range samples {
+		request := s.Labels["verb"] + " " + s.Labels["kind"]
+		if code := s.Labels["status_code"]; !strings.HasPrefix(code, "2") {
+			request += " with status " + code
+		}
+		out[request] += int(s.Value)
+	}
+	return out, err
+}
+
+func (c *rolloutsUpgrader) countRequests(ctx context.Context) (map[string]int, error) {
+	if err := c.CheckRunning(); err != nil {
+		return nil, err
+	}
+	return countRequests(ctx, c.running[len(c.running)-1].MetricsURL)
 }
 
 // probe queries the newest controller.

@@ -25,6 +25,7 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
@@ -53,6 +54,11 @@ var kubernetesUpgradeResources = []schema.GroupVersionResource{
 // resources returns the resources to record. On a dedicated cluster, Events and Leases are recorded
 // in all namespaces.
 func (r *run) resources() []recorder.Resource {
+	if needs := r.repeatable(); needs != nil {
+		return lists.Map(needs.Resources, func(res scenario.Resource) recorder.Resource {
+			return recorder.Resource{GVR: res.GroupVersionResource, Namespace: r.namespace}
+		})
+	}
 	out := inNamespace(r.recordedNamespace(), workloadResources)
 	for i := range out {
 		if r.cell.RunsRealImages { // whole pods, because their probes and containers explain what the application did
@@ -100,6 +106,9 @@ func inNamespace(namespace string, kinds []schema.GroupVersionResource) []record
 	}
 	return out
 }
+
+// repeatable returns what a repeatable run needs, and nil for any other run.
+func (r *run) repeatable() *scenario.RepeatableRun { return r.scenario.Repeatable(r.params) }
 
 // upgrades reports whether the scenario changes the version of a component during the run.
 func (r *run) upgrades(component string) bool {
@@ -210,18 +219,8 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 	if err := r.runtime.start(ctx, fail, rec); err != nil {
 		return r.cause(ctx, err)
 	}
-	alive, err := newManagerLivenessSampler(r.cluster.RESTConfig(), r.namespace)
-	if err != nil {
+	if err := r.addSamplers(ctx, rec); err != nil {
 		return err
-	}
-	if r.shares() && (len(r.controllers()) > 0 || r.cell.RunsRealImages) {
-		alive.Interval = sampleInterval // each probe costs two writes, and many such runs share the API server
-	}
-	rec.AddSampler(alive)
-	r.cpuWait = r.cpuWaitCounter(ctx)
-	rec.AddSampler(newCPUWaitSampler(r.cpuWait))
-	if r.engine.HostPodName != "" || r.cell.Attempt.Overlaps {
-		rec.AddSampler(podPauseSampler)
 	}
 	if err := rec.Start(ctx); err != nil {
 		return r.cause(ctx, &componentFault{"recorder", err})
@@ -235,6 +234,27 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 		return r.cause(ctx, &componentFault{"recorder", fmt.Errorf("not all watches caught up with the end of the run: %w", err)})
 	}
 	return context.Cause(ctx)
+}
+
+// addSamplers adds the samplers that show when the cluster or the machine stood still.
+func (r *run) addSamplers(ctx context.Context, rec *recorder.Recorder) error {
+	if r.repeatable() != nil {
+		return nil
+	}
+	alive, err := newManagerLivenessSampler(r.cluster.RESTConfig(), r.namespace)
+	if err != nil {
+		return err
+	}
+	if r.shares() && (len(r.controllers()) > 0 || r.cell.RunsRealImages) {
+		alive.Interval = sampleInterval // each probe costs two writes, and many such runs share the API server
+	}
+	rec.AddSampler(alive)
+	r.cpuWait = r.cpuWaitCounter(ctx)
+	rec.AddSampler(newCPUWaitSampler(r.cpuWait))
+	if r.engine.HostPodName != "" || r.cell.Attempt.Overlaps {
+		rec.AddSampler(podPauseSampler)
+	}
+	return nil
 }
 
 // cause returns the root cause of a failed run. If ctx is cancelled within exitNoticeDelay, for
@@ -339,7 +359,7 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 // pods. It returns nil on clusters with real pods. To shut it down, cancel ctx and then call stop.
 func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc,
 	c client.Client) (_ *driver.ReadinessController, stop func(), err error) {
-	if !r.on.Has(cluster.CapabilityScriptedReadiness) {
+	if !r.on.Has(cluster.CapabilityScriptedReadiness) || r.repeatable() != nil {
 		return nil, func() {}, nil
 	}
 	// This separate client keeps the pod watch out of the recorded API calls.

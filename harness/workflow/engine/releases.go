@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ type rolloutsUpgrader struct {
 	running []*runningController
 	// started counts all controllers ever started.
 	started int
+	// version is that of the controller that was started last. It may be a source directory.
+	version string
 }
 
 // runningController is a controller that has not been stopped. It may have crashed.
@@ -36,17 +39,20 @@ var _ driver.Controller = (*rolloutsUpgrader)(nil)
 
 func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	c.started++
+	c.version = cmp.Or(version, c.version)
 	instance := 0
 	if r := c.runtime.run; r.scenario.UsesLeaderElection(r.params) {
 		instance = c.started
 	}
-	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, version, instance)
+	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, c.version, instance)
 	if err != nil {
 		return err
 	}
 	sampling, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	c.running = append(c.running, &runningController{Controller: controller, unwatch: cancel})
-	go c.rec.RunSampler(sampling, metricsOf(controller))
+	if c.runtime.run.repeatable() == nil {
+		go c.rec.RunSampler(sampling, metricsOf(controller))
+	}
 	return nil
 }
 

@@ -17,6 +17,13 @@ func (r *run) customRoutes() (out []userobjects.CustomResource) {
 	for _, objects := range userobjects.SetsOf(r.params) {
 		out = append(out, objects.CustomResources()...)
 	}
+	if needs := r.repeatable(); needs != nil {
+		for _, res := range needs.Resources {
+			if res.CustomKind != "" {
+				out = append(out, userobjects.CustomResource{GroupVersionResource: res.GroupVersionResource, Kind: res.CustomKind})
+			}
+		}
+	}
 	return lists.Unique(out)
 }
 

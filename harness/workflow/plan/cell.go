@@ -59,9 +59,26 @@ type Cell struct {
 	// not hold, for each of userobjects.SetsOf.
 	RunsRealImages bool                   `json:"realImages,omitempty"`
 	Withheld       []userobjects.Withheld `json:"-"`
+	// Rerun is set if a gate added the cell to repeat another one.
+	Rerun Rerun `json:"rerun,omitzero"`
 	// Attempt is set by the scheduler for one run. It is not part of the plan.
 	Attempt recording.Attempt `json:"-"`
 }
+
+// Rerun names the cell whose script, or its start, is repeated. Number counts its reruns from 1.
+type Rerun struct {
+	Of     string `json:"of"`
+	Number int    `json:"number"`
+}
+
+// IsRepeatable reports whether every run of the cell passes through the same states.
+func (c Cell) IsRepeatable() bool {
+	s, params, err := c.LoadScenario()
+	return err == nil && s.Repeatable(params) != nil
+}
+
+// IsRerun reports whether the cell repeats another one.
+func (c Cell) IsRerun() bool { return c.Rerun != Rerun{} }
 
 // ExpectedDuration returns the estimated duration of one run, including starting a dedicated
 // cluster.

@@ -115,9 +115,12 @@ func (p *Plan) CellsNamed(names []string) []Cell {
 	return lists.Filter(p.Cells, func(c Cell) bool { return wanted.Has(c.Name) })
 }
 
-// Hash returns a short hash of the plan. Plans with the same hash have the same cells.
+// Hash returns a short hash of the plan. Plans with the same hash have the same cells, apart
+// from reruns.
 func (p *Plan) Hash() string {
-	raw, err := json.Marshal(p)
+	planned := *p
+	planned.Cells = slices.DeleteFunc(slices.Clone(p.Cells), Cell.IsRerun)
+	raw, err := json.Marshal(planned)
 	if err != nil {
 		panic(err) // plain data always marshals
 	}

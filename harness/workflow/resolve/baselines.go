@@ -26,9 +26,42 @@ func LoadBaselines(ctx context.Context, flag, dir, component, version string, p 
 	return exit.CallInterruptibly(ctx, func() ([]report.RunData, error) { return recordedCells(ctx, flag, dir, component, version, p) })
 }
 
+// FindRunsOf returns the runs in dir that were made with the given version of a component.
+func FindRunsOf(ctx context.Context, dir, component, version string) ([]engine.RunDir, error) {
+	dirs, _, err := findRunsOf(ctx, dir, component, version)
+	return dirs, err
+}
+
+// findRunsOf also returns the headers. A recording names a source directory by the hash of its content. The
+// headers get that directory's path as a further version, and only its latest content counts.
+func findRunsOf(ctx context.Context, dir, component, version string) (dirs []engine.RunDir, headers []recording.Header, err error) {
+	if sources, _ := scenario.SplitVersion(version); sources == "" {
+		return source{path: dir, selectors: []selector{{component, version}}}.find(ctx)
+	}
+	all, seen, err := source{path: dir}.find(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	var content []string
+	for i, h := range slices.Backward(seen) { // names of runs begin with their time
+		p, err := all[i].ReadPlan()
+		hashes := selector{key: component}.valuesIn(h)
+		if err != nil || p.Versions[component] != version || len(hashes) == 0 || content != nil && hashes[0] != content[0] {
+			continue
+		}
+		content = hashes
+		h.Components = append(h.Components, recording.Component{Name: component, Version: version})
+		dirs, headers = slices.Insert(dirs, 0, all[i]), slices.Insert(headers, 0, h)
+	}
+	if len(dirs) == 0 {
+		return nil, nil, exit.UsageError(fmt.Errorf("none of the %d recordings in %s was made with %s %s; "+
+			"write the directory as it was written for that run", len(all), dir, component, version))
+	}
+	return dirs, headers, nil
+}
+
 func recordedCells(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.RunData, error) {
-	from := source{path: dir, selectors: []selector{{component, version}}}
-	dirs, headers, err := from.find(ctx)
+	dirs, headers, err := findRunsOf(ctx, dir, component, version)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/campaignrun"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -21,6 +22,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/harness/workflow/scheduler"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutcases"
 )
 
 // A Gate specifies the comparison of two versions of a component.
@@ -43,6 +45,8 @@ type Gate struct {
 	// sequences of user actions whose simulated result differs between the two versions.
 	MaxSearchedScripts int
 
+	// Cases is set if the gate generates its drill.
+	Cases *campaign.CaseOptions
 	// Chaos is set if the gate also runs a chaos sweep on both versions.
 	Chaos *campaign.ChaosOptions
 	// Istio applies if the gate compares proxy configurations.
@@ -64,7 +68,7 @@ type PrintGateFunc func(result report.GateResult, sides GateRuns) error
 
 // Decide compares the runs of the old and the new version and decides whether the upgrade passes.
 // codes are additional exit codes, such as that of an interruption, and more are results of other tests.
-func (f *Gate) Decide(sides GateRuns, codes []int, more ...gate.CellResult) (report.GateResult, error) {
+func (f *Gate) Decide(sides GateRuns, cases []*Case, codes []int, more ...gate.CellResult) (report.GateResult, error) {
 	mesh, err := f.meshOptions()
 	if err != nil {
 		return report.GateResult{}, exit.UsageError(err)
@@ -79,6 +83,9 @@ func (f *Gate) Decide(sides GateRuns, codes []int, more ...gate.CellResult) (rep
 	}
 	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, report.Verdicts(sides[2]))
 	d.Add(more...)
+	if f.Cases != nil {
+		d.AddCases(f.Cases.Seed, CaseResults(cases), rolloutcases.AllFeatures(), rolloutcases.NeverExercised())
+	}
 	d.Against, d.Notes = f.Istio.Against, f.notes
 	if !f.ComparesProxyConfig() { // that comparison uses no model
 		d.Notes = slices.Concat(f.notes, resolve.CoverageNotes(slices.Concat(sides[:]...)))
@@ -96,7 +103,12 @@ func (f *Gate) Run(ctx context.Context, x *campaignrun.Executor, p GatePlan, pri
 		return printResult(result, GateRuns{})
 	}
 	joined, _ := p.Combined(f)
-	return f.runSuite(ctx, x, p, x.NewGateSuite(f.manifest(joined)), printResult)
+	m := f.manifest(joined)
+	cells, err := f.selectShard(&m, x.Options().Shard)
+	if err != nil {
+		return exit.UsageError(fmt.Errorf("--shard: %w", err))
+	}
+	return f.execute(ctx, x, p, x.NewGateRun(m, cells), printResult)
 }
 
 // UpToDateResult returns the result of a gate for which HasNothingNewer is true.
@@ -108,8 +120,18 @@ func (f *Gate) manifest(p *plan.Plan) campaign.Manifest {
 	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
 		OldQuery: f.oldQuery, NewQuery: f.newQuery,
 		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts, Chaos: f.Chaos, Istio: f.Istio,
-		Settings: f.Settings}
+		Settings: f.Settings, Cases: f.Cases}
 	return campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: p}
+}
+
+// gateOf returns the gate that started a campaign.
+func gateOf(m *campaign.Manifest) Gate {
+	return Gate{
+		Overrides: m.OverridesForResume(), Drill: m.Drill, Component: m.Gate.Component, OldVersion: m.Gate.OldVersion,
+		NewVersion: m.Gate.NewVersion, oldQuery: m.Gate.OldQuery, newQuery: m.Gate.NewQuery,
+		ManifestsPath: m.Gate.ManifestsPath, BaselinesDir: m.Gate.BaselinesDir, MaxSearchedScripts: m.Gate.SearchCellCount,
+		Chaos: m.Gate.Chaos, Istio: m.Gate.Istio, Settings: m.Gate.Settings, Cases: m.Gate.Cases,
+	}
 }
 
 // Resume runs what remains of a gate's campaign and prints the decision for all of its runs. It
@@ -117,13 +139,8 @@ func (f *Gate) manifest(p *plan.Plan) campaign.Manifest {
 func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string, printResult PrintGateFunc) error {
 	given := *f
 	var p GatePlan
-	s, err := x.ResumeGateSuite(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
-		*f = Gate{
-			Overrides: c.OverridesForResume(), Drill: c.Drill, Component: c.Gate.Component, OldVersion: c.Gate.OldVersion,
-			NewVersion: c.Gate.NewVersion, oldQuery: c.Gate.OldQuery, newQuery: c.Gate.NewQuery,
-			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, MaxSearchedScripts: c.Gate.SearchCellCount,
-			Chaos: c.Gate.Chaos, Istio: c.Gate.Istio, Settings: c.Gate.Settings,
-		}
+	run, err := x.ResumeGateRun(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
+		*f = gateOf(&c.Manifest)
 		if f.HasNothingNewer() {
 			return nil, errors.New("the gate has no runs")
 		}
@@ -133,6 +150,7 @@ func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string,
 			return nil, err
 		}
 		joined, _ = p.Combined(f)
+		joined.Cells = append(joined.Cells, lists.Filter(c.Plan.Cells, plan.Cell.IsRerun)...)
 		return joined, nil
 	})
 	if err != nil && f.HasNothingNewer() {
@@ -140,11 +158,12 @@ func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string,
 	} else if err != nil {
 		return err
 	}
-	return f.runSuite(ctx, x, p, s, printResult)
+	return f.execute(ctx, x, p, run, printResult)
 }
 
-// runSuite loads the baselines, runs s, and decides from its runs.
-func (f *Gate) runSuite(ctx context.Context, x *campaignrun.Executor, p GatePlan, s *scheduler.Suite, printResult PrintGateFunc) error {
+// execute loads the baselines, runs the campaign with its reruns and sweeps, and decides from the runs.
+func (f *Gate) execute(ctx context.Context, x *campaignrun.Executor, p GatePlan, run campaignrun.GateRun,
+	printResult PrintGateFunc) error {
 	var sides GateRuns
 	if f.BaselinesDir != "" {
 		var err error
@@ -153,19 +172,31 @@ func (f *Gate) runSuite(ctx context.Context, x *campaignrun.Executor, p GatePlan
 		}
 		warnOfOtherKubernetes(x.Stderr, sides[0], p.old)
 	}
-	return x.RunGateSuite(ctx, s, func(all []scheduler.Result, codes []int) error {
+	return x.RunGate(ctx, run, func(m *campaign.Manifest, all []scheduler.Result, codes []int) error {
 		joined, of := p.Combined(f)
-		for _, r := range all {
+		cases := f.CasesOf(m.Plan.Cells, m.SelectedCells)
+		others, err := addRuns(cases, all)
+		if err == nil && len(codes) == 0 {
+			var reruns []scheduler.Result
+			reruns, codes, err = rerunCases(ctx, x, cases)
+			all = append(all, reruns...)
+		}
+		for _, r := range others {
 			side := of[slices.IndexFunc(joined.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name })]
 			runs, _ := campaignrun.JudgedRuns([]scheduler.Result{r})
 			sides[side] = append(sides[side], runs...)
 		}
-		swept, more, err := f.runSweeps(ctx, x, p)
-		if err != nil {
-			x.WriteGatePage(all, nil, nil, nil)
-			return err
+		var swept []gate.CellResult
+		var result report.GateResult
+		if err == nil {
+			var more []int
+			swept, more, err = f.runSweeps(ctx, x, p)
+			codes = append(codes, more...)
 		}
-		result, err := f.Decide(sides, append(codes, more...), swept...)
+		if err == nil {
+			f.noteShard(m)
+			result, err = f.Decide(sides, cases, codes, swept...)
+		}
 		if err != nil {
 			x.WriteGatePage(all, nil, nil, nil)
 			return err
@@ -187,21 +218,4 @@ func warnOfOtherKubernetes(stderr io.Writer, runs []report.RunData, p *plan.Plan
 			return
 		}
 	}
-}
-
-// LoadRecordedRuns loads the runs of both versions and of the upgrade from dir. All of them must have
-// been recorded.
-func (f *Gate) LoadRecordedRuns(ctx context.Context, dir string, p GatePlan) (sides GateRuns, err error) {
-	for i, side := range []struct {
-		version string
-		of      *plan.Plan
-	}{{f.OldVersion, p.old}, {f.NewVersion, p.new}, {f.OldVersion, p.upgrades}} {
-		if len(side.of.Cells) == 0 {
-			continue
-		}
-		if sides[i], err = resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, side.of); err != nil {
-			return sides, err
-		}
-	}
-	return sides, nil
 }

@@ -41,7 +41,7 @@ func decideIstio(t *testing.T, f Gate, sides GateRuns) (report.GateResult, *xdsg
 	t.Helper()
 	f.SetTarget("istio", april, august)
 	f.notes = f.istioNotes(true)
-	result, err := f.Decide(sides, nil)
+	result, err := f.Decide(sides, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

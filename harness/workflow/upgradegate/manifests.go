@@ -4,17 +4,25 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
+	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 // UserManifests returns the path of the user's manifests for each cell that reads some, by cell name.
 // The other cells use Reckon's samples.
-func UserManifests(p *plan.Plan) map[string]string {
+func (f *Gate) UserManifests(p *plan.Plan) map[string]string {
 	out := map[string]string{}
+	// The paths in a built-in drill are samples, unless a flag replaces them.
+	hasOnlySamples := slices.Contains(drills.BuiltInNames(), f.Drill) && !drills.IsFile(f.Drill) &&
+		cmp.Or(f.RolloutPath, f.DeploymentPath, f.StatefulSetPath) == "" && len(f.ParamAssignments) == 0
 	for _, c := range p.Cells {
+		if hasOnlySamples && c.Drill == f.Drill {
+			continue
+		}
 		var paths struct{ Rollout, Deployment, StatefulSet, Fleet string }
 		_ = json.Unmarshal(c.Params, &paths) // a parameter of another type is not a path
 		if path := cmp.Or(paths.Rollout, paths.Deployment, paths.StatefulSet, paths.Fleet); path != "" {
@@ -27,7 +35,7 @@ func UserManifests(p *plan.Plan) map[string]string {
 // DescribeManifests returns how many cells of a gate's plan use the user's manifests, and how to test
 // more of them.
 func (f *Gate) DescribeManifests(p *plan.Plan) string {
-	own, all := len(UserManifests(p)), len(p.Cells)
+	own, all := len(f.UserManifests(p)), len(p.Cells)
 	if own == all {
 		return "Every cell uses your manifests."
 	}

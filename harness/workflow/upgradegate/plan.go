@@ -105,15 +105,11 @@ func (f *Gate) makePlan() (GatePlan, error) {
 	if f.ComparesProxyConfig() {
 		return f.planIstio()
 	}
-	name := cmp.Or(f.Drill, defaultDrills[f.Component])
-	if name == "" {
-		return GatePlan{}, fmt.Errorf("there is no default drill for %s; choose one with --drill", f.Component)
-	}
-	d, err := drills.Find(name)
+	d, err := f.loadDrill()
 	if err != nil {
 		return GatePlan{}, err
 	}
-	var out GatePlan
+	out := GatePlan{upgrades: &plan.Plan{}}
 	planOne := planVersion
 	if f.Drill == "" && f.RolloutPath != "" && f.Component == scenario.ArgoRollouts {
 		planOne = f.planForUserRollout
@@ -124,8 +120,41 @@ func (f *Gate) makePlan() (GatePlan, error) {
 	if out.new, err = planOne(d, f.Overrides, f.Component, cmp.Or(f.newQuery, f.NewVersion)); err != nil {
 		return out, err
 	}
-	out.upgrades, err = f.planUpgrade(d)
+	f.dropFixedVersions(out)
+	if f.Cases == nil || len(f.Cases.Only) == 0 {
+		out.upgrades, err = f.planUpgrade(d)
+	}
 	return out, err
+}
+
+// dropFixedVersions leaves out the cells whose parameters name the versions, unless the drill has no others.
+// They would run the same on both sides, and so test neither version.
+func (f *Gate) dropFixedVersions(p GatePlan) {
+	isFixed := func(c plan.Cell) bool {
+		return f.OldVersion != f.NewVersion && slices.ContainsFunc(p.old.Cells, func(old plan.Cell) bool {
+			return old.Name == c.Name && maps.Equal(old.Versions, c.Versions)
+		})
+	}
+	fixed := plan.CellNames(lists.Filter(p.new.Cells, isFixed))
+	if len(fixed) == 0 || len(fixed) == len(p.new.Cells) {
+		return
+	}
+	for _, side := range []*plan.Plan{p.old, p.new} {
+		side.Cells = slices.DeleteFunc(side.Cells, func(c plan.Cell) bool { return slices.Contains(fixed, c.Name) })
+	}
+	f.notes = append(f.notes, "these test cases name their own versions, and were left out: "+strings.Join(fixed, ", ")+".")
+}
+
+// loadDrill returns the drill that runs on both versions.
+func (f *Gate) loadDrill() (*drills.Drill, error) {
+	if f.Cases != nil {
+		return generate(*f.Cases)
+	}
+	name := cmp.Or(f.Drill, defaultDrills[f.Component])
+	if name == "" {
+		return nil, fmt.Errorf("there is no default drill for %s; choose one with --drill", f.Component)
+	}
+	return drills.Find(name)
 }
 
 // planForUserRollout is like planVersion for the default drill, whose entries set parameters that not
@@ -151,7 +180,7 @@ func withVersion(o plan.Overrides, component, version string) plan.Overrides {
 	return o
 }
 
-// defaultDrills maps a component to the drill that `reckon gate` runs without --drill.
+// defaultDrills maps a component to the drill that `reckon gate` runs without --drill or generated cases.
 var defaultDrills = map[string]string{scenario.ArgoRollouts: "rollouts-upgrade", scenario.Kubernetes: "deployments"}
 
 // planVersion plans a drill on one version of a component. It drops the cells that do not use the

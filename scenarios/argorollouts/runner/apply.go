@@ -96,7 +96,7 @@ func (s *Executor) SendMove(ctx context.Context, mv rollouts.RolloutMove) error 
 			return err
 		}
 		s.controllerVersion = cmp.Or(mv.Version, s.controllerVersion)
-		return s.Driver.Controller.Start(ctx, s.controllerVersion)
+		return s.Driver.Controller.Start(ctx, mv.Version)
 	}
 	return s.runCommand(ctx, mv.Kind)
 }

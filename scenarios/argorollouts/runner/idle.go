@@ -93,7 +93,8 @@ func (s *Executor) isControllerIdle(ctx context.Context) (bool, error) {
 	if err == nil { // a scrape does not read all counters at the same moment
 		now, err = s.Driver.ProbeController(limited)
 	}
-	oneEvent := driver.Activity{Reconciles: before.Reconciles + 1, Failures: before.Failures, Timers: before.Timers + 1}
+	oneEvent := driver.Activity{Reconciles: before.Reconciles + 1, Failures: before.Failures, Timers: before.Timers + 1,
+		Finished: now.Finished}
 	return err == nil && now == oneEvent, context.Cause(ctx)
 }
 

@@ -22,8 +22,11 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// A Plugin is the program of a traffic router plugin. Path is absolute.
-type Plugin struct{ Name, Path string }
+// A Plugin is the program of a traffic router plugin, or of a step plugin. Path is absolute.
+type Plugin struct {
+	Name, Path string
+	IsStep     bool
+}
 
 // pluginName is the form that the controller requires (utils/config/config.go:31, v1.8.2).
 var pluginName = regexp.MustCompile(`^[a-zA-Z0-9-]+/[a-zA-Z0-9_.-]+$`)
@@ -62,13 +65,21 @@ func PluginChecksum(path string) (string, error) {
 // PluginConfig returns the ConfigMap that gives plugins to the controller in a namespace. The controller
 // reads it when it starts.
 func PluginConfig(namespace string, plugins []Plugin) *corev1.ConfigMap {
-	var items []map[string]string
+	items := map[string][]map[string]string{}
 	for _, p := range plugins {
-		items = append(items, map[string]string{"name": p.Name, "location": (&url.URL{Scheme: "file", Path: p.Path}).String()})
+		key := "trafficRouterPlugins"
+		if p.IsStep {
+			key = "stepPlugins"
+		}
+		location := url.URL{Scheme: "file", Path: p.Path}
+		items[key] = append(items[key], map[string]string{"name": p.Name, "location": location.String()})
 	}
-	list, _ := json.Marshal(items) // strings always encode
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "argo-rollouts-config"},
-		Data: map[string]string{"trafficRouterPlugins": string(list)}}
+	data := map[string]string{}
+	for key, list := range items {
+		text, _ := json.Marshal(list) // strings always encode
+		data[key] = string(text)
+	}
+	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "argo-rollouts-config"}, Data: data}
 }
 
 // pluginHandshake is the line with which a plugin announces its socket, in version 1 of the protocol
@@ -136,8 +147,11 @@ func startContained(ctx context.Context, sup *process.Supervisor, dir string, sp
 		return nil, err
 	}
 	defer watched.Close()
-	spec.Path, spec.Args = "/bin/sh", slices.Concat([]string{"-c", containedScript, "sh", dir, program}, spec.Args)
-	spec.Dir, spec.ExtraFiles = dir, []*os.File{watched}
+	spec.Path, spec.Dir = program, dir
+	if _, err := os.Stat("/bin/sh"); err == nil { // the image for Jobs has none, and nothing outlives its pod
+		spec.Path, spec.Args = "/bin/sh", slices.Concat([]string{"-c", containedScript, "sh", dir, program}, spec.Args)
+		spec.ExtraFiles = []*os.File{watched}
+	}
 	spec.Env = append(spec.Env, "TMPDIR=.") // relative, because a socket's path is limited to 107 bytes
 	p, err := sup.Start(ctx, spec)
 	if err != nil {

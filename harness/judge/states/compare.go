@@ -1,0 +1,183 @@
+package states
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// ConfirmingRuns is the number of runs of each version that must show a difference. A race that both
+// versions lose half of the time then passes for a difference once in 500 cases that have it.
+const ConfirmingRuns = 5
+
+// A Difference is the first move after which the runs of two versions have no value of a field in common.
+type Difference struct {
+	// Move counts from 1. It is 0 for the controller's start.
+	Move int `json:"move"`
+	// MoveName is the move's step in the recordings.
+	MoveName string   `json:"moveName"`
+	Changes  []Change `json:"changes"`
+	// Runs is the number of runs that show the difference, for the version that has fewer.
+	Runs int `json:"runs"`
+}
+
+// A Comparison is the result of all runs of one case.
+type Comparison struct {
+	// Difference is nil if the versions agree wherever both have a run.
+	Difference *Difference
+	// Race is the first move, up to the Difference, after which two runs of one version differ.
+	Race *Difference
+	// Moves is the number of moves after which both versions were compared and agree. It does not count
+	// skipped ones.
+	Moves int
+	// IsComplete reports that the versions agree up to the end of the script, or up to a move that ends
+	// it for both.
+	IsComplete bool
+	// SharedEnding says how both versions ended the script early, if they did.
+	SharedEnding string
+}
+
+// IsConfirmed reports whether enough runs show the difference.
+func (d *Difference) IsConfirmed() bool { return d != nil && d.Runs >= ConfirmingRuns }
+
+// Compare compares the runs of two versions on a script with the given number of moves. A run may have
+// made only the first moves.
+func Compare(old, new []Run, moves int) (out Comparison) {
+	for i := 0; i <= moves; i++ {
+		before, after := movesAt(old, i), movesAt(new, i)
+		if len(before) == 0 || len(after) == 0 {
+			out.SharedEnding = sharedEnding(old, new, i-1)
+			out.IsComplete = out.SharedEnding != ""
+			return out
+		}
+		if out.Race == nil {
+			out.Race = cmp.Or(raceOf(i, before), raceOf(i, after))
+		}
+		if changes := disjointChanges(before, after); len(changes) > 0 {
+			out.Difference = &Difference{i, before[0].Name, changes, min(len(before), len(after))}
+			return out
+		}
+		if i > 0 && !before[0].IsSkipped {
+			out.Moves++
+		}
+	}
+	out.Difference = compareRequests(old, new, moves)
+	out.IsComplete = out.Difference == nil
+	return out
+}
+
+func movesAt(runs []Run, i int) (out []Move) {
+	for _, r := range runs {
+		if i < len(r.Moves) {
+			out = append(out, r.Moves[i])
+		}
+	}
+	return out
+}
+
+// raceOf returns how the runs of one version differ after move i, or nil.
+func raceOf(i int, moves []Move) *Difference {
+	for _, m := range moves[1:] {
+		if changes := m.State.ChangesFrom(moves[0].State); len(changes) > 0 {
+			return &Difference{i, m.Name, changes, len(moves)}
+		}
+	}
+	return nil
+}
+
+// sharedEnding returns how move i ended a run of each version, or "".
+func sharedEnding(old, new []Run, i int) string {
+	endsThere := func(r Run) bool { return r.IsCutShort && len(r.Moves) == i+1 }
+	ended, ok := lists.Find(old, endsThere)
+	if !ok || !slices.ContainsFunc(new, endsThere) {
+		return ""
+	}
+	last := ended.Moves[i]
+	if text := last.State[ControllerObject][FieldPanic]; text != "" {
+		return fmt.Sprintf("at %s, the controller panicked: %s", last.Name, text)
+	}
+	return fmt.Sprintf("at %s, %s", last.Name, last.State[ControllerObject][FieldOutcome])
+}
+
+// disjointChanges returns the fields of which no run of one version has the value of a run of the other.
+// Such a field also differs between the first two runs.
+func disjointChanges(before, after []Move) []Change {
+	changes := lists.Filter(after[0].State.ChangesFrom(before[0].State), func(c Change) bool {
+		old, new := valuesOf(before, c), valuesOf(after, c)
+		return !slices.ContainsFunc(old, func(value string) bool { return slices.Contains(new, value) })
+	})
+	// If a move ended the script for one version only, all objects are missing in its state.
+	if ending := lists.Filter(changes, isEnding); len(ending) > 0 {
+		return ending
+	}
+	slices.SortStableFunc(changes, func(a, b Change) int { return rankOf(a) - rankOf(b) })
+	return changes
+}
+
+func valuesOf(moves []Move, c Change) (out []string) {
+	for _, m := range moves {
+		if value, ok := m.State.valueOf(c); ok {
+			out = append(out, value)
+		}
+	}
+	return out
+}
+
+func isEnding(c Change) bool {
+	return c.Object == ControllerObject && (c.Field == FieldPanic ||
+		c.Field == FieldOutcome && (recording.EndsScript(c.Old) || recording.EndsScript(c.New)))
+}
+
+// rankOf orders changes by how much they say about the cause: what the controller set comes before what
+// follows from it.
+func rankOf(c Change) int {
+	switch {
+	case c.Object == GuardsObject || c.Object == ControllerObject || strings.HasPrefix(c.Object, "Pod "):
+		return 3
+	case c.Field == "" || strings.HasPrefix(c.Field, "spec."):
+		return 0
+	case strings.HasPrefix(c.Field, "status.conditions"):
+		return 2
+	}
+	return 1
+}
+
+// One version makes more requests of a kind than the other if it makes requestFactor times as many, plus
+// requestSlack. The number of reconciles, and so of requests, varies with the order of watch events.
+const (
+	requestFactor = 3
+	requestSlack  = 20
+)
+
+// RequestsObject is the Change.Object of a difference in the number of API requests.
+const RequestsObject = "API requests"
+
+// compareRequests compares the runs that made exactly that many moves.
+func compareRequests(old, new []Run, moves int) *Difference {
+	isComplete := func(r Run) bool { return len(r.Moves) == moves+1 && len(r.Requests) > 0 }
+	old, new = lists.Filter(old, isComplete), lists.Filter(new, isComplete)
+	if len(old) == 0 || len(new) == 0 {
+		return nil
+	}
+	var changes []Change
+	for _, request := range KeysOf(old[0].Requests, new[0].Requests) {
+		count := func(r Run) int { return r.Requests[request] }
+		before, after := lists.Map(old, count), lists.Map(new, count)
+		if isSeveralTimes(before, after) || isSeveralTimes(after, before) {
+			changes = append(changes, Change{RequestsObject, request, strconv.Itoa(before[0]), strconv.Itoa(after[0])})
+		}
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	return &Difference{moves, "the whole script", changes, min(len(old), len(new))}
+}
+
+func isSeveralTimes(more, fewer []int) bool {
+	return slices.Min(more) >= requestFactor*slices.Max(fewer)+requestSlack
+}

@@ -1,0 +1,182 @@
+package states
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/recording/series"
+)
+
+// An Object is one recorded version of an API object.
+type Object struct {
+	*recording.Object
+	// Previous is nil for the first version.
+	Previous *Object
+
+	view       series.ObjectView
+	kind       string
+	receivedAt time.Time
+	// fields is nil until it is needed.
+	fields Fields
+}
+
+// A Snapshot holds the objects that exist at one moment.
+type Snapshot map[string]*Object
+
+// A Replay collects the objects of a recording. Add all of them before you ask for a name or a state,
+// because an object can refer to a pod template hash before the ReplicaSet with that hash is recorded.
+type Replay struct {
+	scope   Scope
+	start   time.Time
+	current Snapshot
+	// names maps the texts that differ between runs, such as hashes, to those that replace them.
+	names    map[string]string
+	replacer *strings.Replacer
+}
+
+// NewReplay returns an empty replay of the recording with the given header.
+func NewReplay(h recording.Header, scope Scope) *Replay {
+	return &Replay{scope: scope, start: h.StartTime, current: Snapshot{}, names: map[string]string{}}
+}
+
+// unrelatedResources hold no state of a workload. Kubernetes derives them, or uses them for itself.
+var unrelatedResources = []string{recording.ResourceEvents, recording.ResourceNodes, "leases.coordination.k8s.io",
+	"endpointslices.discovery.k8s.io", "controllerrevisions.apps", "poddisruptionbudgets.policy",
+	"horizontalpodautoscalers.autoscaling", recording.ResourceScaledObjects}
+
+// IsCompared reports whether the objects of a resource are part of a state.
+func IsCompared(resource string) bool { return !slices.Contains(unrelatedResources, resource) }
+
+// Add applies a record that has an object. It returns nil if the object is not compared.
+func (r *Replay) Add(record recording.Record) *Object {
+	recorded := record.Object
+	if !IsCompared(recorded.Resource) {
+		return nil
+	}
+	id := recorded.Resource + "/" + recorded.Namespace + "/" + recorded.Name
+	recorded.Body = slices.Clone(recorded.Body) // the reader reuses its buffer
+	o := &Object{Object: recorded, Previous: r.current[id], receivedAt: r.start.Add(record.ReceivedAt())}
+	var typed struct {
+		Kind string `json:"kind"`
+		*series.ObjectView
+	}
+	typed.ObjectView = &o.view
+	_ = json.Unmarshal(recorded.Body, &typed) // a field of another type is skipped, and the rest is still decoded
+	o.kind = cmp.Or(builtInKinds[o.Resource], typed.Kind, o.Resource)
+	r.learnNames(o)
+	r.current[id] = o
+	if o.Change == recording.Deleted {
+		delete(r.current, id)
+	}
+	return o
+}
+
+// builtInKinds is needed because the items of a list of built-in objects have no kind.
+var builtInKinds = map[string]string{
+	recording.ResourceDeployments: "Deployment", recording.ResourceStatefulSets: "StatefulSet",
+	recording.ResourceReplicaSets: "ReplicaSet", recording.ResourcePods: "Pod",
+	recording.ResourceServices: "Service", recording.ResourceIngresses: "Ingress", "jobs.batch": "Job",
+}
+
+// Snapshot returns the objects that exist now.
+func (r *Replay) Snapshot() Snapshot { return maps.Clone(r.current) }
+
+func (o *Object) templateHash() string {
+	labels := o.view.Metadata.Labels
+	return cmp.Or(labels[recording.RolloutHashLabel], labels["pod-template-hash"], labels["controller-revision-hash"])
+}
+
+func (o *Object) isStatefulPod() bool {
+	return o.Resource == recording.ResourcePods && o.view.Controller().Kind == "StatefulSet"
+}
+
+// learnNames names the hash of a ReplicaSet or of a StatefulSet's pod after its version label. Further
+// hashes with the same label are numbered in order of appearance.
+func (r *Replay) learnNames(o *Object) {
+	if o.Namespace != "" {
+		r.names[o.Namespace] = "NAMESPACE"
+	}
+	hash := o.templateHash()
+	if hash == "" || r.names[hash] != "" || o.Resource != recording.ResourceReplicaSets && !o.isStatefulPod() {
+		return
+	}
+	base := cmp.Or(o.view.Spec.Template.Metadata.Labels[recording.VersionLabel],
+		o.view.Metadata.Labels[recording.VersionLabel], "unlabeled")
+	if template := o.view.Metadata.Annotations["experiment.argoproj.io/template-name"]; template != "" {
+		base += "/" + template
+	}
+	if o.view.Controller().Kind == "Deployment" && r.scope == Repeatable { // a Rollout can use the same template
+		base += "/deployment"
+	}
+	name := base
+	taken := slices.Collect(maps.Values(r.names))
+	for n := 2; slices.Contains(taken, name); n++ {
+		name = fmt.Sprintf("%s#%d", base, n)
+	}
+	r.names[hash] = name
+}
+
+// These match the generated texts that need no name of their own.
+var (
+	uidPattern     = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+	timePattern    = regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?`)
+	addressPattern = regexp.MustCompile(`127\.0\.0\.1:\d+|\b0x[0-9a-f]{8,}`)
+)
+
+// Normalize replaces the hashes, UIDs, times and addresses in text, and the run's namespace.
+func (r *Replay) Normalize(text string) string {
+	if r.replacer == nil {
+		var pairs []string
+		for _, generated := range slices.Backward(KeysOf(r.names)) { // a text comes before its prefixes
+			pairs = append(pairs, generated, r.names[generated])
+		}
+		r.replacer = strings.NewReplacer(pairs...)
+	}
+	text = r.replacer.Replace(text)
+	if strings.ContainsAny(text, "0123456789") && len(text) > len("127.0.0.1:") {
+		text = uidPattern.ReplaceAllString(text, "UID")
+		text = timePattern.ReplaceAllString(text, anyTime)
+		text = addressPattern.ReplaceAllString(text, "ADDRESS")
+	}
+	return text
+}
+
+// NameOf returns a name for an object that does not depend on the run: "ReplicaSet v2".
+func (r *Replay) NameOf(o *Object) string {
+	version := r.names[o.templateHash()]
+	isRepeated := o.kind == "AnalysisRun" || o.kind == "Experiment"
+	switch {
+	case o.kind == "Pod" && !o.isStatefulPod() && version == "":
+		return "Pod of " + r.Normalize(o.view.Controller().Name)
+	case version == "":
+	case o.kind == "ReplicaSet":
+		return o.kind + " " + version
+	case o.kind == "Pod" && !o.isStatefulPod(), isRepeated && r.scope == Disturbed:
+		return o.kind + " of " + version
+	}
+	return o.kind + " " + r.Normalize(o.Name)
+}
+
+// State returns the state of a snapshot's objects.
+func (r *Replay) State(objects Snapshot) State {
+	groups := map[string][]Fields{}
+	for _, o := range objects {
+		// Pods start and stop at their own pace in a disturbed run. Their ReplicaSet counts them.
+		if r.scope == Repeatable || o.Resource != recording.ResourcePods || o.isStatefulPod() {
+			name := r.NameOf(o)
+			groups[name] = append(groups[name], r.FieldsOf(o))
+		}
+	}
+	out := State{}
+	for name, group := range groups {
+		out[name] = mergeGroup(group)
+	}
+	return out
+}

@@ -1,0 +1,254 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"k8s.io/utils/clock"
+
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/tools/gatepower/switches"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/campaignrun"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/harness/workflow/progress"
+	"reckon.dev/reckon/harness/workflow/upgradegate"
+)
+
+// A bench runs the test cases of a gate on the instrumented controller.
+type bench struct {
+	gate     *upgradegate.Gate
+	engine   *engine.Engine
+	parts    engine.Artifacts
+	cases    []*testCase
+	parallel int
+	// watchers maps the name of a cell to a function that is called before each of its moves.
+	watchers sync.Map
+}
+
+// A testCase is a cell of the gate, with its run on the unchanged controller.
+type testCase struct {
+	cell plan.Cell
+	// generated is nil for a cell of a drill, which has recorded instead.
+	generated *upgradegate.Case
+	recorded  report.RunData
+	// reachedAt holds the number of the move during which the run first reached each point, or 0.
+	reachedAt []int
+	// mu guards the runs of generated.Old, which all mutations share.
+	mu sync.Mutex
+}
+
+func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, error) {
+	p, err := g.Plan(ctx)
+	if err != nil {
+		return nil, err
+	}
+	b := &bench{gate: g, parallel: o.parallel}
+	joined, sides := p.Combined(g)
+	for _, c := range g.CasesOf(joined.Cells, plan.CellNames(joined.Cells)) {
+		b.cases = append(b.cases, &testCase{cell: c.Old.Cell, generated: c})
+	}
+	for i, cell := range joined.Cells {
+		if g.Cases == nil && sides[i] == 0 {
+			b.cases = append(b.cases, &testCase{cell: cell})
+		}
+	}
+	cache, err := toolchain.DefaultCacheDir()
+	if err != nil {
+		return nil, err
+	}
+	printer := progress.NewPrinter(os.Stderr, clock.RealClock{}, false)
+	builder := &toolchain.Builder{CacheDir: cache, Progress: printer}
+	b.engine = campaignrun.NewEngine(filepath.Join(o.dir, "results"), filepath.Join(cache, "clusters"), builder, clock.RealClock{}, printer)
+	b.engine.OnProgress = b.onProgress
+	if b.parts, err = b.engine.BuildComponents(ctx, b.cases[0].cell); err != nil {
+		return nil, err
+	}
+	if err := os.RemoveAll(b.engine.ResultsDir); err != nil {
+		return nil, err
+	}
+	return b, os.MkdirAll(b.engine.ResultsDir, 0o755)
+}
+
+func (b *bench) isReached(point int) bool {
+	return slices.ContainsFunc(b.cases, func(c *testCase) bool { return c.reachedAt[point] != 0 })
+}
+
+// each calls do for every item, for as many at a time as runs may execute.
+func each[T any](ctx context.Context, b *bench, items []T, do func(context.Context, T) error) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(b.parallel)
+	for _, item := range items {
+		group.Go(func() error { return do(ctx, item) })
+	}
+	return group.Wait()
+}
+
+func (b *bench) onProgress(p engine.Progress) {
+	var move int
+	if watch, ok := b.watchers.Load(p.Cell); ok {
+		_, _ = fmt.Sscanf(p.Text, "%d:", &move) // only a move starts with a number
+		watch.(func(int))(move)
+	}
+}
+
+// runUnchanged runs every case without a mutation, and notes what it reaches.
+func (b *bench) runUnchanged(ctx context.Context) error {
+	log.Printf("running %d cases on the unchanged controller", len(b.cases))
+	return each(ctx, b, b.cases, func(ctx context.Context, c *testCase) error {
+		marksFile := filepath.Join(b.engine.ResultsDir, c.cell.Slug()+".marks")
+		if err := os.WriteFile(marksFile, make([]byte, switches.MaxPoints), 0o600); err != nil {
+			return err
+		}
+		c.reachedAt = make([]int, switches.MaxPoints)
+		current := 1
+		collect := func(nextMove int) {
+			marks, _ := os.ReadFile(marksFile) // it was just written
+			for point, mark := range marks {
+				if mark != 0 && c.reachedAt[point] == 0 {
+					c.reachedAt[point] = current
+				}
+			}
+			current = max(current, nextMove)
+		}
+		b.watchers.Store(c.cell.Name, collect)
+		defer b.watchers.Delete(c.cell.Name)
+		return b.run(ctx, c.cell, marksFile, nil, func(run *engine.RunResult) error {
+			collect(0)
+			if run == nil || run.Run.Verdict.Outcome == judge.Invalid {
+				log.Printf("%s has no valid run", c.cell.Name)
+			}
+			if c.generated != nil {
+				return c.generated.Add(c.cell, run)
+			}
+			if run != nil {
+				c.recorded = run.Run
+			}
+			return nil
+		})
+	})
+}
+
+// runLimit ends a run that a mutation makes hang.
+const runLimit = 6 * time.Minute
+
+// run runs a cell with some mutations. read gets the run before its files are removed, or nil if it
+// exceeded runLimit.
+func (b *bench) run(ctx context.Context, cell plan.Cell, marksFile string, mutations []int,
+	read func(*engine.RunResult) error) error {
+	dir, err := os.MkdirTemp(b.engine.ResultsDir, "switches-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	parts, err := b.withSwitches(dir, marksFile, mutations)
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, runLimit)
+	defer cancel()
+	result, err := b.engine.Run(limited, cell, parts, 1)
+	if result != nil && len(mutations) > 0 {
+		defer os.RemoveAll(string(result.Dir))
+	}
+	if err != nil && (limited.Err() == nil || ctx.Err() != nil) {
+		return err
+	} else if err != nil {
+		result = nil
+	}
+	return read(result)
+}
+
+// withSwitches returns the components with a controller that has the mutations, and marks points in a file.
+func (b *bench) withSwitches(dir, marksFile string, mutations []int) (engine.Artifacts, error) {
+	controller := b.parts[scenario.ArgoRollouts]
+	launcher := controller.Binaries[0]
+	script := fmt.Sprintf("#!/bin/sh\n%s=%q %s=%s exec %q \"$@\"\n", switches.MarksVariable, marksFile,
+		switches.MutationsVariable, strings.Join(lists.Map(mutations, strconv.Itoa), ","), launcher.Path)
+	launcher.Path = filepath.Join(dir, launcher.Name)
+	controller.Binaries = []toolchain.Binary{launcher}
+	parts := maps.Clone(b.parts)
+	parts[scenario.ArgoRollouts] = controller
+	// A child that is forked while the script is open for writing would make it impossible to execute.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	return parts, os.WriteFile(launcher.Path, []byte(script), 0o700)
+}
+
+// try runs the first moves of a case with mutations, and returns why that fails the gate, or "". With several
+// mutations, one run that differs is enough, because each of them is then tried again.
+func (b *bench) try(ctx context.Context, c *testCase, moves int, mutations []int) (reason string, err error) {
+	if c.generated == nil {
+		return b.tryCell(ctx, c, mutations)
+	}
+	c.mu.Lock()
+	trial := c.generated.Shortened(moves)
+	c.mu.Unlock()
+	cases := []*upgradegate.Case{trial}
+	for cells := []plan.Cell{trial.New.Cell}; len(cells) > 0; cells = upgradegate.Reruns(cases) {
+		for _, cell := range cells {
+			on := mutations
+			if cell.Rerun.Of == trial.Old.Cell.Name {
+				on = nil
+			}
+			err := b.run(ctx, cell, "", on, func(run *engine.RunResult) error {
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				if on == nil {
+					return errors.Join(c.generated.Add(cell, run), trial.Add(cell, run))
+				}
+				return trial.Add(cell, run)
+			})
+			if err != nil {
+				return "", err
+			}
+		}
+		if len(mutations) > 1 && !trial.Compare().IsComplete {
+			return "differs", nil
+		}
+	}
+	var d gate.Decision
+	d.AddCases(0, upgradegate.CaseResults(cases), nil, nil)
+	return reasonOf(d), nil
+}
+
+// tryCell is try for a cell of a drill.
+func (b *bench) tryCell(ctx context.Context, c *testCase, mutations []int) (reason string, err error) {
+	err = b.run(ctx, c.cell, "", mutations, func(run *engine.RunResult) error {
+		var mutated []report.RunData
+		if run != nil {
+			mutated = append(mutated, run.Run)
+		}
+		result, err := b.gate.Decide(upgradegate.GateRuns{{c.recorded}, mutated}, nil, nil)
+		reason = reasonOf(result.Decision)
+		if len(mutations) > 1 && result.Outcome != judge.Pass {
+			reason = "differs"
+		}
+		return err
+	})
+	return reason, err
+}
+
+func reasonOf(d gate.Decision) string {
+	if d.Outcome != judge.Fail {
+		return ""
+	}
+	return d.Cells[0].Cell + ": " + d.Cells[0].Reasons[0]
+}

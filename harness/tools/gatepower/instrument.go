@@ -1,0 +1,258 @@
+package main
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/tools/gatepower/switches"
+)
+
+//go:embed switches/switches.go
+var switchesSource []byte
+
+const switchesImport = "github.com/argoproj/argo-rollouts/switches"
+
+// measuredDirs are the controller's main packages, with those below them. They leave out the metric
+// providers, the kubectl plugin, generated code, and what only starts the process.
+var measuredDirs = []string{"analysis", "experiments", "ingress", "rollout", "service", "pkg/apis/rollouts/validation",
+	"utils/analysis", "utils/annotations", "utils/conditions", "utils/controller", "utils/defaults", "utils/evaluate",
+	"utils/experiment", "utils/ingress", "utils/istio", "utils/replicaset", "utils/rollout", "utils/service", "utils/template"}
+
+// A pointKind is a statement, or a kind of mutation.
+type pointKind string
+
+const (
+	statement         pointKind = "statement"
+	negatedCondition  pointKind = "negated condition"
+	droppedCall       pointKind = "dropped call"
+	droppedAssignment pointKind = "dropped assignment"
+	earlyReturn       pointKind = "early return"
+	offByOne          pointKind = "off by one"
+	// plantedBug is a call of plantedFunc that was written into the sources by hand.
+	plantedBug pointKind = "planted bug"
+)
+
+// plantedFunc is called as planted("NAME") in a condition.
+const plantedFunc = "planted"
+
+// A point is a place in the controller that marks when it is reached. Its number is its index.
+type point struct {
+	kind pointKind
+	file string
+	line int
+	// text is the start of the original code.
+	text string
+}
+
+func (p point) String() string { return fmt.Sprintf("%s:%d: %s: %s", p.file, p.line, p.kind, p.text) }
+
+func (p point) dir() string { return path.Dir(p.file) }
+
+// instrument rewrites the measured packages of the module in root, and returns their points.
+func instrument(root string) (points []point, err error) {
+	for _, dir := range measuredDirs {
+		err := fs.WalkDir(os.DirFS(root), dir, func(name string, entry fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case entry.IsDir() && slices.Contains([]string{"mocks", "testdata"}, entry.Name()):
+				return fs.SkipDir
+			case !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go"):
+				return nil
+			}
+			source, err := os.ReadFile(filepath.Join(root, name))
+			if err != nil {
+				return err
+			}
+			rewritten, err := rewrite(name, source, &points)
+			return cmp.Or(err, os.WriteFile(filepath.Join(root, name), rewritten, 0o644))
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	if len(points) > switches.MaxPoints {
+		return nil, fmt.Errorf("found %d points, expected at most %d", len(points), switches.MaxPoints)
+	}
+	dir := filepath.Join(root, "switches")
+	return points, cmp.Or(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "switches.go"), switchesSource, 0o644))
+}
+
+// A rewriter inserts text into one file. It adds no line, so that positions stay those of the original.
+type rewriter struct {
+	name   string
+	source []byte
+	file   *token.File
+	points *[]point
+	edits  []textEdit
+}
+
+// A textEdit replaces the bytes from start to end.
+type textEdit struct {
+	start, end int
+	text       string
+	// order sorts the edits at one offset: inner nodes are closed first, and outer ones opened first.
+	order int
+}
+
+func rewrite(name string, source []byte, points *[]point) ([]byte, error) {
+	files := token.NewFileSet()
+	parsed, err := parser.ParseFile(files, name, source, parser.SkipObjectResolution)
+	if err != nil {
+		return source, err
+	}
+	r := &rewriter{name: name, source: source, file: files.File(parsed.Pos()), points: points}
+	for _, declaration := range parsed.Decls {
+		if function, ok := declaration.(*ast.FuncDecl); ok && function.Body != nil && function.Name.Name != plantedFunc {
+			r.addEarlyReturn(function)
+			ast.Inspect(function.Body, r.visit)
+		}
+	}
+	if len(r.edits) == 0 {
+		return source, nil
+	}
+	r.open(parsed.Name.End(), fmt.Sprintf("; import %q", switchesImport))
+	slices.SortFunc(r.edits, func(a, b textEdit) int { return cmp.Or(a.start-b.start, a.order-b.order) })
+	var out []byte
+	done := 0
+	for _, e := range r.edits {
+		out = append(append(out, source[done:e.start]...), e.text...)
+		done = e.end
+	}
+	return append(out, source[done:]...), nil
+}
+
+func (r *rewriter) replace(from, to token.Pos, text string) {
+	r.edits = append(r.edits, textEdit{r.file.Offset(from), r.file.Offset(to), text, len(r.edits) + 1})
+}
+
+func (r *rewriter) open(at token.Pos, text string) { r.replace(at, at, text) }
+
+func (r *rewriter) close(at token.Pos, text string) {
+	r.edits = append(r.edits, textEdit{r.file.Offset(at), r.file.Offset(at), text, -len(r.edits) - 1})
+}
+
+func (r *rewriter) wrap(node ast.Node, before, after string) {
+	r.open(node.Pos(), before)
+	r.close(node.End(), after)
+}
+
+func (r *rewriter) textOf(node ast.Node) string {
+	return string(r.source[r.file.Offset(node.Pos()):r.file.Offset(node.End())])
+}
+
+// addPoint returns the number of a new point.
+func (r *rewriter) addPoint(kind pointKind, node ast.Node) int {
+	text := strings.Join(strings.Fields(r.textOf(node)), " ")
+	*r.points = append(*r.points, point{kind, r.name, r.file.Line(node.Pos()), text[:min(len(text), 100)]})
+	return len(*r.points) - 1
+}
+
+func (r *rewriter) visit(node ast.Node) bool {
+	switch node := node.(type) {
+	case *ast.BlockStmt:
+		r.addStatements(node.List)
+	case *ast.CaseClause:
+		r.addStatements(node.Body)
+	case *ast.CommClause:
+		r.addStatements(node.Body)
+	case *ast.IfStmt:
+		if !strings.Contains(r.textOf(node.Cond), plantedFunc+"(") {
+			r.wrap(node.Cond, fmt.Sprintf("switches.On(%d) != (", r.addPoint(negatedCondition, node.Cond)), ")")
+		}
+	case *ast.BinaryExpr:
+		r.addOffByOne(node)
+	case *ast.CallExpr:
+		if r.textOf(node.Fun) == plantedFunc {
+			r.replace(node.Pos(), node.End(), fmt.Sprintf("switches.On(%d)", r.addPoint(plantedBug, node)))
+			return false
+		}
+	case *ast.GenDecl:
+		return node.Tok != token.CONST
+	}
+	return true
+}
+
+// logCall matches a call that writes to the log. No gate reads what a controller logs.
+var logCall = regexp.MustCompile(`(?i)^[\w.]*log\w*(\(.*\))?\.(.*\.)?(Debug|Info|Warn|Warning|Error|Print)(f|ln)?$`)
+
+func (r *rewriter) addStatements(list []ast.Stmt) {
+	for _, s := range list {
+		switch s.(type) {
+		case *ast.CaseClause, *ast.CommClause: // the body of a switch or select
+			return
+		}
+		r.open(s.Pos(), fmt.Sprintf("switches.Mark(%d); ", r.addPoint(statement, s)))
+		if kind := r.droppable(s); kind != "" {
+			r.wrap(s, fmt.Sprintf("if !switches.On(%d) { ", r.addPoint(kind, s)), " }")
+		}
+	}
+}
+
+// droppable returns the kind of mutation that leaves a statement out, or "".
+func (r *rewriter) droppable(s ast.Stmt) pointKind {
+	switch s := s.(type) {
+	case *ast.ExprStmt:
+		call, isCall := s.X.(*ast.CallExpr)
+		if isCall && r.textOf(call.Fun) != "panic" && !logCall.MatchString(r.textOf(call.Fun)) {
+			return droppedCall
+		}
+	case *ast.AssignStmt:
+		if s.Tok != token.DEFINE {
+			return droppedAssignment
+		}
+	case *ast.IncDecStmt:
+		return droppedAssignment
+	}
+	return ""
+}
+
+// addOffByOne moves the bound of a comparison, or adds 1 to a sum or difference with a number.
+func (r *rewriter) addOffByOne(e *ast.BinaryExpr) {
+	comparisons := map[token.Token]string{token.LSS: "switches.Less", token.GTR: "switches.Greater",
+		token.GEQ: "!switches.Less", token.LEQ: "!switches.Greater"}
+	literal, isLiteral := e.Y.(*ast.BasicLit)
+	switch {
+	case comparisons[e.Op] != "":
+		r.wrap(e, fmt.Sprintf("%s(%d, ", comparisons[e.Op], r.addPoint(offByOne, e)), ")")
+		r.replace(e.OpPos, e.OpPos+token.Pos(len(e.Op.String())), ",")
+	case e.Op == token.SUB && !isConstant(e.X, e.Y), e.Op == token.ADD && isLiteral && literal.Kind == token.INT && !isConstant(e.X):
+		r.wrap(e, fmt.Sprintf("switches.Plus(%d, ", r.addPoint(offByOne, e)), ")")
+	}
+}
+
+func isConstant(operands ...ast.Expr) bool {
+	return !slices.ContainsFunc(operands, func(e ast.Expr) bool {
+		_, isLiteral := e.(*ast.BasicLit)
+		return !isLiteral
+	})
+}
+
+// addEarlyReturn makes a function return its zero values before its middle statement.
+func (r *rewriter) addEarlyReturn(function *ast.FuncDecl) {
+	body := function.Body.List
+	if len(body) < 2 {
+		return
+	}
+	if results := function.Type.Results; results != nil && results.List[0].Names == nil {
+		if !results.Opening.IsValid() {
+			r.wrap(results, "(", ")")
+		}
+		for _, result := range results.List {
+			r.open(result.Pos(), "_ ")
+		}
+	}
+	middle := body[len(body)/2]
+	r.open(middle.Pos(), fmt.Sprintf("if switches.On(%d) { return }; ", r.addPoint(earlyReturn, middle)))
+}

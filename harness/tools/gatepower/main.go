@@ -1,0 +1,128 @@
+// Command gatepower measures what the Argo Rollouts gate can find. It compiles the controller with marks
+// on its statements and with small mutations behind switches. It prints the share of the statements that
+// the gate's cases execute, and the share of a random sample of the mutations that fail the gate.
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/go-logr/logr"
+	"k8s.io/klog/v2"
+
+	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/upgradegate"
+)
+
+type options struct {
+	version, source, drill, dir string
+	budget                      time.Duration
+	caseSeed                    int64
+	seed                        uint64
+	mutations, parallel         int
+}
+
+func main() {
+	var o options
+	flag.StringVar(&o.version, "version", "v1.10.1", "release of Argo Rollouts")
+	flag.StringVar(&o.source, "source", "", `a copy of that release whose bugs are behind planted("NAME"), to test instead of mutations`)
+	flag.StringVar(&o.drill, "drill", "", "drill of the gate (default: the generated cases)")
+	flag.StringVar(&o.dir, "dir", "bin/gate-power", "directory for the sources, the unchanged runs and uncovered.txt")
+	flag.DurationVar(&o.budget, "budget", upgradegate.DefaultBudget, "the gate's --budget")
+	flag.Int64Var(&o.caseSeed, "case-seed", 1, "the gate's --seed")
+	flag.Uint64Var(&o.seed, "seed", 1, "seed of the sample of mutations")
+	flag.IntVar(&o.mutations, "mutations", 100, "size of the sample")
+	flag.IntVar(&o.parallel, "parallel", 16, "number of concurrent runs")
+	flag.Parse()
+	klog.SetLogger(logr.Discard())
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := run(ctx, o)
+	stop()
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run(ctx context.Context, o options) (err error) {
+	if o.dir, err = filepath.Abs(o.dir); err != nil {
+		return err
+	}
+	sources := filepath.Join(o.dir, "argo-rollouts")
+	if err := copySources(ctx, o, sources); err != nil {
+		return err
+	}
+	points, err := instrument(sources)
+	if err != nil {
+		return err
+	}
+	version := sources + "@" + o.version
+	g := &upgradegate.Gate{Component: scenario.ArgoRollouts, OldVersion: version, NewVersion: version, Drill: o.drill}
+	if o.drill == "" {
+		g.Cases = &campaign.CaseOptions{Seed: o.caseSeed, Count: upgradegate.CasesWithin(o.budget)}
+	}
+	b, err := newBench(ctx, g, o)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, b.engine.Close(context.WithoutCancel(ctx))) }()
+	if err := b.runUnchanged(ctx); err != nil {
+		return err
+	}
+	printCoverage(os.Stdout, points, b.isReached)
+	if err := writeUncovered(filepath.Join(o.dir, "uncovered.txt"), points, b.isReached); err != nil {
+		return err
+	}
+	mutations := sample(points, o)
+	caught, err := b.search(ctx, mutations)
+	if err == nil {
+		printMutations(os.Stdout, points, mutations, caught, b.isReached)
+	}
+	return err
+}
+
+// copySources replaces dir with the controller's sources.
+func copySources(ctx context.Context, o options, dir string) error {
+	from := o.source
+	if from == "" {
+		module := toolchain.ComponentByName(scenario.ArgoRollouts).Module + "@" + o.version
+		download := exec.CommandContext(ctx, "go", "mod", "download", "-json", module)
+		download.Dir = os.TempDir() // outside of this module, whose go.sum must not change
+		text, err := download.Output()
+		var found struct{ Dir string }
+		if err := cmp.Or(err, json.Unmarshal(text, &found)); err != nil {
+			return fmt.Errorf("downloading %s: %w: %s", module, err, text)
+		}
+		from = found.Dir
+	}
+	return cmp.Or(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(from)))
+}
+
+// sample returns the numbers of the mutations to test. Every mutation is equally likely, whether or not a
+// case reaches it.
+func sample(points []point, o options) (out []int) {
+	for number, p := range points {
+		if p.kind != statement && (p.kind == plantedBug) == (o.source != "") {
+			out = append(out, number)
+		}
+	}
+	out = lists.Map(rand.New(rand.NewPCG(o.seed, 0)).Perm(len(out)), func(i int) int { return out[i] })
+	out = out[:min(len(out), o.mutations)]
+	slices.Sort(out)
+	return out
+}

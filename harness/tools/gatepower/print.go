@@ -1,0 +1,80 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"text/tabwriter"
+)
+
+// A share counts how many of some points have a property.
+type share struct{ with, total int }
+
+// shares holds a share for each row of a table. The key "" is the total.
+type shares map[string]share
+
+func (all shares) add(row string, has bool) {
+	for _, key := range []string{row, ""} {
+		s := all[key]
+		s.total++
+		if has {
+			s.with++
+		}
+		all[key] = s
+	}
+}
+
+func (all shares) print(w io.Writer, heading string) {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(table, "\n%s\n", heading)
+	row := func(name string, s share) {
+		fmt.Fprintf(table, "%s\t%d of %d\t%.0f %%\n", name, s.with, s.total, 100*float64(s.with)/float64(s.total))
+	}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		if key != "" {
+			row(key, all[key])
+		}
+	}
+	if len(all) > 0 {
+		row("total", all[""])
+	}
+	table.Flush()
+}
+
+func printCoverage(w io.Writer, points []point, isReached func(int) bool) {
+	byPackage := shares{}
+	for number, p := range points {
+		if p.kind == statement {
+			byPackage.add(p.dir(), isReached(number))
+		}
+	}
+	byPackage.print(w, "PACKAGE\tSTATEMENTS EXECUTED")
+}
+
+func writeUncovered(file string, points []point, isReached func(int) bool) error {
+	var text []byte
+	for number, p := range points {
+		if p.kind == statement && !isReached(number) {
+			text = fmt.Appendf(text, "%s:%d: %s\n", p.file, p.line, p.text)
+		}
+	}
+	return os.WriteFile(file, text, 0o644)
+}
+
+func printMutations(w io.Writer, points []point, mutations []int, caught map[int]string, isReached func(int) bool) {
+	byKind := shares{}
+	for _, number := range mutations {
+		byKind.add(string(points[number].kind), caught[number] != "")
+		switch {
+		case caught[number] != "":
+			fmt.Fprintf(w, "caught       %s\n               by %s\n", points[number], caught[number])
+		case isReached(number):
+			fmt.Fprintf(w, "survived     %s\n", points[number])
+		default:
+			fmt.Fprintf(w, "not reached  %s\n", points[number])
+		}
+	}
+	byKind.print(w, "MUTATION\tCAUGHT")
+}

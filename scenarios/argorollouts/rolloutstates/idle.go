@@ -1,0 +1,183 @@
+package rolloutstates
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/scenario/driver"
+)
+
+const (
+	// quietTime is how long no object must change before the controller is probed. An event reaches the
+	// controller's work queue after a millisecond.
+	quietTime = 40 * time.Millisecond
+	// retryTime covers the first retries of a failed reconcile, whose delay doubles from a millisecond.
+	retryTime = 400 * time.Millisecond
+	// backoffTime covers the longest delay of a reconcile after failures (utils/queue/queue.go, v1.10.1).
+	backoffTime = 12 * time.Second
+	// lastingFailures is the number of failures in a row that no conflict explains.
+	lastingFailures = 4
+	// A controller loops if one move causes maxActivity reconciles or changes, or if maxFruitless in a row
+	// change nothing. Most moves cause under 20.
+	maxActivity  = 250
+	maxFruitless = 60
+	// stallTime is how long nothing may happen while work is pending. It only ends a run that hangs.
+	stallTime = 90 * time.Second
+)
+
+// idleness holds what is known about the controller's work queues. The controller publishes what is
+// queued, but not what is about to be queued after a delay.
+type idleness struct {
+	// resources are the recorded resources.
+	resources []string
+	// last is the latest answer of the controller, and version identifies the objects at that time.
+	last    driver.Activity
+	version objectsVersion
+	// failures counts the latest reconciles of the Rollout that all failed.
+	failures int
+	// patience is how long to wait for a reconcile that should be on its way.
+	patience time.Duration
+	// activity counts the reconciles and changes since the move began.
+	activity int
+	// fruitless counts the successful reconciles of the Rollout since the latest change.
+	fruitless int
+}
+
+// An objectsVersion changes with every recorded write.
+type objectsVersion struct {
+	sum   uint64
+	count int
+}
+
+func (i *idleness) beginMove() { i.activity, i.fruitless = 0, 0 }
+
+func (i *idleness) isLooping() bool { return i.activity > maxActivity || i.fruitless > maxFruitless }
+
+// expectReconcile notes a change that the controller must react to.
+func (i *idleness) expectReconcile() { i.patience = backoffTime }
+
+func (i *idleness) isFailing() bool { return i.failures >= lastingFailures }
+
+// observe takes the controller's answer and the objects after it. It reports whether anything happened.
+func (i *idleness) observe(now driver.Activity, version objectsVersion) (isActive bool) {
+	reconciles := now.Reconciles - i.last.Reconciles
+	failures := now.Failures - i.last.Failures
+	hasChanged := version != i.version
+	isActive = hasChanged || now.Finished != i.last.Finished
+	switch {
+	case failures > 0 && failures >= reconciles:
+		i.failures += failures
+		i.patience = retryTime
+		if i.isFailing() {
+			i.patience = 0
+		}
+	case failures > 0: // it is unknown whether the last one failed
+		i.failures = 0
+		i.patience = retryTime
+	case reconciles > 0:
+		i.failures = 0
+		i.patience = 0
+	}
+	if hasChanged && i.isFailing() { // the backoff also delays the reaction to this change
+		i.patience = backoffTime
+	}
+	i.activity += now.Finished - i.last.Finished
+	i.fruitless += reconciles - failures
+	if hasChanged {
+		i.fruitless = 0
+	}
+	i.last, i.version = now, version
+	return isActive
+}
+
+func (s *session) objectsVersion() (out objectsVersion) {
+	if s.idleness.resources == nil {
+		for _, r := range s.params.needs().Resources {
+			s.idleness.resources = append(s.idleness.resources, r.GroupResource().String())
+		}
+	}
+	for _, resource := range s.idleness.resources {
+		for _, o := range s.Recorder.Objects(resource, s.Namespace) {
+			out.sum += o.ResourceVersion
+			out.count++
+		}
+	}
+	return out
+}
+
+// awaitIdle waits until Kubernetes has nothing left to do, the controller's work queues are empty, and
+// nothing has been changed or logged for quietTime before and after its answer.
+func (s *session) awaitIdle(ctx context.Context) error {
+	activeAt := s.Clock.Now()
+	for pause := quietTime; ; {
+		if err := s.awaitKubernetes(ctx, pause); err != nil {
+			return err
+		}
+		version, lines := s.objectsVersion(), s.Recorder.LogLineCount()
+		now, err := s.ProbeController(ctx)
+		switch {
+		case now.Stopped:
+			return observation(recording.ControllerExited)
+		case err != nil && s.Clock.Since(activeAt) > stallTime:
+			return fmt.Errorf("probing the controller: %w", err)
+		case err != nil:
+			continue
+		}
+		if s.idleness.observe(now, version) {
+			activeAt, pause = s.Clock.Now(), quietTime
+		}
+		silence := s.Clock.Since(activeAt)
+		switch {
+		case s.idleness.isLooping():
+			return observation(recording.ControllerLoops)
+		case now.Queued > 0 && silence > stallTime:
+			return observation(recording.ControllerHangs)
+		case now.Queued > 0:
+			pause = min(2*pause, retryTime)
+		case s.staysQuiet(ctx, version, lines, max(quietTime, s.idleness.patience-silence)):
+			s.idleness.patience = 0
+			return nil
+		}
+	}
+}
+
+// staysQuiet waits for the given time, and reports whether no object has changed and no line has been
+// logged. Every reconcile logs one, and this costs far less than probing the controller again.
+func (s *session) staysQuiet(ctx context.Context, version objectsVersion, lines int64, period time.Duration) bool {
+	for ; period > 0; period -= quietTime {
+		if s.Sleep(ctx, quietTime) != nil || s.Recorder.LogLineCount() != lines || s.objectsVersion() != version {
+			return false
+		}
+	}
+	return true
+}
+
+// awaitKubernetes waits until no object has changed for the given time, and Kubernetes has no work left.
+func (s *session) awaitKubernetes(ctx context.Context, quiet time.Duration) error {
+	changedAt := s.Clock.Now()
+	for before := s.objectsVersion(); !s.idleness.isLooping(); {
+		if err := s.Sleep(ctx, quiet); err != nil {
+			return err
+		}
+		if now := s.objectsVersion(); now != before {
+			before, changedAt, quiet = now, s.Clock.Now(), quietTime
+			s.idleness.activity++
+			continue
+		}
+		pending := s.pendingKubernetesWork()
+		if pending != "" && s.Clock.Since(changedAt) > stallTime {
+			return fmt.Errorf("Kubernetes did not process %s within %s: %w", pending, stallTime, context.DeadlineExceeded)
+		}
+		if pending != "" {
+			quiet = min(2*quiet, retryTime)
+			continue
+		}
+		// A consistent list takes as long as the API server needs to deliver earlier writes.
+		if err := s.Recorder.Sync(ctx, recording.ResourceReplicaSets); err != nil || s.objectsVersion() == before {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,136 @@
+// Package rolloutstates implements the scenario rollout-states. It takes objects through a script in
+// which the controller's idleness sets the pace, so that every run passes through the same states.
+// It predicts nothing: an upgrade gate compares those states between two versions.
+package rolloutstates
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/outcome"
+	"reckon.dev/reckon/scenarios/shared/routing"
+)
+
+// Name is the scenario's name.
+const Name = "rollout-states"
+
+// Params are the parameters of the scenario.
+type Params struct {
+	Objects    []Manifest `json:"objects" doc:"the objects that the move create applies, with one Rollout"`
+	Script     Script     `json:"script" doc:"the moves"`
+	SMIVersion string     `json:"smiVersion,omitempty" doc:"the API version of TrafficSplits, if it is not v1alpha1"`
+	Features   []string   `json:"features,omitempty" doc:"what the objects and moves exercise, for reports"`
+}
+
+// Scenario is the definition of the scenario.
+var Scenario = scenario.Definition[*Params]{
+	Name:    Name,
+	Summary: "which states does the controller take these objects through? The upgrade gate compares them",
+
+	Guards:                guardDescriptions(),
+	Defaults:              defaultParams,
+	RequiredCapabilities:  scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Components:            scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.ArgoRollouts}),
+	Check:                 (*Params).check,
+	Predict:               (*Params).predict,
+	Script:                (*Params).run,
+	ExpectedDuration:      func(p *Params) time.Duration { return time.Duration(len(p.Script)) * moveDuration },
+	NeedsDedicatedCluster: (*Params).needsOwnCluster,
+	Releases:              (*Params).releases,
+	Repeatable:            (*Params).needs,
+}
+
+// moveDuration is the average time of a move. Most of it is spent waiting for a timer or the next second.
+const moveDuration = 700 * time.Millisecond
+
+func defaultParams() *Params {
+	script, _ := ParseScript(moves.Create, moveProceed, moveProceed, moves.Update, moveProceed, moveAbort)
+	return &Params{Objects: []Manifest{SampleRollout()}, Script: script}
+}
+
+// needsOwnCluster is true for ClusterAnalysisTemplates, which a controller that watches one namespace does
+// not read, and for another version of a CRD.
+func (p *Params) needsOwnCluster() bool {
+	return p.find(kindClusterTemplate) != nil || p.SMIVersion != ""
+}
+
+func (p *Params) releases() map[string][]string {
+	if !slices.ContainsFunc(p.Script, func(m Move) bool { return m.Keyword == moveRestartController }) {
+		return nil
+	}
+	return map[string][]string{scenario.ArgoRollouts: {""}}
+}
+
+// trafficGuards are the guards whose values follow from the order of writes alone.
+var trafficGuards = []string{routing.GuardOverload, routing.GuardNoReadyPodTraffic, routing.GuardMissingPodsPercent}
+
+func guardDescriptions() map[string]string {
+	out := map[string]string{}
+	for _, id := range trafficGuards {
+		out[id] = routing.Describe(id)
+	}
+	maps.Copy(out, outcome.ControllerDescriptions())
+	return out
+}
+
+func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
+	out := judge.Prediction{
+		Workload: "Rollout " + p.rolloutName(),
+		Event:    moves.Describe("script", p.Script.Phrases()),
+		Coverage: &judge.Coverage{TotalMoves: len(p.Script), Reason: "this scenario records states for a comparison"},
+	}
+	if len(p.Features) > 0 {
+		out.Notes = []string{"Features: " + strings.Join(p.Features, ", ") + "."}
+	}
+	routing.AddGuards(&out, routing.Options{
+		Workload: recording.Workload{Kind: recording.KindRollout, Name: p.rolloutName()},
+		Guards:   lists.Map(trafficGuards, func(id string) routing.GuardAlias { return routing.GuardAlias{Name: id, Metric: id} }),
+		Limits:   in.Guards,
+	})
+	outcome.AddControllerGuards(&out, in.Guards, nil)
+	return out, nil
+}
+
+func (p *Params) check(map[string]string) error {
+	if n := lists.Count(p.Objects, func(m Manifest) bool { return m.Kind() == kindRollout }); n != 1 {
+		return scenario.NewFieldError("objects", "found %d Rollouts, expected one", n)
+	}
+	for i, m := range p.Objects {
+		if err := m.check(); err != nil {
+			return scenario.NewFieldError(fmt.Sprintf("objects[%d]", i), "%v", err)
+		}
+	}
+	if !slices.Contains([]string{"", "v1alpha2", "v1alpha3"}, p.SMIVersion) {
+		return scenario.NewFieldError("smiVersion", "unknown version %q, expected v1alpha2 or v1alpha3", p.SMIVersion)
+	}
+	if len(p.Script) == 0 {
+		return scenario.NewFieldError("script", "the script is empty; start it with %q", moves.Create)
+	}
+	for i, m := range p.Script {
+		if err := p.checkMove(i, m); err != nil {
+			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%v", err)
+		}
+	}
+	return nil
+}
+
+func (p *Params) checkMove(index int, m Move) error {
+	switch {
+	case (index == 0) != (m.Keyword == moves.Create):
+		return fmt.Errorf("%s: expected %q as the first move, and nowhere else", m, moves.Create)
+	case m.WithoutWaiting || m.PerformedBy != "":
+		return fmt.Errorf("%s: every move of this scenario waits for an idle controller; remove the suffix", m)
+	case m.Keyword == moveDelete && p.declared(m.Operand) == nil:
+		return fmt.Errorf("%s: no such object; expected one of %s", m, strings.Join(lists.Map(p.Objects, Manifest.ID), ", "))
+	}
+	return nil
+}

@@ -1,0 +1,243 @@
+package rolloutstates
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
+)
+
+// The controller keeps no timer in memory: each one starts or ends at a time that is stored in an object.
+// The move wait moves those times back. All timers last whole hours, so none expires at another moment.
+const (
+	// leadTime is what remains of an expiring timer that the controller must wake up for by itself. It
+	// reconciles without pause during the last second of a progress deadline.
+	leadTime = 3 * time.Second
+	// wakeUpTime covers the second that the controller adds to a progress deadline.
+	wakeUpTime = 1200 * time.Millisecond
+	// overshoot makes a timer expire at once, also if the controller adds a delay of its own.
+	overshoot = time.Minute
+)
+
+// timerFields lists where the objects of each kind store their times.
+var timerFields = map[string][][]string{
+	kindAnalysisRun: {{"status"}},
+	kindExperiment:  {{"status"}},
+	kindReplicaSet:  {{"metadata", "annotations", recording.ScaleDownDeadlineAnnotation}},
+	kindPod:         {{"status", "conditions"}},
+	kindRollout:     {{"status", "conditions"}, {"status", "pauseConditions"}, {"status", "canary", "stepPluginStatuses"}},
+}
+
+// A timedObject is an object in which a timer may be running.
+type timedObject struct {
+	kind, name string
+	// canLead is set if the timer ends at a whole hour, so that the run can wait for it.
+	canLead bool
+}
+
+// timedObjects returns the objects with timers, in an order that is the same in every run.
+func (s *session) timedObjects() (out []timedObject) {
+	for _, run := range inStableOrder[v1alpha1.AnalysisRun](s, recording.ResourceAnalysisRuns) {
+		if !run.Status.Phase.Completed() || run.Spec.TTLStrategy != nil {
+			out = append(out, timedObject{kindAnalysisRun, run.Name, lastError(run) == nil})
+		}
+	}
+	for _, e := range inStableOrder[v1alpha1.Experiment](s, recording.ResourceExperiments) {
+		if !e.Status.Phase.Completed() {
+			out = append(out, timedObject{kindExperiment, e.Name, true})
+		}
+	}
+	awaitsAvailability := map[string]bool{}
+	for _, rs := range inStableOrder[appsv1.ReplicaSet](s, recording.ResourceReplicaSets) {
+		awaitsAvailability[rs.Name] = rs.Status.AvailableReplicas < rs.Status.ReadyReplicas
+		if rs.Annotations[recording.ScaleDownDeadlineAnnotation] != "" {
+			out = append(out, timedObject{kindReplicaSet, rs.Name, true})
+		}
+	}
+	for _, pod := range lists.Filter(s.orderedPods(), isReady) {
+		if owner := metav1.GetControllerOf(pod); owner != nil && awaitsAvailability[owner.Name] {
+			out = append(out, timedObject{kindPod, pod.Name, false})
+		}
+	}
+	if ro := s.rollout(); ro != nil {
+		isTimed := hasDeadline(ro) || len(ro.Status.PauseConditions) > 0 && hasTimedPause(ro)
+		out = append(out, timedObject{kindRollout, ro.Name, isTimed && len(ro.Status.Canary.StepPluginStatuses) == 0})
+	}
+	return out
+}
+
+// hasDeadline reports whether the progress deadline is near enough for a script to reach it.
+func hasDeadline(ro *v1alpha1.Rollout) bool {
+	const far = 10 * 3600
+	return ro.Status.Phase == v1alpha1.RolloutPhaseProgressing && ro.Spec.ProgressDeadlineSeconds != nil &&
+		*ro.Spec.ProgressDeadlineSeconds < far
+}
+
+// hasRunningTimer reports whether an update waits for time to pass.
+func (s *session) hasRunningTimer(ro *v1alpha1.Rollout) bool {
+	isPluginRunning := slices.ContainsFunc(ro.Status.Canary.StepPluginStatuses, func(p v1alpha1.StepPluginStatus) bool {
+		return p.FinishedAt == nil
+	})
+	return ro.Status.Phase != v1alpha1.RolloutPhaseHealthy && (isPluginRunning || len(s.timedObjects()) > 1)
+}
+
+func inStableOrder[T any, P object[T]](s *session, resource string) []*T {
+	all := recordedObjects[T, P](s, resource)
+	key := func(o *T) string { return stableKey(*P(o).GetObjectMeta().(*metav1.ObjectMeta)) }
+	slices.SortStableFunc(all, func(a, b *T) int { return cmp.Compare(key(a), key(b)) })
+	return all
+}
+
+// wait advances the timers of one object after the other, so that no two expire together. The first timer
+// of each kind expires in real time, which shows that the controller wakes up for it.
+func (s *session) wait(ctx context.Context, m Move) error {
+	start := s.Clock.Now().Truncate(time.Second).Add(time.Second)
+	if err := s.Sleep(ctx, start.Sub(s.Clock.Now())); err != nil {
+		return err
+	}
+	all := s.timedObjects()
+	leader, _ := lists.Find(all, func(t timedObject) bool { return t.canLead && !slices.Contains(s.awaitedKinds, t.kind) })
+	s.awaitedKinds = append(s.awaitedKinds, leader.kind)
+	for _, t := range all {
+		now := s.Clock.Now().Truncate(time.Second)
+		base := now.Add(-overshoot)
+		if t == leader {
+			base = now.Add(leadTime)
+		}
+		err := s.shiftTimes(ctx, t, func(at time.Time) time.Time {
+			offset := at.Sub(now).Round(time.Hour)
+			if offset == 0 && !at.Before(start) { // it was written during this move
+				return at
+			}
+			return base.Add(offset - m.Wait.AsTimeDuration())
+		})
+		if err == nil && t == leader {
+			err = s.awaitWakeUp(ctx, base)
+		}
+		if err = cmp.Or(client.IgnoreNotFound(err), s.awaitIdle(ctx)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitWakeUp waits until a timer has expired. The reconciles until then do not count towards a loop.
+func (s *session) awaitWakeUp(ctx context.Context, expiry time.Time) error {
+	if err := s.Sleep(ctx, expiry.Add(wakeUpTime).Sub(s.Clock.Now())); err != nil {
+		return err
+	}
+	now, err := s.ProbeController(ctx)
+	if err == nil && !now.Stopped { // otherwise awaitIdle reports it
+		s.idleness.observe(now, s.objectsVersion())
+		s.idleness.beginMove()
+	}
+	return nil
+}
+
+// shiftTimes replaces the times in the timer fields of an object.
+func (s *session) shiftTimes(ctx context.Context, t timedObject, shift func(time.Time) time.Time) error {
+	body, exists := s.Recorder.LatestObject(kinds[t.kind].groupVersionResource().GroupResource().String(), s.Namespace, t.name)
+	var live map[string]any
+	if !exists || json.Unmarshal(body, &live) != nil {
+		return nil
+	}
+	patch := Manifest{}
+	for _, path := range timerFields[t.kind] {
+		if value := tree.Get(live, path...); value != nil {
+			patch = tree.Merge(patch, nested(withShiftedTimes(value, shift), path...))
+		}
+	}
+	return s.mergePatch(ctx, t.kind, t.name, patch, t.kind == kindRollout || t.kind == kindPod)
+}
+
+func withShiftedTimes(value any, shift func(time.Time) time.Time) any {
+	switch value := value.(type) {
+	case map[string]any:
+		for key, member := range value {
+			value[key] = withShiftedTimes(member, shift)
+		}
+	case []any:
+		for i, item := range value {
+			value[i] = withShiftedTimes(item, shift)
+		}
+	case string:
+		if at, err := time.Parse(time.RFC3339, value); err == nil {
+			return shift(at).UTC().Format(time.RFC3339)
+		}
+	}
+	return value
+}
+
+// lastError returns the latest measurement of a metric if it is an error that the controller will retry.
+func lastError(run *v1alpha1.AnalysisRun) *v1alpha1.Measurement {
+	for _, result := range run.Status.MetricResults {
+		if n := len(result.Measurements); n > 0 && !result.Phase.Completed() && !run.Status.Phase.Completed() &&
+			result.Measurements[n-1].Phase == v1alpha1.AnalysisPhaseError {
+			return &result.Measurements[n-1]
+		}
+	}
+	return nil
+}
+
+// holdShortTimer extends one timer of a few seconds to an hour, and reports whether it found one. These
+// are the default scale-down delays, and the retries of a measurement or a step plugin after an error.
+func (s *session) holdShortTimer(ctx context.Context) (bool, error) {
+	now := s.Clock.Now()
+	isNear := func(at time.Time) bool { return at.Sub(now).Round(time.Hour) == 0 }
+	for _, rs := range inStableOrder[appsv1.ReplicaSet](s, recording.ResourceReplicaSets) {
+		at, err := time.Parse(time.RFC3339, rs.Annotations[recording.ScaleDownDeadlineAnnotation])
+		if err == nil && at.After(now) && isNear(at) {
+			patch := nested(now.Add(time.Hour).UTC().Format(time.RFC3339), timerFields[kindReplicaSet][0]...)
+			return true, s.mergePatch(ctx, kindReplicaSet, rs.Name, patch, false)
+		}
+	}
+	return s.holdRetry(ctx, isNear, now.Add(time.Hour))
+}
+
+// holdRetry moves the time of one recent error ahead.
+func (s *session) holdRetry(ctx context.Context, isNear func(time.Time) bool, to time.Time) (bool, error) {
+	for _, run := range inStableOrder[v1alpha1.AnalysisRun](s, recording.ResourceAnalysisRuns) {
+		if m := lastError(run); m != nil && m.FinishedAt != nil && isNear(m.FinishedAt.Time) {
+			run = run.DeepCopy()
+			lastError(run).FinishedAt.Time = to
+			patch := Manifest{"status": Manifest{"metricResults": run.Status.MetricResults}}
+			return true, s.mergePatch(ctx, kindAnalysisRun, run.Name, patch, false)
+		}
+	}
+	ro := s.rollout().DeepCopy()
+	if ro == nil {
+		return false, nil
+	}
+	for _, p := range ro.Status.Canary.StepPluginStatuses {
+		if p.Phase == v1alpha1.StepPluginPhaseError && p.UpdatedAt != nil && isNear(p.UpdatedAt.Time) {
+			p.UpdatedAt.Time = to
+			patch := Manifest{"status": Manifest{"canary": Manifest{"stepPluginStatuses": ro.Status.Canary.StepPluginStatuses}}}
+			return true, s.mergePatch(ctx, kindRollout, ro.Name, patch, true)
+		}
+	}
+	return false, nil
+}
+
+// awaitNextSecond waits until the newest object of the resources is from an earlier second. The
+// controller orders objects by their creation times, which have no fractions.
+func (s *session) awaitNextSecond(ctx context.Context, resources ...string) error {
+	var newest time.Time
+	for _, resource := range resources {
+		for _, o := range recordedObjects[metav1.PartialObjectMetadata](s, resource) {
+			if o.CreationTimestamp.After(newest) {
+				newest = o.CreationTimestamp.Time
+			}
+		}
+	}
+	return s.Sleep(ctx, newest.Add(time.Second).Sub(s.Clock.Now()))
+}
