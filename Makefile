@@ -9,7 +9,7 @@ STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' 
 STAMP += -X reckon.dev/reckon/harness/infra/toolchain.defaultModuleProxy=$(shell sed -n 's/^GOPROXY=//p' "$$($(GO) env GOROOT)/go.env")
 COMPONENTS := $(CURDIR)/bin/components
 
-.PHONY: fuzz soak snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-real-images test-kind unit components kind-components kind-node lint lint-macos bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
+.PHONY: gate-power fuzz soak snapshot install dist build drill drill-kind test test-wide test-random test-race test-nodes test-real-images test-kind unit components kind-components kind-node lint lint-macos bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # Use the same compiler flags as component builds, so that both share the build cache.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
@@ -63,7 +63,7 @@ TEST = $(GO) test -vet off -timeout $(if $(filter wide,$(TIER)),4h,1h)
 WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 
 # The quick tier does not link the tests of maintainers' tools, nor those that need kind.
-NOT_QUICK := %/tools/snapshot %/tools/renew %/tools/randomdrill %/componenttest
+NOT_QUICK := %/tools/snapshot %/tools/renew %/tools/randomdrill %/tools/gatepower %/componenttest
 PACKAGES = $(if $(filter quick,$(TIER)),$(filter-out $(NOT_QUICK),$(shell $(GO) list -e -find ./...)),./...)
 
 # Packages that start clusters go first. They mostly wait, so two more packages than cores run at

@@ -1,4 +1,4 @@
-# The cells that `reckon gate argo-rollouts OLD NEW` runs on both versions: the variants of the
+# The cells that the Argo Rollouts gate runs instead of generated cases: the variants of the
 # rollback in which releases have differed, its recovery options, and control cases. The gate adds
 # cells of the scenario upgrade-noop, which replace the old controller with the new one. Those are
 # not in this file, because they depend on both versions (parameters from and to) and on the
@@ -7,7 +7,7 @@ apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollouts-upgrade
-  summary: the rollbacks that reckon gate argo-rollouts compares
+  summary: rollbacks in which releases have differed, for reckon gate --drill
 spec:
   cluster: {provider: embedded}
   scenarios:

@@ -48,7 +48,7 @@ func TestChaosRejectsBadFlags(t *testing.T) {
 		"chaos --resume --seed 2":                             "--resume cannot be combined with --seed",
 		"chaos --resume --parallel 1000":                      "--parallel: invalid",
 		"gate argo-rollouts v1.8.2 v1.8.3 --require-complete": "--require-complete requires --chaos",
-		"gate argo-rollouts v1.8.2 v1.8.3 --budget 1m":        "--budget requires --chaos",
+		"gate kubernetes v1.33.4 v1.34.3 --budget 1m":         "--budget requires --chaos",
 	} {
 		code, _, stderr := inProcess(t, append(strings.Fields(args), "--results", t.TempDir())...)
 		if code != exit.CodeUsage || !strings.Contains(stderr, want) {

@@ -137,6 +137,7 @@ func TestACampaignAsAJob(t *testing.T) {
 	y.expectEnd(c, exit.CodeAborted)
 
 	y.testScorecard()
+	y.testGate()
 	y.testLostLogs()
 	y.testLostPods()
 }
@@ -153,6 +154,15 @@ func (y *jobFixture) testScorecard() {
 	if got := answersIn(y.t, c.stdout.String()); got != "safe safe" {
 		y.t.Errorf("answers %q, want safe twice", got)
 	}
+}
+
+// testGate runs a generated case of the gate as a Job.
+func (y *jobFixture) testGate() {
+	image := y.loadImageFor("rollout-states")
+	c := y.testSandbox().start("gate", "argo-rollouts", patchedVersion, patchedVersion, "--case", shortCases[1],
+		"--on", "stage", "--namespace", y.namespace, "--image", image, "--shards", "2", "--cpu", "900m",
+		"--kubeconfig", y.kubeconfig, "--trust", y.trust, "--results", y.t.TempDir())
+	y.expectEnd(c, exit.CodePass, "2 shards")
 }
 
 // testLostLogs truncates one pod's log and rotates another's while the connection is down.

@@ -166,7 +166,7 @@ func TestGateWithNothingNewerLeavesACampaign(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
 		{"gate argo-rollouts v1.9.2 latest --results", "UP TO DATE"},
 		{"gate --resume --results", "UP TO DATE"},
-		{"campaigns --results", "rollouts-upgrade"},
+		{"campaigns --results", "rollouts-generated"},
 		{"history -o json", `"changed": false`},
 		{"history -o html", "NO CHANGE"},
 	} {

@@ -9,15 +9,17 @@ const (
 	// ControllerFails means that the controller changes nothing any more, and that its reconciles fail.
 	ControllerFails = "the controller's reconciles keep failing"
 	// The remaining ones end the script.
-	RolloutRefused   = "the controller rejects the new Rollout as invalid"
-	ControllerLoops  = "the controller keeps reconciling"
-	ControllerHangs  = "the controller does not finish a reconcile"
-	ControllerExited = "the controller exited"
+	RolloutRefused    = "the controller rejects the new Rollout as invalid"
+	ControllerLoops   = "the controller keeps reconciling"
+	ControllerHangs   = "the controller does not finish a reconcile"
+	ControllerIgnores = "the controller does not reconcile after a change"
+	ControllerExited  = "the controller exited"
 )
 
 // EndsScript reports whether the error of a step means that no move can follow.
 func EndsScript(stepError string) bool {
-	return slices.Contains([]string{RolloutRefused, ControllerLoops, ControllerHangs, ControllerExited}, stepError)
+	endings := []string{RolloutRefused, ControllerLoops, ControllerHangs, ControllerIgnores, ControllerExited}
+	return slices.Contains(endings, stepError)
 }
 
 // EndpointComponent is the Log.Component of the calls to a run's scripted metric provider and plugins.

@@ -92,6 +92,8 @@ type RepeatableRun struct {
 	Resources []Resource
 	// HasScriptedPlugins gives the controller the plugins of package scriptedplugin.
 	HasScriptedPlugins bool
+	// WriteDelay is how long the responses to the controller's writes are held back.
+	WriteDelay time.Duration
 	// ControllerArgs are further flags of the Argo Rollouts controller.
 	ControllerArgs []string
 }

@@ -35,7 +35,10 @@ type Config struct {
 	// Dir is where the controller's kubeconfig is written.
 	Dir string
 	// StartController starts the controller with a kubeconfig. It is called again for each restart.
+	// If it is nil, the caller starts the controller with Proxy.Kubeconfig, and injects no fault.
 	StartController func(ctx context.Context, kubeconfig string) (Process, error)
+	// WriteDelay holds back the response to every write, so that the watch event arrives first.
+	WriteDelay time.Duration
 	// OnWrite receives each write of the controller once its outcome is known.
 	OnWrite func(recording.ControllerWrite)
 	// OnFailure is called if the proxy stops serving or cannot restart the controller.
@@ -79,6 +82,9 @@ func Start(ctx context.Context, config Config) (*Proxy, error) {
 		p.cancel()
 		return nil, fmt.Errorf("starting the API proxy: %w", err)
 	}
+	if config.StartController == nil {
+		return p, nil
+	}
 	process, err := config.StartController(ctx, p.kubeconfig)
 	if err != nil {
 		return nil, errors.Join(err, p.Close())
@@ -86,6 +92,9 @@ func Start(ctx context.Context, config Config) (*Proxy, error) {
 	p.process = process
 	return p, nil
 }
+
+// Kubeconfig returns the path of the file with which a controller reaches the proxy.
+func (p *Proxy) Kubeconfig() string { return p.kubeconfig }
 
 func (p *Proxy) listen() error {
 	upstream := rest.CopyConfig(p.config.Upstream)
@@ -119,7 +128,8 @@ func (p *Proxy) listen() error {
 				r.SetURL(target)
 				r.Out.Header.Del("Accept-Encoding") // the proxy reads responses
 			},
-			Transport: roundTripperFunc(p.roundTrip), FlushInterval: -1, ErrorLog: discard,
+			Transport: roundTripperFunc(p.roundTrip), ModifyResponse: p.delayWrite,
+			FlushInterval: -1, ErrorLog: discard,
 			// Send no response. This closes an HTTP/1 connection and resets an HTTP/2 stream.
 			ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
 		},
@@ -129,6 +139,13 @@ func (p *Proxy) listen() error {
 			p.config.OnFailure(fmt.Errorf("the API proxy stopped: %w", err))
 		}
 	})
+	return nil
+}
+
+func (p *Proxy) delayWrite(response *http.Response) error {
+	if request := response.Request; p.config.WriteDelay > 0 && request.Method != http.MethodGet {
+		sleep(request.Context(), p.config.WriteDelay, nil)
+	}
 	return nil
 }
 

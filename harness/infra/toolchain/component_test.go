@@ -18,6 +18,7 @@ func TestParseRequest(t *testing.T) {
 		"argo-rollouts=../my-fork":     {Component: "argo-rollouts", SourceDir: "../my-fork"},
 		"argo-rollouts=.":              {Component: "argo-rollouts", SourceDir: "."},
 		"argo-rollouts=forks/rollouts": {Component: "argo-rollouts", SourceDir: "forks/rollouts"},
+		"argo-rollouts=../a@v1.8.2":    {Component: "argo-rollouts", SourceDir: "../a", Version: "v1.8.2"},
 		"argo-rollouts=/a/b@c":         {Component: "argo-rollouts", SourceDir: "/a/b@c"},
 	} {
 		if got, err := ParseRequest(in); err != nil || got != want {

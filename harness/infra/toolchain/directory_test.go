@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -37,6 +38,26 @@ func TestAPatchedDirectoryIsBuiltAndNotTouched(t *testing.T) {
 		t.Errorf("after a patch the binary says %q", out)
 	}
 	b.noLeftovers()
+}
+
+func TestADirectoryIsBuiltWithCoverageAndKeepsItsPatches(t *testing.T) {
+	t.Parallel()
+	b := newFixture(t)
+	dir, counters := t.TempDir(), t.TempDir()
+	writeFiles(t, dir, widgetFiles("1.24"))
+	writeFiles(t, dir, map[string]string{"gear/gear.go": "package gear\n\nfunc Teeth() string { return \"public\" }\n"})
+	b.builder.Components[0].Edits = []SourcePatch{{File: "gear/gear.go", Old: "public", New: "loopback", Reason: "test"}}
+	plain := b.build(Request{Component: "widget", SourceDir: dir})
+	b.builder.Env = append(b.builder.Env, "GOFLAGS=-modcacherw -cover")
+	covered := b.build(Request{Component: "widget", SourceDir: dir})
+	path, _ := covered.BinaryPath("widgetd")
+	cmd := exec.CommandContext(t.Context(), path)
+	cmd.Env = []string{"GOCOVERDIR=" + counters}
+	out, err := cmd.Output()
+	written, _ := os.ReadDir(counters)
+	if err != nil || !strings.Contains(string(out), "loopback") || len(written) == 0 || covered.CacheKey == plain.CacheKey {
+		t.Errorf("the binary printed %q and wrote %d files: %v", out, len(written), err)
+	}
 }
 
 func TestContentHashChangesWithWhatABuildReads(t *testing.T) {

@@ -95,10 +95,6 @@ func (f flattener) format(pattern, value string) string {
 			return "current"
 		}
 		return "outdated"
-	case "status.currentStepHash":
-		if addressPattern.Match(f.object.Body) { // the hash covers the port of the run's endpoint
-			return "set"
-		}
 	case "status.workloadObservedGeneration", "metadata.annotations.rollout.argoproj.io/workload-generation":
 		return "set" // they count the writes to another object
 	}

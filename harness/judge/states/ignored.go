@@ -40,6 +40,10 @@ var Exceptions = []Exception{
 		Reason: "it counts writes, and a controller can make one change in several",
 	},
 	{
+		Paths:  []string{"metadata.labels.reckon.dev/resync"},
+		Reason: "a run sets it to cause a reconcile",
+	},
+	{
 		Resource: recording.ResourceExperiments,
 		Paths:    []string{"status.templateStatuses[].lastTransitionTime"},
 		Reason:   "whether it is set depends on the order of two writes",
@@ -57,7 +61,7 @@ var Exceptions = []Exception{
 			"status.canary.currentStepAnalysisRunStatus.name", "status.canary.currentBackgroundAnalysisRunStatus.name",
 			"status.blueGreen.prePromotionAnalysisRunStatus.name", "status.blueGreen.postPromotionAnalysisRunStatus.name",
 			"status.metricResults", "status.runSummary", "status.templateStatuses", "status.analysisRuns",
-			"spec.metrics", "spec.terminate", "metadata.labels.reckon.dev/resync"},
+			"spec.metrics", "spec.terminate"},
 		Scope:  Disturbed,
 		Reason: "they describe how the state was reached",
 	},

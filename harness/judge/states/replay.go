@@ -103,13 +103,21 @@ func (r *Replay) learnNames(o *Object) {
 	if o.Namespace != "" {
 		r.names[o.Namespace] = "NAMESPACE"
 	}
+	if o.Resource == recording.ResourceRollouts && addressPattern.Match(o.Body) {
+		var rollout struct {
+			Status struct{ CurrentStepHash string }
+		}
+		if json.Unmarshal(o.Body, &rollout) == nil && rollout.Status.CurrentStepHash != "" {
+			r.names[rollout.Status.CurrentStepHash] = "HASH" // it covers the port of the run's endpoint
+		}
+	}
 	hash := o.templateHash()
 	if hash == "" || r.names[hash] != "" || o.Resource != recording.ResourceReplicaSets && !o.isStatefulPod() {
 		return
 	}
 	base := cmp.Or(o.view.Spec.Template.Metadata.Labels[recording.VersionLabel],
 		o.view.Metadata.Labels[recording.VersionLabel], "unlabeled")
-	if template := o.view.Metadata.Annotations["experiment.argoproj.io/template-name"]; template != "" {
+	if template := o.view.Metadata.Annotations["experiment.argoproj.io/template-name"]; template != "" && r.scope == Disturbed {
 		base += "/" + template
 	}
 	if o.view.Controller().Kind == "Deployment" && r.scope == Repeatable { // a Rollout can use the same template
@@ -153,9 +161,9 @@ func (r *Replay) NameOf(o *Object) string {
 	version := r.names[o.templateHash()]
 	isRepeated := o.kind == "AnalysisRun" || o.kind == "Experiment"
 	switch {
-	case o.kind == "Pod" && !o.isStatefulPod() && version == "":
+	case o.kind == "Pod" && !o.isStatefulPod() && (version == "" || r.scope == Repeatable):
 		return "Pod of " + r.Normalize(o.view.Controller().Name)
-	case version == "":
+	case version == "", o.view.Controller().Kind == "Experiment" && r.scope == Repeatable: // Experiments can share a hash
 	case o.kind == "ReplicaSet":
 		return o.kind + " " + version
 	case o.kind == "Pod" && !o.isStatefulPod(), isRepeated && r.scope == Disturbed:

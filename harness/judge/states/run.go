@@ -160,6 +160,7 @@ func (m *recordedMove) addLogLine(line string) {
 }
 
 func (p *runReader) finish(v judge.Verdict, set *series.Set) Run {
+	var repeated Fields
 	for _, m := range p.moves {
 		if m.objects == nil && !m.isFinal { // the move did not end
 			break
@@ -173,6 +174,13 @@ func (p *runReader) finish(v judge.Verdict, set *series.Set) Run {
 			p.run.IsCutShort, p.run.Failure = true, ""
 			break
 		}
+		// A failing controller repeats its events with every retry, which may or may not fall into the next move.
+		maps.DeleteFunc(state[ControllerObject], func(field, _ string) bool { return repeated[field] == Present })
+		if !m.isSkipped && m.activity[FieldOutcome] != recording.ControllerFails {
+			repeated = nil
+		} else if !m.isSkipped {
+			repeated = merged(repeated, m.activity)
+		}
 		maps.Copy(state, p.State(m.objects))
 		state[EndpointObject], state[GuardsObject] = p.normalized(m.calls), exceededGuards(v, set, m.step)
 		created := map[string]int{}
@@ -185,6 +193,12 @@ func (p *runReader) finish(v judge.Verdict, set *series.Set) Run {
 		p.run.Moves = append(p.run.Moves, Move{Name: m.step, State: state, IsSkipped: m.isSkipped})
 	}
 	return p.run
+}
+
+func merged(a, b Fields) Fields {
+	out := maps.Clone(b)
+	maps.Copy(out, a)
+	return out
 }
 
 func (p *runReader) normalized(fields Fields) Fields {

@@ -79,7 +79,7 @@ func (r Resource) Name() string { return r.GVR.GroupResource().String() }
 type Recorder struct {
 	// injections counts the faults that the script has injected.
 	injections atomic.Int64
-	logLines   atomic.Int64
+	onLogLine  atomic.Pointer[func(line string)]
 
 	cfg     Config
 	clock   clock.WithTicker
@@ -248,12 +248,14 @@ func (r *Recorder) LogLineRecorder(component string) func(line string) {
 func (r *Recorder) ProcessLogLineRecorder(component string, process int) func(line string) {
 	return func(line string) {
 		r.emit(recording.Record{Log: &recording.Log{Component: component, ProcessNumber: process, Line: line}})
-		r.logLines.Add(1)
+		if observe := r.onLogLine.Load(); observe != nil {
+			(*observe)(line)
+		}
 	}
 }
 
-// LogLineCount returns the number of log lines that have been recorded.
-func (r *Recorder) LogLineCount() int64 { return r.logLines.Load() }
+// ObserveLogLines makes the recorder pass all later log lines to observe, from any goroutine.
+func (r *Recorder) ObserveLogLines(observe func(line string)) { r.onLogLine.Store(&observe) }
 
 // RedactLine returns a log line as Config.Redact leaves it.
 func (r *Recorder) RedactLine(line string) string {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log"
 	"maps"
@@ -20,7 +19,6 @@ import (
 
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/tools/gatepower/switches"
@@ -147,7 +145,7 @@ func (b *bench) runUnchanged(ctx context.Context) error {
 }
 
 // runLimit ends a run that a mutation makes hang.
-const runLimit = 6 * time.Minute
+const runLimit = 5 * time.Minute
 
 // run runs a cell with some mutations. read gets the run before its files are removed, or nil if it
 // exceeded runLimit.
@@ -190,65 +188,4 @@ func (b *bench) withSwitches(dir, marksFile string, mutations []int) (engine.Art
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	return parts, os.WriteFile(launcher.Path, []byte(script), 0o700)
-}
-
-// try runs the first moves of a case with mutations, and returns why that fails the gate, or "". With several
-// mutations, one run that differs is enough, because each of them is then tried again.
-func (b *bench) try(ctx context.Context, c *testCase, moves int, mutations []int) (reason string, err error) {
-	if c.generated == nil {
-		return b.tryCell(ctx, c, mutations)
-	}
-	c.mu.Lock()
-	trial := c.generated.Shortened(moves)
-	c.mu.Unlock()
-	cases := []*upgradegate.Case{trial}
-	for cells := []plan.Cell{trial.New.Cell}; len(cells) > 0; cells = upgradegate.Reruns(cases) {
-		for _, cell := range cells {
-			on := mutations
-			if cell.Rerun.Of == trial.Old.Cell.Name {
-				on = nil
-			}
-			err := b.run(ctx, cell, "", on, func(run *engine.RunResult) error {
-				c.mu.Lock()
-				defer c.mu.Unlock()
-				if on == nil {
-					return errors.Join(c.generated.Add(cell, run), trial.Add(cell, run))
-				}
-				return trial.Add(cell, run)
-			})
-			if err != nil {
-				return "", err
-			}
-		}
-		if len(mutations) > 1 && !trial.Compare().IsComplete {
-			return "differs", nil
-		}
-	}
-	var d gate.Decision
-	d.AddCases(0, upgradegate.CaseResults(cases), nil, nil)
-	return reasonOf(d), nil
-}
-
-// tryCell is try for a cell of a drill.
-func (b *bench) tryCell(ctx context.Context, c *testCase, mutations []int) (reason string, err error) {
-	err = b.run(ctx, c.cell, "", mutations, func(run *engine.RunResult) error {
-		var mutated []report.RunData
-		if run != nil {
-			mutated = append(mutated, run.Run)
-		}
-		result, err := b.gate.Decide(upgradegate.GateRuns{{c.recorded}, mutated}, nil, nil)
-		reason = reasonOf(result.Decision)
-		if len(mutations) > 1 && result.Outcome != judge.Pass {
-			reason = "differs"
-		}
-		return err
-	})
-	return reason, err
-}
-
-func reasonOf(d gate.Decision) string {
-	if d.Outcome != judge.Fail {
-		return ""
-	}
-	return d.Cells[0].Cell + ": " + d.Cells[0].Reasons[0]
 }

@@ -159,6 +159,15 @@ func (r *rewriter) addPoint(kind pointKind, node ast.Node) int {
 	return len(*r.points) - 1
 }
 
+// plantedPoint returns the point of a planted bug, which all its calls share.
+func (r *rewriter) plantedPoint(call *ast.CallExpr) int {
+	isSame := func(p point) bool { return p.kind == plantedBug && p.text == r.textOf(call) }
+	if i := slices.IndexFunc(*r.points, isSame); i >= 0 {
+		return i
+	}
+	return r.addPoint(plantedBug, call)
+}
+
 func (r *rewriter) visit(node ast.Node) bool {
 	switch node := node.(type) {
 	case *ast.BlockStmt:
@@ -175,7 +184,7 @@ func (r *rewriter) visit(node ast.Node) bool {
 		r.addOffByOne(node)
 	case *ast.CallExpr:
 		if r.textOf(node.Fun) == plantedFunc {
-			r.replace(node.Pos(), node.End(), fmt.Sprintf("switches.On(%d)", r.addPoint(plantedBug, node)))
+			r.replace(node.Pos(), node.End(), fmt.Sprintf("switches.On(%d)", r.plantedPoint(node)))
 			return false
 		}
 	case *ast.GenDecl:

@@ -89,9 +89,9 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	mutations := sample(points, o)
-	caught, err := b.search(ctx, mutations)
+	results, err := b.search(ctx, mutations)
 	if err == nil {
-		printMutations(os.Stdout, points, mutations, caught, b.isReached)
+		printMutations(os.Stdout, points, mutations, results, b.isReached)
 	}
 	return err
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"text/tabwriter"
+
+	"reckon.dev/reckon/harness/judge"
 )
 
 // A share counts how many of some points have a property.
@@ -63,13 +65,16 @@ func writeUncovered(file string, points []point, isReached func(int) bool) error
 	return os.WriteFile(file, text, 0o644)
 }
 
-func printMutations(w io.Writer, points []point, mutations []int, caught map[int]string, isReached func(int) bool) {
+func printMutations(w io.Writer, points []point, mutations []int, results map[int]trial, isReached func(int) bool) {
 	byKind := shares{}
 	for _, number := range mutations {
-		byKind.add(string(points[number].kind), caught[number] != "")
+		t := results[number]
+		byKind.add(string(points[number].kind), t.outcome == judge.Fail)
 		switch {
-		case caught[number] != "":
-			fmt.Fprintf(w, "caught       %s\n               by %s\n", points[number], caught[number])
+		case t.outcome == judge.Fail:
+			fmt.Fprintf(w, "caught       %s\n               by %.200s\n", points[number], t.reason)
+		case t.outcome != "":
+			fmt.Fprintf(w, "inconclusive %s\n               in %.200s\n", points[number], t.reason)
 		case isReached(number):
 			fmt.Fprintf(w, "survived     %s\n", points[number])
 		default:

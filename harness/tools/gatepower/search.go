@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"log"
 	"math"
 	"slices"
 	"sync"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -17,21 +19,24 @@ const movesAfter = 6
 type search struct {
 	*bench
 	mu sync.Mutex
-	// caught holds why each mutation fails the gate.
-	caught map[int]string
+	// results holds the trials of the mutations that did not pass alone.
+	results map[int]trial
 }
 
-// search returns why each mutation that the gate catches fails it. The mutations that survive a short
+// search returns the trials of the mutations that do not pass the gate. The mutations that pass a short
 // trial go through all cases together, and are split only where a case differs.
-func (b *bench) search(ctx context.Context, mutations []int) (map[int]string, error) {
-	s := &search{bench: b, caught: map[int]string{}}
+func (b *bench) search(ctx context.Context, mutations []int) (map[int]trial, error) {
+	s := &search{bench: b, results: map[int]trial{}}
 	log.Printf("trying %d mutations alone", len(mutations))
 	if err := each(ctx, b, mutations, s.tryAlone); err != nil {
 		return nil, err
 	}
-	log.Printf("%d are caught; trying the others on all cases that reach them", len(s.caught))
-	err := each(ctx, b, b.cases, func(ctx context.Context, c *testCase) error { return s.bisect(ctx, c, math.MaxInt, mutations) })
-	return s.caught, err
+	log.Printf("%d did not pass; trying the others on all cases that reach them", len(s.results))
+	err := each(ctx, b, b.cases, func(ctx context.Context, c *testCase) error {
+		defer log.Printf("%s is done", c.cell.Name)
+		return s.bisect(ctx, c, math.MaxInt, mutations)
+	})
+	return s.results, err
 }
 
 // tryAlone tries a mutation on the start of the case that reaches it first.
@@ -44,26 +49,43 @@ func (s *search) tryAlone(ctx context.Context, mutation int) error {
 	return s.bisect(ctx, c, c.reachedAt[mutation]+movesAfter, []int{mutation})
 }
 
-func (s *search) bisect(ctx context.Context, c *testCase, moves int, mutations []int) error {
+// undecided returns the mutations without a result that the first moves of a case reach.
+func (s *search) undecided(c *testCase, moves int, mutations []int) []int {
 	s.mu.Lock()
-	mutations = lists.Filter(mutations, func(m int) bool { return c.reachedAt[m] != 0 && s.caught[m] == "" })
-	s.mu.Unlock()
+	defer s.mu.Unlock()
+	return lists.Filter(mutations, func(m int) bool {
+		return c.reachedAt[m] != 0 && c.reachedAt[m] <= moves && s.results[m].outcome == ""
+	})
+}
+
+// bisect tries mutations together on the first moves of a case. If the case differs, it finds those that
+// cause the first difference, and tries the others again.
+func (s *search) bisect(ctx context.Context, c *testCase, moves int, mutations []int) error {
+	mutations = s.undecided(c, moves, mutations)
 	if len(mutations) == 0 {
 		return nil
 	}
-	reason, err := s.try(ctx, c, moves, mutations)
+	t, err := s.try(ctx, c, moves, mutations)
 	switch {
-	case err != nil || reason == "":
+	case err != nil || t.outcome == judge.Pass:
 		return err
 	case len(mutations) == 1:
+		log.Printf("mutation %d: %s", mutations[0], t.outcome)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.caught[mutations[0]] = reason
+		if s.results[mutations[0]].outcome != judge.Fail {
+			s.results[mutations[0]] = t
+		}
 		return nil
 	}
-	half := len(mutations) / 2
-	if err := s.bisect(ctx, c, moves, mutations[:half]); err != nil {
-		return err
+	until := cmp.Or(t.move, moves)
+	for half := range slices.Chunk(mutations, (len(mutations)+1)/2) {
+		if err := s.bisect(ctx, c, until, half); err != nil {
+			return err
+		}
 	}
-	return s.bisect(ctx, c, moves, mutations[half:])
+	if until < moves && len(s.undecided(c, moves, mutations)) < len(mutations) {
+		return s.bisect(ctx, c, moves, mutations)
+	}
+	return nil
 }

@@ -102,16 +102,16 @@ func TestTamperedRuns(t *testing.T) {
 		}},
 		{name: "another message", alter: func(r *tampered) { r.set("quiet", recording.ResourceRollouts, "", "reworded", "status", "message") }},
 		{name: "end state", alter: func(r *tampered) { r.set("quiet", recording.ResourceRollouts, "", true, "status", "abort") },
-			kind: chaos.KindState, want: "after move 7 (restart controller), abort of Rollout drill is set instead of unset"},
+			kind: chaos.KindState, want: "after move 7 (restart controller), abort of Rollout drill is true instead of unset"},
 		{name: "hidden by a later move", alter: func(r *tampered) { resize(r, 0) },
 			kind: chaos.KindState, want: "after move 1 (update), ReplicaSet v2 has 0 replicas instead of 2", hidden: true},
 		{name: "a selector", alter: func(r *tampered) {
 			r.set("quiet", recording.ResourceServices, "drill-stable", map[string]any{"app": "drill"}, "spec", "selector")
-		}, kind: chaos.KindState, want: "selector of Service drill-stable is app=drill instead of v2"},
+		}, kind: chaos.KindState, want: "selector of Service drill-stable is unset instead of v2"},
 		{name: "a weight", alter: func(r *tampered) {
 			route := map[string]any{"name": "extra", "route": []any{map[string]any{"destination": map[string]any{"subset": "canary"}, "weight": 5}}}
 			r.set("quiet", recording.ResourceVirtualServices, "", []any{route}, "spec", "tcp")
-		}, kind: chaos.KindState, want: "route extra of VirtualService drill is canary 5 instead of unset"},
+		}, kind: chaos.KindState, want: "spec.tcp[extra].name of VirtualService drill is extra instead of unset"},
 		{name: "a duplicate AnalysisRun", alter: func(r *tampered) {
 			r.InsertModifiedCopy(r.IndexOfStepStart(second)-1, r.last(second, recording.ResourceAnalysisRuns, ""),
 				func(o *recording.Object) { o.Name += ".9" })

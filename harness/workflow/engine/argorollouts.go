@@ -61,8 +61,13 @@ func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelC
 	}
 	first := s.run.cell.Versions[scenario.ArgoRollouts]
 	if s.run.upgrades(scenario.ArgoRollouts) || s.run.repeatable() != nil {
-		releases := &rolloutsUpgrader{runtime: s, rec: rec}
+		kubeconfig, closeProxy, err := s.kubeconfigForRollouts(ctx)
+		if err != nil {
+			return controllerHooks{}, err
+		}
+		releases := &rolloutsUpgrader{runtime: s, rec: rec, kubeconfig: kubeconfig}
 		if err := releases.start(ctx, first); err != nil {
+			closeProxy()
 			return controllerHooks{}, err
 		}
 		go watchPart(ctx, fail, argorollouts.ComponentName, releases.running[0].Process)
@@ -71,7 +76,11 @@ func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelC
 			st.ProbeController = releases.probe
 			st.CountRequests = releases.countRequests
 		}
-		return controllerHooks{configureDriver: configure, end: releases.unwatch}, nil
+		end := func() {
+			releases.unwatch()
+			closeProxy()
+		}
+		return controllerHooks{configureDriver: configure, end: end}, nil
 	}
 	started, err := s.startRolloutsRelease(ctx, rec, first, 0)
 	if err != nil {

@@ -21,7 +21,8 @@ type rolloutsUpgrader struct {
 	rec     *recorder.Recorder
 
 	// running lists the controllers that were started and not stopped, oldest first.
-	running []*runningController
+	running    []*runningController
+	kubeconfig string
 	// started counts all controllers ever started.
 	started int
 	// version is that of the controller that was started last. It may be a source directory.
@@ -44,7 +45,8 @@ func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	if r := c.runtime.run; r.scenario.UsesLeaderElection(r.params) {
 		instance = c.started
 	}
-	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, c.version, instance)
+	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, c.version, instance,
+		func(config *argorollouts.Config) { config.Kubeconfig = c.kubeconfig })
 	if err != nil {
 		return err
 	}

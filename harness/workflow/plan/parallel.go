@@ -84,6 +84,9 @@ func (p *Plan) batchesOn(m machine.Resources) []Batch {
 		return append([]Batch{{Queues: pacedQueues(together, m), IsPaced: true, BacksOff: true}}, last...)
 	}
 	first := batchOf(together, runsThatFit(together, m))
+	if slices.ContainsFunc(together, Cell.IsRepeatable) {
+		first.Queues = repeatableQueues(together, m)
+	}
 	first.BacksOff = true
 	return append([]Batch{first}, last...)
 }
@@ -105,6 +108,21 @@ func pacedQueues(cells []Cell, m machine.Resources) []Queue {
 	return []Queue{
 		{GroupByCluster(shared), min(runsThatFit(shared, half), maxEach)},
 		{dedicated, min(runsThatFit(dedicated, half), int(m.CPUs)+1, maxEach)},
+	}
+}
+
+// repeatableQueues fills the machine with the runs that share a cluster, which load cannot change. The few
+// others take turns beside them.
+func repeatableQueues(cells []Cell, m machine.Resources) []Queue {
+	shared := lists.Filter(cells, func(c Cell) bool { return c.SharesCluster })
+	dedicated := lists.Filter(cells, func(c Cell) bool { return !c.SharesCluster })
+	if len(shared) == 0 || len(dedicated) == 0 {
+		return batchOf(cells, runsThatFit(cells, m)).Queues
+	}
+	half := machine.Resources{CPUs: m.CPUs, MemoryBytes: m.MemoryBytes / 2}
+	return []Queue{
+		{GroupByCluster(shared), runsThatFit(shared, half)},
+		{dedicated, min(runsThatFit(dedicated, half), max(1, int(m.CPUs)/2))},
 	}
 }
 

@@ -7,7 +7,8 @@
 #   metadata, spec, canary, blueGreen, routing
 #                  JSON merge patches for those parts of the Rollout. objects adds or patches other objects.
 #   services       Names of Services that select the pods. steps are appended to the canary's steps.
-#   smiVersion     The API version of TrafficSplits.
+#   smiVersion, staleReads
+#                  Those parameters of the scenario.
 #   moves          Moves that interrupt an update, or that come when it is over (`when: idle` or `last`).
 #   edit           Patches that are applied before the moves. Those of `temporary` are reverted after them.
 #
@@ -263,7 +264,10 @@ features:
   unset: 3
   options:
   - {name: verified weights, weight: 3, needs: [plugin], routing: {plugins: {reckon/router: {verified: true}}}}
-  - {name: unverified weights, limit: 1, needs: [plugin], routing: {plugins: {reckon/router: {verified: false}}}}
+  - name: unverified weights
+    needs: [plugin]
+    temporary: {routing: {plugins: {reckon/router: {verified: false}}}}
+    moves: [proceed, proceed]
   - name: NGINX as a second router
     needs: [hosts, istio]
     gives: [twoRouters]
@@ -357,7 +361,6 @@ features:
   needs: [routed]
   unset: 2
   options:
-  - {name: at once, limit: 1, canary: {scaleDownDelaySeconds: 0}}
   - {name: after 2 h, weight: 2, canary: {scaleDownDelaySeconds: 7200}}
   - {name: with a revision limit, needs: ["!noHistory"], canary: {scaleDownDelaySeconds: 14400, scaleDownDelayRevisionLimit: 1}}
   - {name: dynamicStableScale, weight: 3, gives: [dynamic], canary: {dynamicStableScale: true}}
@@ -442,6 +445,7 @@ features:
         analysisRunMetadata: *labels
   - name: cluster analysis
     needs: [basic]
+    gives: [ownCluster]
     weight: 3
     limit: 1
     steps:
@@ -579,7 +583,6 @@ features:
   needs: [blueGreen]
   unset: 1
   options:
-  - {name: at once, limit: 1, blueGreen: {scaleDownDelaySeconds: 0}}
   - {name: after 2 h, blueGreen: {scaleDownDelaySeconds: 7200, maxUnavailable: 1}}
   - {name: with a revision limit, needs: ["!noHistory"], blueGreen: {scaleDownDelaySeconds: 14400, scaleDownDelayRevisionLimit: 1}}
 - name: pre-promotion analysis
@@ -653,6 +656,11 @@ features:
     - {kind: AnalysisRun, metadata: {name: argument}, spec: {metrics: [{<<: *judged, count: "{{args.none}}"}]}}
     - {kind: AnalysisRun, metadata: {name: secret}, spec: {metrics: [*judged], args: [{name: a, valueFrom: {secretKeyRef: {name: scripted, key: none}}}]}}
     - {kind: AnalysisRun, metadata: {name: condition}, spec: {metrics: [{name: rate, provider: *web, successCondition: "result +", consecutiveErrorLimit: 0}]}}
+- name: cache
+  needs: ["!experiment|subsets|ownCluster"]
+  unset: 4
+  options:
+  - {name: stale reads, staleReads: true}
 - name: metric
   needs: [check]
   options:
@@ -833,6 +841,13 @@ features:
   options:
   - {name: delete the Rollout, weight: 2, when: last, moves: [delete Rollout/app]}
   - {name: delete the Rollout of an ALB, weight: 9, needs: [alb], when: last, moves: [update, ready all, delete Rollout/app]}
+  - name: no scale-down delay
+    limit: 1
+    needs: [routed, "!dynamic"]
+    when: last
+    edit: {canary: {scaleDownDelaySeconds: 0}}
+    moves: &promoted [update, promote full, ready all]
+  - {name: no scale-down delay in blue-green, limit: 1, needs: [blueGreen], when: last, edit: {blueGreen: {scaleDownDelaySeconds: 0}}, moves: *promoted}
   - name: switch to blue-green
     needs: [basic, hosts]
     when: last
@@ -915,26 +930,20 @@ features:
   - {name: TraefikService without Services, needs: [traefik], temporary: {objects: [{kind: TraefikService, metadata: {name: app}, spec: {weighted: {services: []}}}]}}
   - {name: missing APISIX rule, needs: [apisix], temporary: {routing: {apisix: {route: {rules: null}}}}}
 
+# The fields of the API that no case sets, by their Go type. A test compares this list with the API.
 omitted:
-- reason: the controller copies pod templates, selectors and Job specs without reading them
-  fields:
-  - Rollout.spec.template
-  - Experiment.spec.templates.template
-  - Experiment.spec.templates.selector
-  - Rollout.spec.strategy.canary.steps.experiment.templates.selector
-  - AnalysisTemplate.spec.metrics.provider.job
 - reason: a move sets it
-  fields: [Rollout.spec.paused, Rollout.spec.restartAt]
+  fields: [RolloutSpec.paused, RolloutSpec.restartAt]
 - reason: it needs an outside system
   fields:
-  - AnalysisTemplate.spec.metrics.provider.cloudWatch
-  - AnalysisTemplate.spec.metrics.provider.datadog
-  - AnalysisTemplate.spec.metrics.provider.graphite
-  - AnalysisTemplate.spec.metrics.provider.influxdb
-  - AnalysisTemplate.spec.metrics.provider.kayenta
-  - AnalysisTemplate.spec.metrics.provider.newRelic
-  - AnalysisTemplate.spec.metrics.provider.plugin
-  - AnalysisTemplate.spec.metrics.provider.skywalking
-  - AnalysisTemplate.spec.metrics.provider.wavefront
-  - AnalysisTemplate.spec.metrics.provider.prometheus.authentication
-  - AnalysisTemplate.spec.metrics.provider.web.authentication
+  - MetricProvider.cloudWatch
+  - MetricProvider.datadog
+  - MetricProvider.graphite
+  - MetricProvider.influxdb
+  - MetricProvider.kayenta
+  - MetricProvider.newRelic
+  - MetricProvider.plugin
+  - MetricProvider.skywalking
+  - MetricProvider.wavefront
+  - PrometheusMetric.authentication
+  - WebMetric.authentication

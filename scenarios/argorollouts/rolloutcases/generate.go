@@ -24,6 +24,7 @@ func Generate(seed int64, n int) []rolloutstates.Params {
 		out[i].Script = g.scriptOf(chosen, out[i].Objects[0])
 		for _, c := range chosen {
 			out[i].SMIVersion += c.SMIVersion
+			out[i].StaleReads = out[i].StaleReads || c.StaleReads
 			if c.Name != unsetName {
 				out[i].Features = append(out[i].Features, c.id)
 			}
@@ -133,7 +134,7 @@ func phrases(text string) rolloutstates.Script {
 func proceed(times int) rolloutstates.Script { return slices.Repeat(phrases("proceed"), times) }
 
 // movesPerUpdate is the number of options whose moves interrupt one update.
-const movesPerUpdate = 2
+const movesPerUpdate = 3
 
 // scriptOf returns a script of updates, each of which the moves of some options interrupt at random points.
 // The move proceed costs nothing once an update is over.

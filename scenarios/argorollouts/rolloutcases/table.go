@@ -24,12 +24,12 @@ type table struct {
 	// Anchors holds the values that rows share.
 	Anchors  []manifest  `json:"anchors"`
 	Features []feature   `json:"features"`
-	Omitted  []Exclusion `json:"omitted"`
+	Omitted  []exclusion `json:"omitted"`
 }
 
-// An Exclusion lists fields of the API that no case sets.
-type Exclusion struct {
-	// Fields are paths such as "Rollout.spec.paused", which include the fields below them.
+// An exclusion lists fields of the API that no case sets.
+type exclusion struct {
+	// Fields are a Go type of the API and a JSON name, such as "RolloutSpec.paused".
 	Fields []string `json:"fields"`
 	Reason string   `json:"reason"`
 }
@@ -55,6 +55,7 @@ type option struct {
 	Needs []string `json:"needs"`
 	Gives []string `json:"gives"`
 	edit
+	StaleReads bool                 `json:"staleReads"`
 	SMIVersion string               `json:"smiVersion"`
 	Services   []string             `json:"services"`
 	Steps      []manifest           `json:"steps"`
@@ -90,9 +91,6 @@ var loadTable = sync.OnceValue(func() (t table) {
 	}
 	return t
 })
-
-// Exclusions returns the fields of the API that no case sets, with the reasons.
-func Exclusions() []Exclusion { return loadTable().Omitted }
 
 // NeverExercised lists what no case exercises, whatever the seed.
 func NeverExercised() []string {

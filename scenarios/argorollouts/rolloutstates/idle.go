@@ -12,13 +12,14 @@ import (
 const (
 	// quietTime is how long no object must change before the controller is probed. An event reaches the
 	// controller's work queue after a millisecond.
-	quietTime = 40 * time.Millisecond
-	// retryTime covers the first retries of a failed reconcile, whose delay doubles from a millisecond.
-	retryTime = 400 * time.Millisecond
-	// backoffTime covers the longest delay of a reconcile after failures (utils/queue/queue.go, v1.10.1).
-	backoffTime = 12 * time.Second
-	// lastingFailures is the number of failures in a row that no conflict explains.
-	lastingFailures = 4
+	quietTime = 50 * time.Millisecond
+	// writeDelay lets the controller's cache receive a write before the controller goes on. Otherwise the
+	// next reconcile reads the earlier state about every other time, and can undo the write.
+	writeDelay = 30 * time.Millisecond
+	// maxPause limits the time between two checks while work is pending.
+	maxPause = 400 * time.Millisecond
+	// backoffTime is twice the longest delay of a reconcile after failures (utils/queue/queue.go, v1.10.1).
+	backoffTime = 20 * time.Second
 	// A controller loops if one move causes maxActivity reconciles or changes, or if maxFruitless in a row
 	// change nothing. Most moves cause under 20.
 	maxActivity  = 250
@@ -35,10 +36,8 @@ type idleness struct {
 	// last is the latest answer of the controller, and version identifies the objects at that time.
 	last    driver.Activity
 	version objectsVersion
-	// failures counts the latest reconciles of the Rollout that all failed.
-	failures int
-	// patience is how long to wait for a reconcile that should be on its way.
-	patience time.Duration
+	// awaitsFirst is set until a new Rollout or a new controller has had its first reconcile.
+	awaitsFirst bool
 	// activity counts the reconciles and changes since the move began.
 	activity int
 	// fruitless counts the successful reconciles of the Rollout since the latest change.
@@ -49,16 +48,13 @@ type idleness struct {
 type objectsVersion struct {
 	sum   uint64
 	count int
+	// changedAt is when the recorder received the latest one.
+	changedAt time.Duration
 }
 
 func (i *idleness) beginMove() { i.activity, i.fruitless = 0, 0 }
 
 func (i *idleness) isLooping() bool { return i.activity > maxActivity || i.fruitless > maxFruitless }
-
-// expectReconcile notes a change that the controller must react to.
-func (i *idleness) expectReconcile() { i.patience = backoffTime }
-
-func (i *idleness) isFailing() bool { return i.failures >= lastingFailures }
 
 // observe takes the controller's answer and the objects after it. It reports whether anything happened.
 func (i *idleness) observe(now driver.Activity, version objectsVersion) (isActive bool) {
@@ -66,23 +62,7 @@ func (i *idleness) observe(now driver.Activity, version objectsVersion) (isActiv
 	failures := now.Failures - i.last.Failures
 	hasChanged := version != i.version
 	isActive = hasChanged || now.Finished != i.last.Finished
-	switch {
-	case failures > 0 && failures >= reconciles:
-		i.failures += failures
-		i.patience = retryTime
-		if i.isFailing() {
-			i.patience = 0
-		}
-	case failures > 0: // it is unknown whether the last one failed
-		i.failures = 0
-		i.patience = retryTime
-	case reconciles > 0:
-		i.failures = 0
-		i.patience = 0
-	}
-	if hasChanged && i.isFailing() { // the backoff also delays the reaction to this change
-		i.patience = backoffTime
-	}
+	i.awaitsFirst = i.awaitsFirst && reconciles == 0
 	i.activity += now.Finished - i.last.Finished
 	i.fruitless += reconciles - failures
 	if hasChanged {
@@ -102,6 +82,7 @@ func (s *session) objectsVersion() (out objectsVersion) {
 		for _, o := range s.Recorder.Objects(resource, s.Namespace) {
 			out.sum += o.ResourceVersion
 			out.count++
+			out.changedAt = max(out.changedAt, o.ReceivedAt)
 		}
 	}
 	return out
@@ -115,7 +96,7 @@ func (s *session) awaitIdle(ctx context.Context) error {
 		if err := s.awaitKubernetes(ctx, pause); err != nil {
 			return err
 		}
-		version, lines := s.objectsVersion(), s.Recorder.LogLineCount()
+		version, logged := s.objectsVersion(), s.log.read()
 		now, err := s.ProbeController(ctx)
 		switch {
 		case now.Stopped:
@@ -135,19 +116,27 @@ func (s *session) awaitIdle(ctx context.Context) error {
 		case now.Queued > 0 && silence > stallTime:
 			return observation(recording.ControllerHangs)
 		case now.Queued > 0:
-			pause = min(2*pause, retryTime)
-		case s.staysQuiet(ctx, version, lines, max(quietTime, s.idleness.patience-silence)):
-			s.idleness.patience = 0
-			return nil
+			pause = min(2*pause, maxPause)
+		case !s.expectsReconcile(logged, version):
+			if s.staysQuiet(ctx, version, logged, quietTime) {
+				return nil
+			}
+		case s.staysQuiet(ctx, version, logged, backoffTime):
+			return observation(recording.ControllerIgnores)
 		}
 	}
 }
 
+func (s *session) expectsReconcile(logged reconciles, version objectsVersion) bool {
+	ro := s.rollout()
+	return ro != nil && (s.idleness.awaitsFirst || logged.isDue(ro.ResourceVersion, version.changedAt))
+}
+
 // staysQuiet waits for the given time, and reports whether no object has changed and no line has been
 // logged. Every reconcile logs one, and this costs far less than probing the controller again.
-func (s *session) staysQuiet(ctx context.Context, version objectsVersion, lines int64, period time.Duration) bool {
+func (s *session) staysQuiet(ctx context.Context, version objectsVersion, logged reconciles, period time.Duration) bool {
 	for ; period > 0; period -= quietTime {
-		if s.Sleep(ctx, quietTime) != nil || s.Recorder.LogLineCount() != lines || s.objectsVersion() != version {
+		if s.Sleep(ctx, quietTime) != nil || s.log.read() != logged || s.objectsVersion() != version {
 			return false
 		}
 	}
@@ -171,7 +160,7 @@ func (s *session) awaitKubernetes(ctx context.Context, quiet time.Duration) erro
 			return fmt.Errorf("Kubernetes did not process %s within %s: %w", pending, stallTime, context.DeadlineExceeded)
 		}
 		if pending != "" {
-			quiet = min(2*quiet, retryTime)
+			quiet = min(2*quiet, maxPause)
 			continue
 		}
 		// A consistent list takes as long as the API server needs to deliver earlier writes.

@@ -113,6 +113,9 @@ func (p *Params) needs() *scenario.RepeatableRun {
 	text, _ := json.Marshal(p) // it was decoded from JSON
 	mentions := func(key string) bool { return strings.Contains(string(text), `"`+key+`":`) }
 	out := &scenario.RepeatableRun{HasScriptedPlugins: mentions("plugins") || mentions("plugin")}
+	if !p.StaleReads {
+		out.WriteDelay = writeDelay
+	}
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		info := kinds[kind]
 		if kind == kindTrafficSplit && p.SMIVersion != "" {

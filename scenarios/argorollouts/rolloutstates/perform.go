@@ -46,7 +46,7 @@ func (s *session) create(ctx context.Context, _ Move) error {
 	if err := s.awaitIdle(ctx); err != nil {
 		return err
 	}
-	s.idleness.expectReconcile()
+	s.idleness.awaitsFirst = true
 	if err := s.createObject(ctx, s.params.find(kindRollout)); err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (s *session) create(ctx context.Context, _ Move) error {
 		return err
 	}
 	isInvalid := func(c v1alpha1.RolloutCondition) bool { return c.Type == v1alpha1.InvalidSpec }
-	if ro := s.rollout(); ro != nil && s.idleness.isFailing() && slices.ContainsFunc(ro.Status.Conditions, isInvalid) {
+	if ro := s.rollout(); ro != nil && s.log.read().keepFailing() && slices.ContainsFunc(ro.Status.Conditions, isInvalid) {
 		return observation(recording.RolloutRefused) // every further move would wait for the controller's backoff
 	}
 	// The API server tracks no field managers from here on, which saves it work on each write.
@@ -123,15 +123,14 @@ func (s *session) patchRollout(ctx context.Context, patch Manifest) error {
 	if err := s.mergePatch(ctx, kindRollout, before.Name, patch, false); err != nil {
 		return err
 	}
-	return s.expectReconcileSince(before)
+	return s.skipIfUnchanged(before)
 }
 
-// expectReconcileSince returns errSkipped if the Rollout has not changed.
-func (s *session) expectReconcileSince(before *v1alpha1.Rollout) error {
+// skipIfUnchanged returns errSkipped if the Rollout has not changed.
+func (s *session) skipIfUnchanged(before *v1alpha1.Rollout) error {
 	if now := s.rollout(); now != nil && now.ResourceVersion == before.ResourceVersion {
 		return errSkipped
 	}
-	s.idleness.expectReconcile()
 	return nil
 }
 
@@ -170,8 +169,13 @@ func (s *session) setPaused(ctx context.Context, m Move) error {
 }
 
 func (s *session) resync(ctx context.Context, _ Move) error {
+	return s.patchRollout(ctx, s.resyncPatch())
+}
+
+// resyncPatch returns a patch whose only effect is a reconcile.
+func (s *session) resyncPatch() Manifest {
 	s.resyncs++
-	return s.patchRollout(ctx, nested(strconv.Itoa(s.resyncs), "metadata", "labels", "reckon.dev/resync"))
+	return nested(strconv.Itoa(s.resyncs), "metadata", "labels", "reckon.dev/resync")
 }
 
 // restartPods waits for a new second, because the controller restarts only the pods of earlier ones.
@@ -196,7 +200,7 @@ func command(send func(argorollouts.Commands, context.Context, *v1alpha1.Rollout
 		if err := s.Recorder.Sync(ctx, recording.ResourceRollouts); err != nil {
 			return err
 		}
-		return s.expectReconcileSince(before)
+		return s.skipIfUnchanged(before)
 	}
 }
 
@@ -290,9 +294,6 @@ func (s *session) restartController(ctx context.Context, _ Move) error {
 	} else if err != nil {
 		return err
 	}
-	s.idleness = idleness{}
-	if s.rollout() != nil {
-		s.idleness.expectReconcile()
-	}
+	s.idleness = idleness{awaitsFirst: true}
 	return nil
 }

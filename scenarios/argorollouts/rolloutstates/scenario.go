@@ -27,6 +27,7 @@ const Name = "rollout-states"
 type Params struct {
 	Objects    []Manifest `json:"objects" doc:"the objects that the move create applies, with one Rollout"`
 	Script     Script     `json:"script" doc:"the moves"`
+	StaleReads bool       `json:"staleReads,omitempty" doc:"answer writes at once, so that the controller can read an outdated cache"`
 	SMIVersion string     `json:"smiVersion,omitempty" doc:"the API version of TrafficSplits, if it is not v1alpha1"`
 	Features   []string   `json:"features,omitempty" doc:"what the objects and moves exercise, for reports"`
 }
@@ -43,7 +44,7 @@ var Scenario = scenario.Definition[*Params]{
 	Check:                 (*Params).check,
 	Predict:               (*Params).predict,
 	Script:                (*Params).run,
-	ExpectedDuration:      func(p *Params) time.Duration { return time.Duration(len(p.Script)) * moveDuration },
+	ExpectedDuration:      (*Params).expectedDuration,
 	NeedsDedicatedCluster: (*Params).needsOwnCluster,
 	Releases:              (*Params).releases,
 	Repeatable:            (*Params).needs,
@@ -51,6 +52,14 @@ var Scenario = scenario.Definition[*Params]{
 
 // moveDuration is the average time of a move. Most of it is spent waiting for a timer or the next second.
 const moveDuration = 700 * time.Millisecond
+
+func (p *Params) expectedDuration() time.Duration {
+	d := time.Duration(len(p.Script)) * moveDuration
+	if p.find("DestinationRule") != nil { // the controller waits for pods by failing, with a backoff
+		return 2 * d
+	}
+	return d
+}
 
 func defaultParams() *Params {
 	script, _ := ParseScript(moves.Create, moveProceed, moveProceed, moves.Update, moveProceed, moveAbort)

@@ -28,6 +28,7 @@ type session struct {
 	params   *Params
 	endpoint *endpoint
 	idleness idleness
+	log      reconcileLog
 	decoded  map[decodedKey]decodedObject
 	// deployed lists the numbers of the versions in the order of their deployment.
 	deployed []int
@@ -55,6 +56,7 @@ func (p *Params) run(ctx context.Context, d *driver.Driver) error {
 	}
 	defer e.close()
 	s := &session{Driver: d, params: p, endpoint: e, deployed: []int{1}, decoded: map[decodedKey]decodedObject{}}
+	d.Recorder.ObserveLogLines(func(line string) { s.log.add(line, d.Recorder.Elapsed()) })
 	for i, m := range p.Script {
 		err := s.runMove(ctx, i+1, m)
 		observed, isObserved := errors.AsType[observation](err)
@@ -100,7 +102,7 @@ func (s *session) runMove(ctx context.Context, number int, m Move) (err error) {
 	if err := s.settle(ctx); err != nil {
 		return err
 	}
-	if s.idleness.isFailing() {
+	if s.rollout() != nil && s.log.read().keepFailing() {
 		return observation(recording.ControllerFails)
 	}
 	return nil

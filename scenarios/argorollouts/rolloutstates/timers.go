@@ -10,6 +10,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/recording"
@@ -60,7 +61,7 @@ func (s *session) timedObjects() (out []timedObject) {
 	awaitsAvailability := map[string]bool{}
 	for _, rs := range inStableOrder[appsv1.ReplicaSet](s, recording.ResourceReplicaSets) {
 		awaitsAvailability[rs.Name] = rs.Status.AvailableReplicas < rs.Status.ReadyReplicas
-		if rs.Annotations[recording.ScaleDownDeadlineAnnotation] != "" {
+		if rs.Annotations[recording.ScaleDownDeadlineAnnotation] != "" && ptr.Deref(rs.Spec.Replicas, 1) > 0 {
 			out = append(out, timedObject{kindReplicaSet, rs.Name, true})
 		}
 	}
@@ -157,7 +158,19 @@ func (s *session) shiftTimes(ctx context.Context, t timedObject, shift func(time
 			patch = tree.Merge(patch, nested(withShiftedTimes(value, shift), path...))
 		}
 	}
-	return s.mergePatch(ctx, t.kind, t.name, patch, t.kind == kindRollout || t.kind == kindPod)
+	if err := s.mergePatch(ctx, t.kind, t.name, patch, t.kind == kindRollout || t.kind == kindPod); err != nil {
+		return err
+	}
+	// The controller of Experiments ignores a change to the annotations of a ReplicaSet.
+	for _, owner := range tree.MapsAt(live, "metadata", "ownerReferences") {
+		if t.kind == kindReplicaSet && tree.StringAt(owner, "kind") == kindExperiment {
+			if err := s.awaitIdle(ctx); err != nil {
+				return err
+			}
+			return s.mergePatch(ctx, kindExperiment, tree.StringAt(owner, "name"), s.resyncPatch(), false)
+		}
+	}
+	return nil
 }
 
 func withShiftedTimes(value any, shift func(time.Time) time.Time) any {

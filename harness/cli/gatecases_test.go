@@ -1,0 +1,101 @@
+//go:build linux
+
+package cli_test
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/util/testutil/tier"
+	"reckon.dev/reckon/harness/workflow/exit"
+)
+
+func TestWhichCasesAGatePlans(t *testing.T) {
+	t.Parallel()
+	const plan, run = "plan gate argo-rollouts v1.8.3 v1.9.2 ", "gate argo-rollouts v1.8.3 v1.9.2 "
+	for args, want := range map[string]string{
+		plan + "--budget 1m":              "drill rollouts-generated: 9 cells",
+		plan + "--case 3,1,3 --seed -4":   "drill rollouts-generated: 4 cells",
+		plan + "--drill rollouts-upgrade": "drill rollouts-upgrade: 23 cells",
+		plan + "--set replicas=4":         "drill rollouts-upgrade",
+		plan + "--baselines":              "drill rollouts-upgrade",
+
+		plan + "--case 0":                   "--case: invalid number 0",
+		plan + "--case 1 --budget 1m":       "cannot be combined with --manifests or --budget",
+		plan + "--case 1 --baselines":       "--case selects generated cases, but with --baselines",
+		plan + "--seed 2 --provider kind":   "--seed requires --chaos or generated cases",
+		plan + "--budget -1s":               "--budget: invalid value",
+		run + "--shard 1/2 --drill default": "--shard selects generated cases",
+		run + "--shard 1/9 --budget 1m":     "at most one for each of the 4 cases",
+		run + "--shard 3/2":                 "--shard: invalid shard",
+		"gate --resume --seed 2":            "--resume cannot be combined with --seed",
+	} {
+		code, stdout, stderr := inProcess(t, strings.Fields(args)...)
+		if isPlan := strings.HasPrefix(want, "drill"); !strings.Contains(stdout+stderr, want) || isPlan != (code == 0) {
+			t.Errorf("%s: code %d, %.200s%s; want %q", args, code, stdout, stderr, want)
+		}
+	}
+}
+
+// skipsPauses makes the controller end every pause step at once.
+var skipsPauses = patch{
+	file: "rollout/canary.go",
+	old:  "return c.pauseContext.CompletedCanaryPauseStep(*currentStep.Pause)",
+	new:  "return true",
+}
+
+func decisionOf(c *command, code int) (d gate.Decision) {
+	c.t.Helper()
+	c.expectExit(code)
+	if err := json.Unmarshal([]byte(c.stdout.String()), &d); err != nil {
+		c.t.Fatal(err)
+	}
+	return d
+}
+
+// shortCases are two quick cases of seed 1. The first one has a pause step.
+var shortCases = []string{"SHORT1", "SHORT2"}
+
+func TestTheGateFailsAMutatedController(t *testing.T) {
+	t.Parallel()
+	tier.Long.SkipUnlessEnabled(t)
+	p := newSandbox(t)
+	fork := patchedSources(t, skipsPauses) + "@" + patchedVersion
+	args := []string{"gate", "argo-rollouts", patchedVersion, fork, "--case", shortCases[0], "-o", "json"}
+	for _, more := range [][]string{{"--results", p.results}, {"--recorded", p.results}} {
+		d := decisionOf(p.start(append(args, more...)...), exit.CodeFail)
+		if diff := d.Cells[0].Difference; diff == nil || diff.Runs != states.ConfirmingRuns {
+			t.Errorf("%s: got %+v, want a confirmed difference", more[0], d.Cells[0])
+		}
+	}
+	p.expectNoLeaks(nil)
+}
+
+func TestTheGatePassesAnUnchangedControllerInShards(t *testing.T) {
+	t.Parallel()
+	tier.Long.SkipUnlessEnabled(t)
+	p := newSandbox(t)
+	first, second := filepath.Join(p.results, "1"), filepath.Join(p.results, "2")
+	shard := func(number, results string) *command {
+		return p.start("gate", "argo-rollouts", patchedVersion, patchedVersion, "--case", strings.Join(shortCases, ","),
+			"--shard", number+"/2", "--results", results)
+	}
+	whole, interrupted := shard("1", first), shard("2", second)
+	interrupted.await("campaign")
+	interrupted.signal(syscall.SIGINT)
+	interrupted.expectExit(exit.CodeAborted)
+	p.start("gate", "--resume", "--results", second).expectExit(exit.CodePass)
+	whole.expectExit(exit.CodePass)
+
+	decisionOf(p.start("merge", first, "--results", t.TempDir(), "-o", "json"), exit.CodeInconclusive)
+	d := decisionOf(p.start("merge", first, second, "--results", t.TempDir(), "-o", "json"), exit.CodePass)
+	if len(d.Cells) != 2 || d.Exercised.Moves < 20 {
+		t.Errorf("got %d cases and %+v", len(d.Cells), d.Exercised)
+	}
+	p.expectNoLeaks(nil)
+}
