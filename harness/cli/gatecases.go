@@ -56,6 +56,9 @@ func (f *gateFlags) whyNoCases(given func(flag string) bool) string {
 // selectCases sets f.Cases, unless the gate runs a drill.
 func (f *gateFlags) selectCases(given func(flag string) bool) error {
 	why := f.whyNoCases(given)
+	if f.SkipsUpgrade && (f.ManifestsPath != "" || f.ComparesProxyConfig()) {
+		return errors.New("--skip-upgrade cannot be combined with --manifests or istio, because it would leave them untested")
+	}
 	if given("case") && (f.ManifestsPath != "" || given("budget")) {
 		return errors.New("--case runs only the cases that it names, so it cannot be combined with --manifests or --budget")
 	}

@@ -22,6 +22,7 @@ func TestWhichCasesAGatePlans(t *testing.T) {
 		plan + "--budget 1m":              "drill rollouts-generated: 9 cells",
 		plan + "--case 3,1,3 --seed -4":   "drill rollouts-generated: 4 cells",
 		plan + "--drill rollouts-upgrade": "drill rollouts-upgrade: 23 cells",
+		plan + "--budget 1m --skip-upgrade": "drill rollouts-generated: 8 cells",
 		plan + "--set replicas=4":         "drill rollouts-upgrade",
 		plan + "--baselines":              "drill rollouts-upgrade",
 

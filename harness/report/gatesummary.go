@@ -115,11 +115,22 @@ func (g GateResult) firstFinding(classes ...gate.UpgradeEffect) []string {
 	if len(cells) == 0 {
 		return nil
 	}
-	finding := fmt.Sprintf("Test case %s: %s.", strings.TrimPrefix(cells[0].Cell, "case "), g.finding(cells[0]))
-	if h := worstHeadline(cells[0].Verdicts); h.Word == WordUnsafe {
+	finding := fmt.Sprintf("Test case %s: %s.", strings.TrimPrefix(cells[0].Cell, "case "),
+		text.Truncate(g.finding(cells[0]), maxFindingLength))
+	if h := worstHeadline(cells[0].Verdicts); h.Word == WordUnsafe && !g.isOldAsUnsafe(cells[0], h) {
 		return []string{fmt.Sprintf("%s (on %s).", h.Sentence, g.NewVersion), finding}
 	}
 	return []string{finding}
+}
+
+// maxFindingLength keeps the first finding on one line of a log. The test case's section has all of it.
+const maxFindingLength = 160
+
+// isOldAsUnsafe reports whether a cell fails for another reason than a harm, which the old version also has.
+func (g GateResult) isOldAsUnsafe(c gate.CellResult, h Headline) bool {
+	isWorse := func(d compare.Difference) bool { return d.Kind == compare.KindGuard && d.Worse }
+	pair := g.pair(c)
+	return worstHeadline(pair.A.Verdicts).Word == h.Word && !slices.ContainsFunc(pair.Differences, isWorse)
 }
 
 // existingProblems describes the problems that both versions have, which do not fail the gate.

@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // A CaseResult is the comparison of all runs of a generated case.
@@ -38,8 +39,11 @@ type Exercised struct {
 	Never []string `json:"never"`
 }
 
-// maxChanges limits the changes of a case that its reasons list.
-const maxChanges = 20
+// These limit the changes of a case that its reasons list. The Difference has all of them.
+const (
+	maxChanges     = 20
+	maxValueLength = 300
+)
 
 // AddCases adds the results of generated cases. allFeatures lists what such a case can have.
 func (d *Decision) AddCases(seed int64, cases []CaseResult, allFeatures, never []string) {
@@ -85,9 +89,10 @@ func describeDifference(diff *states.Difference) []string {
 	out := lists.Map(diff.Changes[:min(len(diff.Changes), maxChanges)], func(c states.Change) string {
 		subject := c.Object
 		if c.Field != "" {
-			subject = c.Field + " of " + c.Object
+			subject = c.Object + ": " + c.Field
 		}
-		return fmt.Sprintf("%s is %s on the new version, but %s on the old one", subject, c.New, c.Old)
+		return fmt.Sprintf("%s is %s on the new version, but %s on the old one", subject,
+			text.Truncate(c.New, maxValueLength), text.Truncate(c.Old, maxValueLength))
 	})
 	switch {
 	case diff.Changes[0].Object == states.RequestsObject:

@@ -231,10 +231,13 @@ func (d Decision) classifyPair(i int, c compare.CellPair) CellResult {
 		out.Class, out.Reasons = classifyMesh(c)
 		return out
 	}
+	isDescribed := map[[2]string]bool{} // a claim and a series can show the same values
 	for _, diff := range c.Differences {
 		out.escalate(classifyDifference(diff))
-		if classifyDifference(diff).Fails() {
+		values := [2]string{diff.A.Observed, diff.B.Observed}
+		if classifyDifference(diff).Fails() && (!isDescribed[values] || diff.Kind == compare.KindGuard) {
 			out.Reasons = append(out.Reasons, d.describeFailure(diff))
+			isDescribed[values] = true
 		}
 	}
 	if out.Class.Fails() {

@@ -30,3 +30,12 @@ func AndMore(total int) string {
 // FirstAndMore returns the first item and counts the rest, as in "a (and 2 more)". There must be at
 // least one item.
 func FirstAndMore(items []string) string { return items[0] + AndMore(len(items)) }
+
+// Truncate shortens text to fewer than width characters, ending it with an ellipsis.
+func Truncate(text string, width int) string {
+	runes := []rune(text)
+	if len(runes) < width {
+		return text
+	}
+	return string(runes[:max(0, width-2)]) + "…"
+}

@@ -88,6 +88,8 @@ type GateSpec struct {
 	// SearchCellCount is the number of extra cells to run. Each one is a sequence of moves that a
 	// search of the controller's simulation found to be unsafe.
 	SearchCellCount int `json:"search,omitempty"`
+	// SkipsUpgrade leaves out the upgrade under running workloads.
+	SkipsUpgrade bool `json:"skipUpgrade,omitempty"`
 	// Cases is set if the gate generates its drill.
 	Cases *CaseOptions `json:"cases,omitempty"`
 	// Chaos is set if the gate also runs a chaos sweep on both versions.

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/harness/workflow/scheduler"
 )
@@ -110,7 +110,7 @@ func (x *Executor) loadRuns(ctx context.Context, c *campaign.Campaign, parallel 
 	for _, l := range left {
 		if l.RetryReason != "" {
 			why := strings.Join(strings.Fields(l.RetryReason), " ") // the reason may quote several log lines
-			x.progress.Printf("repeating %s, run %d: %s", x.progress.NameOf(l.Cell.Name), l.Repetition, progress.Truncate(why, maxReasonLength))
+			x.progress.Printf("repeating %s, run %d: %s", x.progress.NameOf(l.Cell.Name), l.Repetition, text.Truncate(why, maxReasonLength))
 		}
 	}
 	return left, nil

@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
@@ -98,7 +99,7 @@ func (s *Printer) showBottom() {
 	if s.bottom == "" {
 		return
 	}
-	fmt.Fprint(s.out, Truncate(s.bottom, s.width()))
+	fmt.Fprint(s.out, text.Truncate(s.bottom, s.width())) // only the last row of a wrapped line could be erased
 	s.pending = true
 }
 
@@ -110,16 +111,6 @@ func (s *Printer) width() int {
 		}
 	}
 	return 80
-}
-
-// Truncate shortens text to fewer than width characters, ending it with an ellipsis. A terminal's
-// status line must not wrap, because only its last row could be erased.
-func Truncate(text string, width int) string {
-	runes := []rune(text)
-	if len(runes) < width {
-		return text
-	}
-	return string(runes[:max(0, width-2)]) + "…"
 }
 
 // PrintRunStep prints a step of a run.

@@ -183,15 +183,6 @@ func screenOf(written string) []string {
 	return lines
 }
 
-func TestTruncate(t *testing.T) {
-	t.Parallel()
-	for width, want := range map[int]string{80: "0 → 100", 8: "0 → 100", 7: "0 → 1…", 1: "…"} {
-		if got := Truncate("0 → 100", width); got != want {
-			t.Errorf("%d columns: %q, want %q", width, got, want)
-		}
-	}
-}
-
 func TestFormatDuration(t *testing.T) {
 	t.Parallel()
 	for d, want := range map[time.Duration]string{

@@ -45,6 +45,8 @@ type Gate struct {
 	// sequences of user actions whose simulated result differs between the two versions.
 	MaxSearchedScripts int
 
+	// SkipsUpgrade leaves out the upgrade under running workloads.
+	SkipsUpgrade bool
 	// Cases is set if the gate generates its drill.
 	Cases *campaign.CaseOptions
 	// Chaos is set if the gate also runs a chaos sweep on both versions.
@@ -90,6 +92,9 @@ func (f *Gate) Decide(sides GateRuns, cases []*Case, codes []int, more ...gate.C
 	if !f.ComparesProxyConfig() { // that comparison uses no model
 		d.Notes = slices.Concat(f.notes, resolve.CoverageNotes(slices.Concat(sides[:]...)))
 	}
+	if f.Component == scenario.ArgoRollouts && f.Cases == nil && f.Drill == "" {
+		d.Notes = append(d.Notes, "the drill tests only rollbacks. Generated cases also test analyses, Experiments and all routers.")
+	}
 	return report.GateResult{Decision: d, Exit: exit.Summarize(append(codes, exit.CodeForOutcome(d.Outcome)))}, nil
 }
 
@@ -120,7 +125,7 @@ func (f *Gate) manifest(p *plan.Plan) campaign.Manifest {
 	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
 		OldQuery: f.oldQuery, NewQuery: f.newQuery,
 		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts, Chaos: f.Chaos, Istio: f.Istio,
-		Settings: f.Settings, Cases: f.Cases}
+		Settings: f.Settings, Cases: f.Cases, SkipsUpgrade: f.SkipsUpgrade}
 	return campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: p}
 }
 
@@ -131,6 +136,7 @@ func gateOf(m *campaign.Manifest) Gate {
 		NewVersion: m.Gate.NewVersion, oldQuery: m.Gate.OldQuery, newQuery: m.Gate.NewQuery,
 		ManifestsPath: m.Gate.ManifestsPath, BaselinesDir: m.Gate.BaselinesDir, MaxSearchedScripts: m.Gate.SearchCellCount,
 		Chaos: m.Gate.Chaos, Istio: m.Gate.Istio, Settings: m.Gate.Settings, Cases: m.Gate.Cases,
+		SkipsUpgrade: m.Gate.SkipsUpgrade,
 	}
 }
 

@@ -121,7 +121,7 @@ func (f *Gate) makePlan() (GatePlan, error) {
 		return out, err
 	}
 	f.dropFixedVersions(out)
-	if f.Cases == nil || len(f.Cases.Only) == 0 {
+	if !f.SkipsUpgrade && (f.Cases == nil || len(f.Cases.Only) == 0) {
 		out.upgrades, err = f.planUpgrade(d)
 	}
 	return out, err
