@@ -85,7 +85,8 @@ the runs execute in Kubernetes Jobs, as in "reckon run".
 	f.resume.add(cmd, resumeUsage, "from", "kubeconfig", "trust", "budget", requireCompleteFlag)
 	completeBy(cmd, resumeFlag, completeCampaigns(&f.results, cobra.ShellCompDirectiveNoFileComp))
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
-		return cmp.Or(checkBudget(sweep.Budget), f.check(), checkParallel(cmd, f.Parallel), f.pods.check(cmd.Flags().Changed))
+		return cmp.Or(checkBudget(sweep.Budget), f.check(), checkParallel(cmd, f.Parallel),
+			f.pods.check(cmd.Flags().Changed))
 	})
 	return cmd
 }

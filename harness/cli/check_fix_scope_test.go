@@ -155,8 +155,8 @@ func drawSharingCase(t *rapid.T) (c sharingCase) {
 
 func TestFixLeavesOtherWorkloadsAsTheyAre(t *testing.T) {
 	count, fixed := 16, 0
-	if tier.Long.Enabled() {
-		count = 50
+	if tier.Wide.Enabled() {
+		count = 100
 	}
 	for seed := range count {
 		c := rapid.Custom(drawSharingCase).Example(seed)

@@ -180,7 +180,8 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	addRenamedFlag(cmd, &f.ManifestsPath, "manifests",
 		"also upgrade from OLD to NEW with these manifests deployed, and check that they are not disrupted; for istio, the mesh "+
 			"to compare: a directory, a file, or - for standard input")
-	cmd.Flags().BoolVar(&f.SkipsUpgrade, "skip-upgrade", false, "leave out the upgrade from OLD to NEW under running workloads")
+	cmd.Flags().BoolVar(&f.SkipsUpgrade, "skip-upgrade", false,
+		"leave out the upgrade from OLD to NEW under running workloads")
 	setFlagGroup(cmd, workloadFlags, "skip-upgrade")
 	addSettingsFileFlag(cmd, &f.settingsFile)
 	addBaselinesFlag(cmd, &f.BaselinesDir, "use the recordings in this directory instead of running the old version")

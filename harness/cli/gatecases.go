@@ -22,8 +22,10 @@ type caseFlags struct {
 }
 
 func (f *caseFlags) add(cmd *cobra.Command) {
-	cmd.Flags().DurationVar(&f.budget, "budget", 0, fmt.Sprintf("generate as many cases as two idle cores run in this time "+
-		"(default %.0fm); with --chaos, also end each sweep after it (default: no limit)", upgradegate.DefaultBudget.Minutes()))
+	cmd.Flags().DurationVar(&f.budget, "budget", 0,
+		fmt.Sprintf("generate as many cases as two idle cores run in this time "+
+			"(default %.0fm); with --chaos, also end each sweep after it (default: no limit)",
+			upgradegate.DefaultBudget.Minutes()))
 	cmd.Flags().Int64Var(&f.seed, "seed", 1, "seed of the generated cases, and of the order of a chaos sweep")
 	cmd.Flags().IntSliceVar(&f.only, "case", nil, "run only the generated cases with these numbers")
 	setFlagGroup(cmd, workloadFlags, "budget", "seed", "case")
@@ -36,7 +38,8 @@ func (f *caseFlags) add(cmd *cobra.Command) {
 }
 
 // drillFlags give the gate something that only a drill can use.
-var drillFlags = []string{"drill", "baselines", "rollout", "deployment", "statefulset", "set", "guard", "requests", "plugin"}
+var drillFlags = []string{"drill", "baselines", "rollout", "deployment", "statefulset", "set", "guard",
+	"requests", "plugin"}
 
 // whyNoCases returns the reason why the gate runs a drill, or "" if it generates its cases.
 func (f *gateFlags) whyNoCases(given func(flag string) bool) string {
@@ -57,13 +60,16 @@ func (f *gateFlags) whyNoCases(given func(flag string) bool) string {
 func (f *gateFlags) selectCases(given func(flag string) bool) error {
 	why := f.whyNoCases(given)
 	if f.SkipsUpgrade && (f.ManifestsPath != "" || f.ComparesProxyConfig()) {
-		return errors.New("--skip-upgrade cannot be combined with --manifests or istio, because it would leave them untested")
+		return errors.New("--skip-upgrade cannot be combined with --manifests or istio, because it would " +
+			"leave them untested")
 	}
 	if given("case") && (f.ManifestsPath != "" || given("budget")) {
-		return errors.New("--case runs only the cases that it names, so it cannot be combined with --manifests or --budget")
+		return errors.New("--case runs only the cases that it names, so it cannot be combined with " +
+			"--manifests or --budget")
 	}
 	if why == "" {
-		f.Cases = &campaign.CaseOptions{Seed: f.cases.seed, Count: upgradegate.CasesWithin(f.cases.budget), Only: f.cases.only}
+		f.Cases = &campaign.CaseOptions{Seed: f.cases.seed, Count: upgradegate.CasesWithin(f.cases.budget),
+			Only: f.cases.only}
 		return nil
 	}
 	for _, flag := range []string{"case", "shard"} {

@@ -16,16 +16,17 @@ func (g GateResult) describeCases() []string {
 		return nil
 	}
 	out := []string{fmt.Sprintf("Exercised: %d of %d features, in %s of seed %d. The versions agree after %s.",
-		len(e.Features), len(e.Features)+len(e.MissingFeatures), count(e.Cases, "generated case"), e.Seed, count(e.Moves, "move"))}
-	if len(e.MissingFeatures) > 0 {
-		out = append(out, "Not exercised with this seed and budget: "+text.JoinFirst(e.MissingFeatures, briefNames, "; ")+".")
+		len(e.Features), len(e.Features)+len(e.MissingFeatures), count(e.Cases, "generated case"), e.Seed,
+		count(e.Moves, "move"))}
+	if missing := text.JoinFirst(e.MissingFeatures, briefNames, "; "); missing != "" {
+		out = append(out, "Not exercised in this gate: "+missing+".")
 	}
 	out = append(out, "Never exercised: "+strings.Join(e.Never, "; ")+".")
 	if e.Races > 0 {
-		out = append(out, fmt.Sprintf("In %s, two runs of the same version differed. Such a race does not fail the gate.",
-			count(e.Races, "case")))
+		out = append(out, "In "+count(e.Races, "case")+", two runs of one version differed, which is no failure.")
 	}
-	if first, ok := lists.Find(g.cellsWorstFirst(), func(c gate.CellResult) bool { return c.Case > 0 }); ok && first.Class != gate.Unchanged {
+	first, ok := lists.Find(g.cellsWorstFirst(), func(c gate.CellResult) bool { return c.Case > 0 })
+	if ok && first.Class != gate.Unchanged {
 		out = append(out, fmt.Sprintf("To repeat one case, add --seed %d --case %d.", e.Seed, first.Case))
 	}
 	return out

@@ -57,7 +57,9 @@ func (s *directorySource) Identify() (sourceIdentity, error) {
 // userFlags returns the flags of the user's GOFLAGS that apply to a directory.
 func (s *directorySource) userFlags() []string {
 	given := strings.Fields(lookup(s.session.env, "GOFLAGS"))
-	return slices.DeleteFunc([]string{"-cover", "-race"}, func(flag string) bool { return !slices.Contains(given, flag) })
+	return slices.DeleteFunc([]string{"-cover", "-race"}, func(flag string) bool {
+		return !slices.Contains(given, flag)
+	})
 }
 
 // coverFlag selects the packages of the module that Reckon does not patch. The cover tool ignores an

@@ -46,7 +46,8 @@ func TestADirectoryIsBuiltWithCoverageAndKeepsItsPatches(t *testing.T) {
 	dir, counters := t.TempDir(), t.TempDir()
 	writeFiles(t, dir, widgetFiles("1.24"))
 	writeFiles(t, dir, map[string]string{"gear/gear.go": "package gear\n\nfunc Teeth() string { return \"public\" }\n"})
-	b.builder.Components[0].Edits = []SourcePatch{{File: "gear/gear.go", Old: "public", New: "loopback", Reason: "test"}}
+	b.builder.Components[0].Edits = []SourcePatch{{File: "gear/gear.go", Old: "public", New: "loopback",
+		Reason: "test"}}
 	plain := b.build(Request{Component: "widget", SourceDir: dir})
 	b.builder.Env = append(b.builder.Env, "GOFLAGS=-modcacherw -cover")
 	covered := b.build(Request{Component: "widget", SourceDir: dir})
@@ -55,7 +56,8 @@ func TestADirectoryIsBuiltWithCoverageAndKeepsItsPatches(t *testing.T) {
 	cmd.Env = []string{"GOCOVERDIR=" + counters}
 	out, err := cmd.Output()
 	written, _ := os.ReadDir(counters)
-	if err != nil || !strings.Contains(string(out), "loopback") || len(written) == 0 || covered.CacheKey == plain.CacheKey {
+	if err != nil || !strings.Contains(string(out), "loopback") || len(written) == 0 ||
+		covered.CacheKey == plain.CacheKey {
 		t.Errorf("the binary printed %q and wrote %d files: %v", out, len(written), err)
 	}
 }

@@ -160,8 +160,8 @@ func compareMoves(undisturbed []Run, pairs []pairedMove) (Difference, bool) {
 
 // compareMove returns the changes from the closest undisturbed state after the move at index i.
 func compareMove(undisturbed []Run, i int, m move) (changes []Change, same bool) {
-	changes = slices.MinFunc(lists.Map(undisturbed, func(r Run) []Change { return changesBetween(r.moves[i].state, m.state) }),
-		func(a, b []Change) int { return len(a) - len(b) })
+	candidates := lists.Map(undisturbed, func(r Run) []Change { return changesBetween(r.moves[i].state, m.state) })
+	changes = slices.MinFunc(candidates, func(a, b []Change) int { return len(a) - len(b) })
 	return changes, len(changes) == 0 && !m.isUnsettled()
 }
 

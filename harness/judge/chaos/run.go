@@ -85,7 +85,8 @@ func ReadRun(recorded io.Reader, v judge.Verdict) (Run, error) {
 		return Run{}, err
 	}
 	defer r.Close()
-	p := replay{Run: Run{Verdict: v}, objects: states.NewReplay(r.Header, states.Disturbed), byVersion: map[uint64]*states.Object{}}
+	p := replay{Run: Run{Verdict: v}, objects: states.NewReplay(r.Header, states.Disturbed),
+		byVersion: map[uint64]*states.Object{}}
 	for {
 		record, err := r.Next()
 		switch {

@@ -73,7 +73,8 @@ func classifyCase(c CaseResult) CellResult {
 		out.Class, out.Reasons = UnpredictedChange, describeDifference(c.Difference)
 	case c.Difference != nil:
 		out.Class, out.Reasons = Inconclusive, describeDifference(c.Difference)
-		out.Reasons[0] += fmt.Sprintf("; this was seen in only %s of each version", plural.Count(c.Difference.Runs, "run"))
+		out.Reasons[0] += fmt.Sprintf("; this was seen in only %s of each version",
+			plural.Count(c.Difference.Runs, "run"))
 	case c.SharedEnding != "":
 		out.Reasons = []string{"the script ends early on both versions: " + c.SharedEnding}
 	case c.Failure != "" && !c.IsComplete:

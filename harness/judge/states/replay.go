@@ -117,7 +117,8 @@ func (r *Replay) learnNames(o *Object) {
 	}
 	base := cmp.Or(o.view.Spec.Template.Metadata.Labels[recording.VersionLabel],
 		o.view.Metadata.Labels[recording.VersionLabel], "unlabeled")
-	if template := o.view.Metadata.Annotations["experiment.argoproj.io/template-name"]; template != "" && r.scope == Disturbed {
+	template := o.view.Metadata.Annotations["experiment.argoproj.io/template-name"]
+	if template != "" && r.scope == Disturbed {
 		base += "/" + template
 	}
 	if o.view.Controller().Kind == "Deployment" && r.scope == Repeatable { // a Rollout can use the same template
@@ -163,7 +164,8 @@ func (r *Replay) NameOf(o *Object) string {
 	switch {
 	case o.kind == "Pod" && !o.isStatefulPod() && (version == "" || r.scope == Repeatable):
 		return "Pod of " + r.Normalize(o.view.Controller().Name)
-	case version == "", o.view.Controller().Kind == "Experiment" && r.scope == Repeatable: // Experiments can share a hash
+	case version == "":
+	case o.view.Controller().Kind == "Experiment" && r.scope == Repeatable: // Experiments can share a hash
 	case o.kind == "ReplicaSet":
 		return o.kind + " " + version
 	case o.kind == "Pod" && !o.isStatefulPod(), isRepeated && r.scope == Disturbed:

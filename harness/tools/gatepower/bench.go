@@ -37,6 +37,8 @@ type bench struct {
 	parts    engine.Artifacts
 	cases    []*testCase
 	parallel int
+	// confirmingRuns replaces states.ConfirmingRuns.
+	confirmingRuns int
 	// watchers maps the name of a cell to a function that is called before each of its moves.
 	watchers sync.Map
 }
@@ -58,7 +60,7 @@ func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, erro
 	if err != nil {
 		return nil, err
 	}
-	b := &bench{gate: g, parallel: o.parallel}
+	b := &bench{gate: g, parallel: o.parallel, confirmingRuns: o.runs}
 	joined, sides := p.Combined(g)
 	for _, c := range g.CasesOf(joined.Cells, plan.CellNames(joined.Cells)) {
 		b.cases = append(b.cases, &testCase{cell: c.Old.Cell, generated: c})
@@ -74,7 +76,8 @@ func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, erro
 	}
 	printer := progress.NewPrinter(os.Stderr, clock.RealClock{}, false)
 	builder := &toolchain.Builder{CacheDir: cache, Progress: printer}
-	b.engine = campaignrun.NewEngine(filepath.Join(o.dir, "results"), filepath.Join(cache, "clusters"), builder, clock.RealClock{}, printer)
+	b.engine = campaignrun.NewEngine(filepath.Join(o.dir, "results"), filepath.Join(cache, "clusters"),
+		builder, clock.RealClock{}, printer)
 	b.engine.OnProgress = b.onProgress
 	if b.parts, err = b.engine.BuildComponents(ctx, b.cases[0].cell); err != nil {
 		return nil, err

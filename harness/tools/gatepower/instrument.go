@@ -27,7 +27,8 @@ const switchesImport = "github.com/argoproj/argo-rollouts/switches"
 // providers, the kubectl plugin, generated code, and what only starts the process.
 var measuredDirs = []string{"analysis", "experiments", "ingress", "rollout", "service", "pkg/apis/rollouts/validation",
 	"utils/analysis", "utils/annotations", "utils/conditions", "utils/controller", "utils/defaults", "utils/evaluate",
-	"utils/experiment", "utils/ingress", "utils/istio", "utils/replicaset", "utils/rollout", "utils/service", "utils/template"}
+	"utils/experiment", "utils/ingress", "utils/istio", "utils/replicaset", "utils/rollout", "utils/service",
+	"utils/template"}
 
 // A pointKind is a statement, or a kind of mutation.
 type pointKind string
@@ -86,7 +87,8 @@ func instrument(root string) (points []point, err error) {
 		return nil, fmt.Errorf("found %d points, expected at most %d", len(points), switches.MaxPoints)
 	}
 	dir := filepath.Join(root, "switches")
-	return points, cmp.Or(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "switches.go"), switchesSource, 0o644))
+	return points, cmp.Or(os.MkdirAll(dir, 0o755),
+		os.WriteFile(filepath.Join(dir, "switches.go"), switchesSource, 0o644))
 }
 
 // A rewriter inserts text into one file. It adds no line, so that positions stay those of the original.
@@ -114,7 +116,8 @@ func rewrite(name string, source []byte, points *[]point) ([]byte, error) {
 	}
 	r := &rewriter{name: name, source: source, file: files.File(parsed.Pos()), points: points}
 	for _, declaration := range parsed.Decls {
-		if function, ok := declaration.(*ast.FuncDecl); ok && function.Body != nil && function.Name.Name != plantedFunc {
+		if function, ok := declaration.(*ast.FuncDecl); ok && function.Body != nil &&
+			function.Name.Name != plantedFunc {
 			r.addEarlyReturn(function)
 			ast.Inspect(function.Body, r.visit)
 		}
@@ -236,7 +239,8 @@ func (r *rewriter) addOffByOne(e *ast.BinaryExpr) {
 	case comparisons[e.Op] != "":
 		r.wrap(e, fmt.Sprintf("%s(%d, ", comparisons[e.Op], r.addPoint(offByOne, e)), ")")
 		r.replace(e.OpPos, e.OpPos+token.Pos(len(e.Op.String())), ",")
-	case e.Op == token.SUB && !isConstant(e.X, e.Y), e.Op == token.ADD && isLiteral && literal.Kind == token.INT && !isConstant(e.X):
+	case e.Op == token.SUB && !isConstant(e.X, e.Y), e.Op == token.ADD && isLiteral &&
+		literal.Kind == token.INT && !isConstant(e.X):
 		r.wrap(e, fmt.Sprintf("switches.Plus(%d, ", r.addPoint(offByOne, e)), ")")
 	}
 }

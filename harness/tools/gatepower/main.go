@@ -35,20 +35,22 @@ type options struct {
 	budget                      time.Duration
 	caseSeed                    int64
 	seed                        uint64
-	mutations, parallel         int
+	mutations, parallel, runs   int
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.version, "version", "v1.10.1", "release of Argo Rollouts")
-	flag.StringVar(&o.source, "source", "", `a copy of that release whose bugs are behind planted("NAME"), to test instead of mutations`)
+	flag.StringVar(&o.source, "source", "",
+		`a copy of that release whose bugs are behind planted("NAME"), to test instead of mutations`)
 	flag.StringVar(&o.drill, "drill", "", "drill of the gate (default: the generated cases)")
 	flag.StringVar(&o.dir, "dir", "bin/gate-power", "directory for the sources, the unchanged runs and uncovered.txt")
 	flag.DurationVar(&o.budget, "budget", upgradegate.DefaultBudget, "the gate's --budget")
 	flag.Int64Var(&o.caseSeed, "case-seed", 1, "the gate's --seed")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of the sample of mutations")
 	flag.IntVar(&o.mutations, "mutations", 100, "size of the sample")
-	flag.IntVar(&o.parallel, "parallel", 16, "number of concurrent runs")
+	flag.IntVar(&o.runs, "runs", 2, "runs of each version that must show a difference; the gate itself makes 5")
+	flag.IntVar(&o.parallel, "parallel", 14, "number of concurrent runs")
 	flag.Parse()
 	klog.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -12,8 +12,12 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// movesAfter is how many moves a mutation's first trial makes after the one that reaches it.
-const movesAfter = 6
+const (
+	// movesAfter is how many moves a mutation's first trial makes after the one that reaches it.
+	movesAfter = 6
+	// clusterCost is the number of moves that take as much CPU time as starting a cluster.
+	clusterCost = 80
+)
 
 // A search finds a failing case for each mutation. A mutation counts as caught only if it fails alone.
 type search struct {
@@ -45,7 +49,13 @@ func (s *search) tryAlone(ctx context.Context, mutation int) error {
 	if len(reaching) == 0 {
 		return nil
 	}
-	c := slices.MinFunc(reaching, func(a, b *testCase) int { return a.reachedAt[mutation] - b.reachedAt[mutation] })
+	cost := func(c *testCase) int {
+		if !c.cell.SharesCluster {
+			return c.reachedAt[mutation] + clusterCost
+		}
+		return c.reachedAt[mutation]
+	}
+	c := slices.MinFunc(reaching, func(a, b *testCase) int { return cost(a) - cost(b) })
 	return s.bisect(ctx, c, c.reachedAt[mutation]+movesAfter, []int{mutation})
 }
 

@@ -60,12 +60,16 @@ func (b *bench) try(ctx context.Context, c *testCase, moves int, mutations []int
 				return trial{}, err
 			}
 		}
-		if len(mutations) > 1 {
+		if d := shortened.Compare().Difference; len(mutations) > 1 || d != nil && d.Runs >= b.confirmingRuns {
 			break
 		}
 	}
 	result, err := b.gate.Decide(upgradegate.GateRuns{}, cases, nil)
-	return trialOf(result), err
+	out := trialOf(result)
+	if d := shortened.Compare().Difference; d != nil && d.Runs >= b.confirmingRuns {
+		out.outcome = judge.Fail
+	}
+	return out, err
 }
 
 // tryCell is try for a cell of a drill.

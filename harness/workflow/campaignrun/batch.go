@@ -77,7 +77,9 @@ func (x *Executor) RunMoreCells(ctx context.Context, cells []plan.Cell) ([]sched
 	if err := x.campaign.Extend(x.flags.ResultsDir, cells...); err != nil {
 		return nil, nil, &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
-	runs := lists.Map(cells, func(c plan.Cell) campaign.PendingRun { return campaign.PendingRun{Cell: c, Repetition: 1} })
+	runs := lists.Map(cells, func(c plan.Cell) campaign.PendingRun {
+		return campaign.PendingRun{Cell: c, Repetition: 1}
+	})
 	results, codes, err := x.RunBatch(ctx, Batch{Campaign: x.campaign, Done: x.done, Runs: runs})
 	if len(codes) > 0 {
 		x.Printf("the reruns are incomplete; continue with `reckon gate --resume %s`", x.campaign.ID)

@@ -92,8 +92,11 @@ func (x *Executor) RunGate(ctx context.Context, run GateRun, decide DecideFunc) 
 }
 
 // MergeGate is like Merge for the shards of a gate.
-func (x *Executor) MergeGate(ctx context.Context, pieces []campaign.MergeInput, lacks []string, decide DecideFunc) error {
-	return x.merge(ctx, pieces, lacks, func(missing []scheduler.Result) error { return x.decideGate(missing, nil, decide) })
+func (x *Executor) MergeGate(ctx context.Context, pieces []campaign.MergeInput, lacks []string,
+	decide DecideFunc) error {
+	return x.merge(ctx, pieces, lacks, func(missing []scheduler.Result) error {
+		return x.decideGate(missing, nil, decide)
+	})
 }
 
 func (x *Executor) decideGate(results []scheduler.Result, codes []int, decide DecideFunc) error {

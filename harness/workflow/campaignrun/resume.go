@@ -110,7 +110,8 @@ func (x *Executor) loadRuns(ctx context.Context, c *campaign.Campaign, parallel 
 	for _, l := range left {
 		if l.RetryReason != "" {
 			why := strings.Join(strings.Fields(l.RetryReason), " ") // the reason may quote several log lines
-			x.progress.Printf("repeating %s, run %d: %s", x.progress.NameOf(l.Cell.Name), l.Repetition, text.Truncate(why, maxReasonLength))
+			x.progress.Printf("repeating %s, run %d: %s", x.progress.NameOf(l.Cell.Name), l.Repetition,
+				text.Truncate(why, maxReasonLength))
 		}
 	}
 	return left, nil

@@ -102,7 +102,8 @@ func TestTamperedRuns(t *testing.T) {
 		}},
 		{name: "another message", alter: func(r *tampered) { r.set("quiet", recording.ResourceRollouts, "", "reworded", "status", "message") }},
 		{name: "end state", alter: func(r *tampered) { r.set("quiet", recording.ResourceRollouts, "", true, "status", "abort") },
-			kind: chaos.KindState, want: "after move 7 (restart controller), abort of Rollout drill is true instead of unset"},
+			kind: chaos.KindState, want: "after move 7 (restart controller), abort of Rollout drill is true " +
+				"instead of unset"},
 		{name: "hidden by a later move", alter: func(r *tampered) { resize(r, 0) },
 			kind: chaos.KindState, want: "after move 1 (update), ReplicaSet v2 has 0 replicas instead of 2", hidden: true},
 		{name: "a selector", alter: func(r *tampered) {

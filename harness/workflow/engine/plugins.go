@@ -104,7 +104,8 @@ func (s *processRuntime) configurePlugins(ctx context.Context, host cluster.Proc
 	if err := c.Create(ctx, configMap); client.IgnoreAlreadyExists(err) != nil {
 		return fmt.Errorf("creating ConfigMap %s: %w", configMap.Name, err)
 	}
-	// Behind the API proxy, the script's faults can make a plugin fail. With a scripted plugin, the controller is at fault.
+	// Behind the API proxy, the script's faults can make a plugin fail. If a scripted plugin fails, the
+	// controller is at fault.
 	if !r.proxies(scenario.ArgoRollouts) && r.repeatable() == nil {
 		record := config.OnLogLine
 		config.OnLogLine = func(line string) {

@@ -20,7 +20,8 @@ func (r *run) customRoutes() (out []userobjects.CustomResource) {
 	if needs := r.repeatable(); needs != nil {
 		for _, res := range needs.Resources {
 			if res.CustomKind != "" {
-				out = append(out, userobjects.CustomResource{GroupVersionResource: res.GroupVersionResource, Kind: res.CustomKind})
+				out = append(out, userobjects.CustomResource{GroupVersionResource: res.GroupVersionResource,
+					Kind: res.CustomKind})
 			}
 		}
 	}

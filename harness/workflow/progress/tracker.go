@@ -156,7 +156,8 @@ func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResul
 	if p.answer != nil {
 		return p.answer(c.Name, out.Run.Verdict)
 	}
-	if c.IsRepeatable() && out.Run.Verdict.Outcome != judge.Invalid { // its script breaks guards on purpose, and only a comparison judges it
+	// The script of such a run breaks guards on purpose, and only a comparison judges it.
+	if c.IsRepeatable() && out.Run.Verdict.Outcome != judge.Invalid {
 		return "RECORDED"
 	}
 	return report.HeadlineOf(out.Run.Verdict).Label()

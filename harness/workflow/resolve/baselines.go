@@ -34,7 +34,7 @@ func FindRunsOf(ctx context.Context, dir, component, version string) ([]engine.R
 
 // findRunsOf also returns the headers. A recording names a source directory by the hash of its content. The
 // headers get that directory's path as a further version, and only its latest content counts.
-func findRunsOf(ctx context.Context, dir, component, version string) (dirs []engine.RunDir, headers []recording.Header, err error) {
+func findRunsOf(ctx context.Context, dir, component, version string) ([]engine.RunDir, []recording.Header, error) {
 	if sources, _ := scenario.SplitVersion(version); sources == "" {
 		return source{path: dir, selectors: []selector{{component, version}}}.find(ctx)
 	}
@@ -42,11 +42,14 @@ func findRunsOf(ctx context.Context, dir, component, version string) (dirs []eng
 	if err != nil {
 		return nil, nil, err
 	}
+	var dirs []engine.RunDir
+	var headers []recording.Header
 	var content []string
 	for i, h := range slices.Backward(seen) { // names of runs begin with their time
 		p, err := all[i].ReadPlan()
 		hashes := selector{key: component}.valuesIn(h)
-		if err != nil || p.Versions[component] != version || len(hashes) == 0 || content != nil && hashes[0] != content[0] {
+		if err != nil || p.Versions[component] != version || len(hashes) == 0 ||
+			content != nil && hashes[0] != content[0] {
 			continue
 		}
 		content = hashes

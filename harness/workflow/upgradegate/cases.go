@@ -173,9 +173,10 @@ func CaseResults(cases []*Case) (out []gate.CaseResult) {
 	confirmed := confirmedFields(comparisons)
 	for i, c := range cases {
 		result := gate.CaseResult{Number: c.Number, Scenario: rolloutstates.Name, Provider: c.New.Cell.Provider,
-			Features: c.Params.Features, Comparison: comparisons[i], IsConfirmed: confirmed.covers(comparisons[i].Difference)}
-		if failed, ok := lists.Find(slices.Concat(c.Old.Runs, c.New.Runs), func(r states.Run) bool { return r.Failure != "" }); ok {
-			result.Failure = failed.Failure
+			Features: c.Params.Features, Comparison: comparisons[i],
+			IsConfirmed: confirmed.covers(comparisons[i].Difference)}
+		for _, r := range slices.Concat(c.Old.Runs, c.New.Runs) {
+			result.Failure = cmp.Or(result.Failure, r.Failure)
 		}
 		out = append(out, result)
 	}

@@ -71,7 +71,8 @@ func TestRerunsDecide(t *testing.T) {
 		}
 		result, err := f.Decide(GateRuns{}, cases, nil)
 		if err != nil || result.Outcome != c.want || runs != c.runs {
-			t.Errorf("%s: got %s after %d runs, %v; want %s after %d", c.name, result.Outcome, runs, err, c.want, c.runs)
+			t.Errorf("%s: got %s after %d runs, %v; want %s after %d", c.name, result.Outcome, runs, err, c.want,
+				c.runs)
 		}
 	}
 }

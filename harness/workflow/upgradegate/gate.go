@@ -93,7 +93,8 @@ func (f *Gate) Decide(sides GateRuns, cases []*Case, codes []int, more ...gate.C
 		d.Notes = slices.Concat(f.notes, resolve.CoverageNotes(slices.Concat(sides[:]...)))
 	}
 	if f.Component == scenario.ArgoRollouts && f.Cases == nil && f.Drill == "" {
-		d.Notes = append(d.Notes, "the drill tests only rollbacks. Generated cases also test analyses, Experiments and all routers.")
+		d.Notes = append(d.Notes,
+			"the drill tests only rollbacks. Generated cases also test analyses, Experiments and all routers.")
 	}
 	return report.GateResult{Decision: d, Exit: exit.Summarize(append(codes, exit.CodeForOutcome(d.Outcome)))}, nil
 }
@@ -134,8 +135,9 @@ func gateOf(m *campaign.Manifest) Gate {
 	return Gate{
 		Overrides: m.OverridesForResume(), Drill: m.Drill, Component: m.Gate.Component, OldVersion: m.Gate.OldVersion,
 		NewVersion: m.Gate.NewVersion, oldQuery: m.Gate.OldQuery, newQuery: m.Gate.NewQuery,
-		ManifestsPath: m.Gate.ManifestsPath, BaselinesDir: m.Gate.BaselinesDir, MaxSearchedScripts: m.Gate.SearchCellCount,
-		Chaos: m.Gate.Chaos, Istio: m.Gate.Istio, Settings: m.Gate.Settings, Cases: m.Gate.Cases,
+		ManifestsPath: m.Gate.ManifestsPath, BaselinesDir: m.Gate.BaselinesDir,
+		MaxSearchedScripts: m.Gate.SearchCellCount,
+		Chaos:              m.Gate.Chaos, Istio: m.Gate.Istio, Settings: m.Gate.Settings, Cases: m.Gate.Cases,
 		SkipsUpgrade: m.Gate.SkipsUpgrade,
 	}
 }

@@ -111,7 +111,8 @@ func unusableRecording(dir engine.RunDir, err error) error {
 
 // rerunCases repeats the cases that differ until they are decided. It returns those runs, and exit codes
 // for an interruption or an incomplete cleanup.
-func rerunCases(ctx context.Context, x *campaignrun.Executor, cases []*Case) (all []scheduler.Result, _ []int, _ error) {
+func rerunCases(ctx context.Context, x *campaignrun.Executor, cases []*Case) ([]scheduler.Result, []int, error) {
+	var all []scheduler.Result
 	for cells := Reruns(cases); len(cells) > 0; cells = Reruns(cases) {
 		x.Printf("%s, to tell differences from races", plural.Count(len(cells), "more run"))
 		results, codes, err := x.RunMoreCells(ctx, cells)

@@ -142,7 +142,7 @@ func (f *Gate) dropFixedVersions(p GatePlan) {
 	for _, side := range []*plan.Plan{p.old, p.new} {
 		side.Cells = slices.DeleteFunc(side.Cells, func(c plan.Cell) bool { return slices.Contains(fixed, c.Name) })
 	}
-	f.notes = append(f.notes, "these test cases name their own versions, and were left out: "+strings.Join(fixed, ", ")+".")
+	f.notes = append(f.notes, "left out, because they name their own versions: "+strings.Join(fixed, ", ")+".")
 }
 
 // loadDrill returns the drill that runs on both versions.

@@ -29,7 +29,8 @@ func (f *Gate) DecideRecorded(ctx context.Context, dir string, p GatePlan, print
 			continue
 		}
 		var err error
-		if sides[i], err = resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, others); err != nil {
+		sides[i], err = resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, others)
+		if err != nil {
 			return err
 		}
 	}

@@ -41,7 +41,8 @@ func (f *Gate) selectShard(m *campaign.Manifest, shard string) ([]plan.Cell, err
 
 func (f *Gate) noteShard(m *campaign.Manifest) {
 	if m.ShardInfo != nil {
-		f.notes = append(f.notes, fmt.Sprintf("this is only shard %s. `reckon merge` decides for all shards.", m.ShardInfo.Shard))
+		f.notes = append(f.notes,
+			fmt.Sprintf("this is only shard %s. `reckon merge` decides for all shards.", m.ShardInfo.Shard))
 	}
 }
 

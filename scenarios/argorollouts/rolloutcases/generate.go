@@ -64,11 +64,10 @@ func (g *generator) choose() (chosen []choice) {
 		if f.Unset > 0 {
 			options = append(slices.Clone(options), option{Name: unsetName, Weight: f.Unset})
 		}
+		choices := lists.Map(options, func(o option) choice { return choice{o, f.idOf(o)} })
 		for range max(f.Pick, 1) {
-			candidates := lists.Filter(lists.Map(options, func(o option) choice { return choice{o, f.idOf(o)} }), func(c choice) bool {
-				isTaken := c.Name != unsetName && slices.ContainsFunc(chosen, func(other choice) bool { return other.id == c.id })
-				isSpent := c.Limit > 0 && g.uses[[2]string{c.id, c.id}] >= c.Limit
-				return !isTaken && !isSpent && areMet(f.Needs, tags) && areMet(c.Needs, tags)
+			candidates := lists.Filter(choices, func(c choice) bool {
+				return g.isAvailable(c, chosen) && areMet(f.Needs, tags) && areMet(c.Needs, tags)
 			})
 			if len(candidates) == 0 {
 				break
@@ -82,6 +81,12 @@ func (g *generator) choose() (chosen []choice) {
 		}
 	}
 	return chosen
+}
+
+// isAvailable reports whether a case does not have the option yet, and its limit allows another case.
+func (g *generator) isAvailable(c choice, chosen []choice) bool {
+	isTaken := c.Name != unsetName && slices.ContainsFunc(chosen, func(other choice) bool { return other.id == c.id })
+	return !isTaken && (c.Limit == 0 || g.uses[[2]string{c.id, c.id}] < c.Limit)
 }
 
 // leastUsed returns the candidate that is furthest behind its weight, alone and beside the chosen options.

@@ -95,7 +95,8 @@ func TestEveryFieldOfTheAPIIsGeneratedOrHasAReason(t *testing.T) {
 	t.Parallel()
 	isSet := map[apiField]bool{}
 	for _, c := range Generate(1, enoughCases) {
-		for _, m := range append(lists.Map(c.Script, func(m rolloutstates.Move) manifest { return m.Patch }), c.Objects...) {
+		for _, m := range append(lists.Map(c.Script, func(m rolloutstates.Move) manifest { return m.Patch }),
+			c.Objects...) {
 			if spec := specs[cmp.Or(m.Kind(), "Rollout")]; spec != nil {
 				text, _ := json.Marshal(m["spec"])
 				markFields(spec, text, isSet)

@@ -102,7 +102,9 @@ func NeverExercised() []string {
 func areMet(needs, given []string) bool {
 	return !slices.ContainsFunc(needs, func(need string) bool {
 		tags, isNegated := strings.CutPrefix(need, "!")
-		isGiven := slices.ContainsFunc(strings.Split(tags, "|"), func(tag string) bool { return slices.Contains(given, tag) })
+		isGiven := slices.ContainsFunc(strings.Split(tags, "|"), func(tag string) bool {
+			return slices.Contains(given, tag)
+		})
 		return isGiven == isNegated
 	})
 }

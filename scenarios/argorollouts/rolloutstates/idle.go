@@ -134,7 +134,8 @@ func (s *session) expectsReconcile(logged reconciles, version objectsVersion) bo
 
 // staysQuiet waits for the given time, and reports whether no object has changed and no line has been
 // logged. Every reconcile logs one, and this costs far less than probing the controller again.
-func (s *session) staysQuiet(ctx context.Context, version objectsVersion, logged reconciles, period time.Duration) bool {
+func (s *session) staysQuiet(ctx context.Context, version objectsVersion, logged reconciles,
+	period time.Duration) bool {
 	for ; period > 0; period -= quietTime {
 		if s.Sleep(ctx, quietTime) != nil || s.log.read() != logged || s.objectsVersion() != version {
 			return false
@@ -157,7 +158,7 @@ func (s *session) awaitKubernetes(ctx context.Context, quiet time.Duration) erro
 		}
 		pending := s.pendingKubernetesWork()
 		if pending != "" && s.Clock.Since(changedAt) > stallTime {
-			return fmt.Errorf("Kubernetes did not process %s within %s: %w", pending, stallTime, context.DeadlineExceeded)
+			return fmt.Errorf("%s did not settle within %s: %w", pending, stallTime, context.DeadlineExceeded)
 		}
 		if pending != "" {
 			quiet = min(2*quiet, maxPause)

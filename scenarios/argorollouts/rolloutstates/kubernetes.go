@@ -55,7 +55,8 @@ func isSettledPod(pod *corev1.Pod) bool {
 	case pod.Status.Phase == corev1.PodSucceeded:
 		return true
 	}
-	return pod.Status.Phase == corev1.PodRunning && (!hasGate(pod) || isReady(pod) == (gateOf(pod) == corev1.ConditionTrue))
+	return pod.Status.Phase == corev1.PodRunning &&
+		(!hasGate(pod) || isReady(pod) == (gateOf(pod) == corev1.ConditionTrue))
 }
 
 func isSettledReplicaSet(rs *appsv1.ReplicaSet, pods []*corev1.Pod, now time.Time) bool {
@@ -78,7 +79,8 @@ func isSettledDeployment(d *appsv1.Deployment, replicaSets []*appsv1.ReplicaSet)
 		replicas += rs.Status.Replicas
 		available += rs.Status.AvailableReplicas
 	}
-	return d.Status.ObservedGeneration == d.Generation && d.Status.Replicas == replicas && d.Status.AvailableReplicas == available
+	return d.Status.ObservedGeneration == d.Generation && d.Status.Replicas == replicas &&
+		d.Status.AvailableReplicas == available
 }
 
 // pendingGarbage names an object whose owner is gone.
@@ -92,7 +94,9 @@ func (s *session) pendingGarbage() string {
 		}
 	}
 	for _, o := range all {
-		hasOwner := slices.ContainsFunc(o.OwnerReferences, func(owner metav1.OwnerReference) bool { return exists[owner.UID] })
+		hasOwner := slices.ContainsFunc(o.OwnerReferences, func(owner metav1.OwnerReference) bool {
+			return exists[owner.UID]
+		})
 		if len(o.OwnerReferences) > 0 && !hasOwner {
 			return "the orphan " + o.Name
 		}

@@ -30,14 +30,16 @@ const (
 	moveRestartController = "restart controller"
 )
 
+// A performFunc returns once a move's change is recorded. It returns errSkipped if there is nothing to act on.
+type performFunc = func(*session, context.Context, Move) error
+
 type moveDefinition struct {
 	moves.Syntax[moves.Move]
-	// perform returns once the change is recorded. It returns errSkipped if there is nothing to act on.
-	perform func(*session, context.Context, Move) error
+	perform performFunc
 }
 
 // shared returns a move that is written as in other scenarios. help is empty if it means the same, too.
-func shared(name, help string, perform func(*session, context.Context, Move) error) moveDefinition {
+func shared(name, help string, perform performFunc) moveDefinition {
 	i := slices.IndexFunc(moves.Table, func(d *moves.Definition) bool { return d.Name == name })
 	out := moveDefinition{moves.Table[i].Syntax, perform}
 	if help != "" {
@@ -46,7 +48,7 @@ func shared(name, help string, perform func(*session, context.Context, Move) err
 	return out
 }
 
-func keyword(name string, group moves.Group, help string, perform func(*session, context.Context, Move) error) moveDefinition {
+func keyword(name string, group moves.Group, help string, perform performFunc) moveDefinition {
 	return moveDefinition{moves.Syntax[moves.Move]{Name: name, Group: group, Help: help}, perform}
 }
 
@@ -70,31 +72,38 @@ var (
 func init() {
 	moveTable = []moveDefinition{
 		shared(moves.Create, "creates the objects; the first move", (*session).create),
-		keyword(moveProceed, moves.GroupRelease, "does what the Rollout waits for: `ready 1`, `promote` or `wait 1h`", nil),
+		keyword(moveProceed, moves.GroupRelease,
+			"does what the Rollout waits for: `ready 1`, `promote` or `wait 1h`", nil),
 		shared(moves.Update, "", (*session).update),
 		shared(moves.RollBack, "deploys the previous version; `roll back to 1` deploys v1", (*session).rollBack),
 		shared(moves.Scale, "", (*session).scale),
 		shared(moves.Pause, "", (*session).setPaused),
 		shared(moves.Resume, "", (*session).setPaused),
 		keyword(movePromote, moves.GroupRelease, "ends a pause", command(argorollouts.Commands.Promote)),
-		keyword("promote full", moves.GroupRelease, "skips the remaining steps", command(argorollouts.Commands.PromoteFull)),
+		keyword("promote full", moves.GroupRelease, "skips the remaining steps",
+			command(argorollouts.Commands.PromoteFull)),
 		keyword(moveAbort, moves.GroupRelease, "aborts the update", command(argorollouts.Commands.Abort)),
 		keyword("retry", moves.GroupRelease, "retries an aborted update", command(argorollouts.Commands.Retry)),
-		shared(moves.Patch, "applies a JSON merge patch to the Rollout, or to the object with that `kind` and `metadata.name`",
+		shared(moves.Patch, "applies a JSON merge patch to the Rollout, or to the object with that `kind` and "+
+			"`metadata.name`",
 			(*session).patch).withCheck(checkPatch),
 		keyword(moveDelete, moves.GroupRelease, "deletes one of the objects", (*session).delete).
 			withOperand("Service/stable", `[A-Za-z.]+/[a-z0-9.-]+`),
 		keyword("revert", moves.GroupRelease, "undoes the latest `patch` or `delete`", (*session).revert),
-		keyword(moveAnalysis, moves.GroupAnalysis, "sets the result of later measurements: passes, fails, inconclusive or errors",
+		keyword(moveAnalysis, moves.GroupAnalysis,
+			"sets the result of later measurements: passes, fails, inconclusive or errors",
 			(*session).setResult).withOperand("fails", "("+strings.Join(resultNames(), "|")+")"),
-		keyword("terminate", moves.GroupAnalysis, "terminates the running analyses and Experiments", (*session).terminate),
-		keyword(moveReady, moves.GroupPod, "makes new pods ready one by one, those of the newest version first; also `ready all`",
+		keyword("terminate", moves.GroupAnalysis, "terminates the running analyses and Experiments",
+			(*session).terminate),
+		keyword(moveReady, moves.GroupPod,
+			"makes new pods ready one by one, those of the newest version first; also `ready all`",
 			(*session).ready).withOperand("1", `([1-9][0-9]{0,3}|all)`),
 		shared(moves.Lose, "", (*session).lose),
 		shared(moves.Regain, "", (*session).regain),
 		shared(moves.RestartPods, "", (*session).restartPods),
 		shared(moves.Resync, "", (*session).resync),
-		keyword(moveRestartController, moves.GroupController, "stops the controller and starts it again", (*session).restartController),
+		keyword(moveRestartController, moves.GroupController, "stops the controller and starts it again",
+			(*session).restartController),
 		shared(moves.Wait, "advances the timers by whole hours, within seconds", (*session).wait).withCheck(checkWait),
 	}
 	for i := range moveTable {

@@ -150,7 +150,8 @@ func (p *Params) rolloutName() string { return p.find(kindRollout).Name() }
 
 func (m Manifest) check() error {
 	if _, known := kinds[m.Kind()]; !known {
-		return fmt.Errorf("unknown kind %q, expected one of %s", m.Kind(), strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
+		return fmt.Errorf("unknown kind %q, expected one of %s", m.Kind(),
+			strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
 	}
 	if m.Name() == "" {
 		return errors.New("metadata.name is missing")
@@ -184,7 +185,8 @@ func checkProvider(provider map[string]any) error {
 		case tree.Get(provider, name, "authentication") != nil:
 			return fmt.Errorf("%s.authentication would contact another system; remove it", name)
 		case field != "" && !strings.HasPrefix(tree.StringAt(provider, name, field), EndpointURL):
-			return fmt.Errorf("%s.%s must start with %s, which stands for the run's own endpoint", name, field, EndpointURL)
+			return fmt.Errorf("%s.%s must start with %s, which stands for the run's own endpoint", name, field,
+				EndpointURL)
 		}
 	}
 	return nil
@@ -198,6 +200,7 @@ func SampleRollout() (out Manifest) {
 		"template": {"metadata": {"labels": {"app": "app", %q: "v1"}}, "spec": {
 			"nodeName": %q, "readinessGates": [{"conditionType": %q}], "automountServiceAccountToken": false,
 			"containers": [{"name": "app", "image": "app", "ports": [{"containerPort": 8080}]}]}}}}`
-	_ = json.Unmarshal(fmt.Appendf(nil, text, recording.VersionLabel, cluster.SimulatedNodeName(0), cluster.ReadinessGate), &out)
+	_ = json.Unmarshal(fmt.Appendf(nil, text, recording.VersionLabel, cluster.SimulatedNodeName(0),
+		cluster.ReadinessGate), &out)
 	return out
 }

@@ -54,11 +54,13 @@ func (s *session) create(ctx context.Context, _ Move) error {
 		return err
 	}
 	isInvalid := func(c v1alpha1.RolloutCondition) bool { return c.Type == v1alpha1.InvalidSpec }
-	if ro := s.rollout(); ro != nil && s.log.read().keepFailing() && slices.ContainsFunc(ro.Status.Conditions, isInvalid) {
+	if ro := s.rollout(); ro != nil && s.log.read().keepFailing() &&
+		slices.ContainsFunc(ro.Status.Conditions, isInvalid) {
 		return observation(recording.RolloutRefused) // every further move would wait for the controller's backoff
 	}
 	// The API server tracks no field managers from here on, which saves it work on each write.
-	return s.mergePatch(ctx, kindRollout, s.params.rolloutName(), nested([]any{map[string]any{}}, "metadata", "managedFields"), false)
+	return s.mergePatch(ctx, kindRollout, s.params.rolloutName(),
+		nested([]any{map[string]any{}}, "metadata", "managedFields"), false)
 }
 
 // nextMove returns what the Rollout waits for, or the move proceed if it waits for nothing.
@@ -188,13 +190,14 @@ func (s *session) restartPods(ctx context.Context, _ Move) error {
 
 // command returns a move that sends a command of the kubectl plugin. Both versions of a gate get the
 // same requests, so it is always that of the newest release.
-func command(send func(argorollouts.Commands, context.Context, *v1alpha1.Rollout) error) func(*session, context.Context, Move) error {
+func command(send func(argorollouts.Commands, context.Context, *v1alpha1.Rollout) error) performFunc {
 	return func(s *session, ctx context.Context, _ Move) error {
 		before := s.rollout()
 		if before == nil {
 			return errSkipped
 		}
-		if err := send(argorollouts.Commands{Client: s.Client, UnpauseOnFullPromotion: true}, ctx, before.DeepCopy()); err != nil {
+		commands := argorollouts.Commands{Client: s.Client, UnpauseOnFullPromotion: true}
+		if err := send(commands, ctx, before.DeepCopy()); err != nil {
 			return err
 		}
 		if err := s.Recorder.Sync(ctx, recording.ResourceRollouts); err != nil {
@@ -274,7 +277,8 @@ func (s *session) terminate(ctx context.Context, _ Move) error {
 		if t.kind != kindAnalysisRun && t.kind != kindExperiment {
 			continue
 		}
-		if err := s.mergePatch(ctx, t.kind, t.name, nested(true, "spec", "terminate"), false); client.IgnoreNotFound(err) != nil {
+		err := s.mergePatch(ctx, t.kind, t.name, nested(true, "spec", "terminate"), false)
+		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
 		if err := s.awaitIdle(ctx); err != nil {

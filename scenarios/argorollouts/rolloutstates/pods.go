@@ -63,7 +63,8 @@ func stableKey(o metav1.ObjectMeta) string {
 	if controller := metav1.GetControllerOf(&o); controller != nil {
 		owner = controller.Kind
 	}
-	return fmt.Sprint(owner, o.Annotations["rollout.argoproj.io/revision"], o.Annotations["experiment.argoproj.io/template-name"],
+	return fmt.Sprint(owner, o.Annotations["rollout.argoproj.io/revision"],
+		o.Annotations["experiment.argoproj.io/template-name"],
 		o.Labels["rollout-type"], o.Labels["step-index"], o.Labels[recording.VersionLabel])
 }
 
@@ -97,7 +98,8 @@ func (s *session) regain(ctx context.Context, m Move) error {
 	return s.switchGates(ctx, *m.MakeReadyAgain, corev1.ConditionFalse, corev1.ConditionTrue)
 }
 
-func (s *session) switchGates(ctx context.Context, selection moves.PodSelection, from, to corev1.ConditionStatus) error {
+func (s *session) switchGates(ctx context.Context, selection moves.PodSelection,
+	from, to corev1.ConditionStatus) error {
 	ro := s.rollout()
 	if ro == nil {
 		return errSkipped
@@ -116,7 +118,8 @@ func (s *session) switchGates(ctx context.Context, selection moves.PodSelection,
 
 // setGates sets the readiness gate of the first candidate, up to count times. The controller is idle
 // before each write.
-func (s *session) setGates(ctx context.Context, count int, status corev1.ConditionStatus, candidates func() []*corev1.Pod) error {
+func (s *session) setGates(ctx context.Context, count int, status corev1.ConditionStatus,
+	candidates func() []*corev1.Pod) error {
 	if len(candidates()) == 0 {
 		return errSkipped
 	}

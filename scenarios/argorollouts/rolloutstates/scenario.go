@@ -27,7 +27,7 @@ const Name = "rollout-states"
 type Params struct {
 	Objects    []Manifest `json:"objects" doc:"the objects that the move create applies, with one Rollout"`
 	Script     Script     `json:"script" doc:"the moves"`
-	StaleReads bool       `json:"staleReads,omitempty" doc:"answer writes at once, so that the controller can read an outdated cache"`
+	StaleReads bool       `json:"staleReads,omitempty" doc:"let the controller read an outdated cache"`
 	SMIVersion string     `json:"smiVersion,omitempty" doc:"the API version of TrafficSplits, if it is not v1alpha1"`
 	Features   []string   `json:"features,omitempty" doc:"what the objects and moves exercise, for reports"`
 }
@@ -102,8 +102,10 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	}
 	routing.AddGuards(&out, routing.Options{
 		Workload: recording.Workload{Kind: recording.KindRollout, Name: p.rolloutName()},
-		Guards:   lists.Map(trafficGuards, func(id string) routing.GuardAlias { return routing.GuardAlias{Name: id, Metric: id} }),
-		Limits:   in.Guards,
+		Guards: lists.Map(trafficGuards, func(id string) routing.GuardAlias {
+			return routing.GuardAlias{Name: id, Metric: id}
+		}),
+		Limits: in.Guards,
 	})
 	outcome.AddControllerGuards(&out, in.Guards, nil)
 	return out, nil
@@ -139,7 +141,8 @@ func (p *Params) checkMove(index int, m Move) error {
 	case m.WithoutWaiting || m.PerformedBy != "":
 		return fmt.Errorf("%s: every move of this scenario waits for an idle controller; remove the suffix", m)
 	case m.Keyword == moveDelete && p.declared(m.Operand) == nil:
-		return fmt.Errorf("%s: no such object; expected one of %s", m, strings.Join(lists.Map(p.Objects, Manifest.ID), ", "))
+		return fmt.Errorf("%s: no such object; expected one of %s", m,
+			strings.Join(lists.Map(p.Objects, Manifest.ID), ", "))
 	}
 	return nil
 }

@@ -88,7 +88,9 @@ func (s *session) runMove(ctx context.Context, number int, m Move) (err error) {
 	}
 	s.ReportProgress(step)
 	s.countWait(m)
-	if err := s.awaitNextSecond(ctx, recording.ResourceReplicaSets, recording.ResourceAnalysisRuns, recording.ResourceExperiments); err != nil {
+	err = s.awaitNextSecond(ctx, recording.ResourceReplicaSets, recording.ResourceAnalysisRuns,
+		recording.ResourceExperiments)
+	if err != nil {
 		return err
 	}
 	s.idleness.beginMove()

@@ -36,7 +36,8 @@ var timerFields = map[string][][]string{
 	kindExperiment:  {{"status"}},
 	kindReplicaSet:  {{"metadata", "annotations", recording.ScaleDownDeadlineAnnotation}},
 	kindPod:         {{"status", "conditions"}},
-	kindRollout:     {{"status", "conditions"}, {"status", "pauseConditions"}, {"status", "canary", "stepPluginStatuses"}},
+	kindRollout: {{"status", "conditions"}, {"status", "pauseConditions"},
+		{"status", "canary", "stepPluginStatuses"}},
 }
 
 // A timedObject is an object in which a timer may be running.
@@ -107,7 +108,9 @@ func (s *session) wait(ctx context.Context, m Move) error {
 		return err
 	}
 	all := s.timedObjects()
-	leader, _ := lists.Find(all, func(t timedObject) bool { return t.canLead && !slices.Contains(s.awaitedKinds, t.kind) })
+	leader, _ := lists.Find(all, func(t timedObject) bool {
+		return t.canLead && !slices.Contains(s.awaitedKinds, t.kind)
+	})
 	s.awaitedKinds = append(s.awaitedKinds, leader.kind)
 	for _, t := range all {
 		now := s.Clock.Now().Truncate(time.Second)
@@ -147,7 +150,8 @@ func (s *session) awaitWakeUp(ctx context.Context, expiry time.Time) error {
 
 // shiftTimes replaces the times in the timer fields of an object.
 func (s *session) shiftTimes(ctx context.Context, t timedObject, shift func(time.Time) time.Time) error {
-	body, exists := s.Recorder.LatestObject(kinds[t.kind].groupVersionResource().GroupResource().String(), s.Namespace, t.name)
+	body, exists := s.Recorder.LatestObject(kinds[t.kind].groupVersionResource().GroupResource().String(),
+		s.Namespace, t.name)
 	var live map[string]any
 	if !exists || json.Unmarshal(body, &live) != nil {
 		return nil
@@ -234,7 +238,8 @@ func (s *session) holdRetry(ctx context.Context, isNear func(time.Time) bool, to
 	for _, p := range ro.Status.Canary.StepPluginStatuses {
 		if p.Phase == v1alpha1.StepPluginPhaseError && p.UpdatedAt != nil && isNear(p.UpdatedAt.Time) {
 			p.UpdatedAt.Time = to
-			patch := Manifest{"status": Manifest{"canary": Manifest{"stepPluginStatuses": ro.Status.Canary.StepPluginStatuses}}}
+			canary := Manifest{"stepPluginStatuses": ro.Status.Canary.StepPluginStatuses}
+			patch := Manifest{"status": Manifest{"canary": canary}}
 			return true, s.mergePatch(ctx, kindRollout, ro.Name, patch, true)
 		}
 	}

@@ -79,7 +79,8 @@ func PluginConfig(namespace string, plugins []Plugin) *corev1.ConfigMap {
 		text, _ := json.Marshal(list) // strings always encode
 		data[key] = string(text)
 	}
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "argo-rollouts-config"}, Data: data}
+	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "argo-rollouts-config"},
+		Data: data}
 }
 
 // pluginHandshake is the line with which a plugin announces its socket, in version 1 of the protocol

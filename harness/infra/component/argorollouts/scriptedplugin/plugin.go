@@ -104,7 +104,8 @@ func (router) InitPlugin() types.RpcError { return types.RpcError{} }
 
 func (router) Type() string { return RouterName }
 
-func (router) UpdateHash(ro *v1alpha1.Rollout, canary, stable string, more []v1alpha1.WeightDestination) types.RpcError {
+func (router) UpdateHash(ro *v1alpha1.Rollout, canary, stable string,
+	more []v1alpha1.WeightDestination) types.RpcError {
 	return routerConfig(ro).report("UpdateHash", call{Hashes: []string{canary, stable}, Destinations: more})
 }
 
@@ -126,7 +127,8 @@ func (router) RemoveManagedRoutes(ro *v1alpha1.Rollout) types.RpcError {
 	return routerConfig(ro).report("routes", call{})
 }
 
-func (router) VerifyWeight(ro *v1alpha1.Rollout, weight int32, more []v1alpha1.WeightDestination) (types.RpcVerified, types.RpcError) {
+func (router) VerifyWeight(ro *v1alpha1.Rollout, weight int32,
+	more []v1alpha1.WeightDestination) (types.RpcVerified, types.RpcError) {
 	c := routerConfig(ro)
 	err := c.report("VerifyWeight", call{Weight: &weight, Destinations: more})
 	switch {
