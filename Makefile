@@ -63,7 +63,7 @@ TEST = $(GO) test -vet off -timeout $(if $(filter wide,$(TIER)),4h,1h)
 WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 
 # The quick tier does not link the tests of maintainers' tools, nor those that need kind.
-NOT_QUICK := %/tools/snapshot %/tools/renew %/tools/randomdrill %/tools/gatepower %/componenttest
+NOT_QUICK := %/tools/snapshot %/tools/renew %/tools/randomdrill %/gatepower/mutate %/componenttest
 PACKAGES = $(if $(filter quick,$(TIER)),$(filter-out $(NOT_QUICK),$(shell $(GO) list -e -find ./...)),./...)
 
 # Packages that start clusters go first. They mostly wait, so two more packages than cores run at

@@ -116,14 +116,15 @@ const rolloutsValidation = "github.com/argoproj/argo-rollouts/pkg/apis/rollouts/
 const rolloutsIngress = "github.com/argoproj/argo-rollouts/utils/ingress"
 
 // The engine must not depend on a test framework. Helm is exempt, because it calls testing.Testing
-// (helm.sh/helm/v4/internal/version, v4.3.2), and so is rolloutsValidation.
+// (helm.sh/helm/v4/internal/version, v4.3.2), and so are rolloutsValidation and the library for plugins.
 func TestTheEngineNeedsNoTestFramework(t *testing.T) {
 	t.Parallel()
 	imports := importsBelow(t, "./workflow/engine")
 	seen := map[string]bool{}
 	var visit func(path string)
 	visit = func(path string) {
-		if seen[path] || within(path, "helm.sh/helm/v4") || path == rolloutsValidation || path == rolloutsIngress {
+		exempt := []string{rolloutsValidation, rolloutsIngress, "github.com/hashicorp/go-plugin"}
+		if seen[path] || within(path, "helm.sh/helm/v4") || slices.Contains(exempt, path) {
 			return
 		}
 		seen[path] = true

@@ -60,7 +60,7 @@ func decisionOf(c *command, code int) (d gate.Decision) {
 }
 
 // shortCases are two quick cases of seed 1. The first one has a pause step.
-var shortCases = []string{"SHORT1", "SHORT2"}
+var shortCases = []string{"13", "30"}
 
 func TestTheGateFailsAMutatedController(t *testing.T) {
 	t.Parallel()

@@ -25,6 +25,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/tools/gatepower/mutate"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/upgradegate"
@@ -69,7 +70,7 @@ func run(ctx context.Context, o options) (err error) {
 	if err := copySources(ctx, o, sources); err != nil {
 		return err
 	}
-	points, err := instrument(sources)
+	points, err := mutate.Instrument(sources)
 	if err != nil {
 		return err
 	}
@@ -117,9 +118,9 @@ func copySources(ctx context.Context, o options, dir string) error {
 
 // sample returns the numbers of the mutations to test. Every mutation is equally likely, whether or not a
 // case reaches it.
-func sample(points []point, o options) (out []int) {
+func sample(points []mutate.Point, o options) (out []int) {
 	for number, p := range points {
-		if p.kind != statement && (p.kind == plantedBug) == (o.source != "") {
+		if p.Kind != mutate.Statement && (p.Kind == mutate.PlantedBug) == (o.source != "") {
 			out = append(out, number)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/tools/gatepower/mutate"
 )
 
 // A share counts how many of some points have a property.
@@ -45,31 +46,31 @@ func (all shares) print(w io.Writer, heading string) {
 	table.Flush()
 }
 
-func printCoverage(w io.Writer, points []point, isReached func(int) bool) {
+func printCoverage(w io.Writer, points []mutate.Point, isReached func(int) bool) {
 	byPackage := shares{}
 	for number, p := range points {
-		if p.kind == statement {
-			byPackage.add(p.dir(), isReached(number))
+		if p.Kind == mutate.Statement {
+			byPackage.add(p.Dir(), isReached(number))
 		}
 	}
 	byPackage.print(w, "PACKAGE\tSTATEMENTS EXECUTED")
 }
 
-func writeUncovered(file string, points []point, isReached func(int) bool) error {
+func writeUncovered(file string, points []mutate.Point, isReached func(int) bool) error {
 	var text []byte
 	for number, p := range points {
-		if p.kind == statement && !isReached(number) {
-			text = fmt.Appendf(text, "%s:%d: %s\n", p.file, p.line, p.text)
+		if p.Kind == mutate.Statement && !isReached(number) {
+			text = fmt.Appendf(text, "%s:%d: %s\n", p.File, p.Line, p.Text)
 		}
 	}
 	return os.WriteFile(file, text, 0o644)
 }
 
-func printMutations(w io.Writer, points []point, mutations []int, results map[int]trial, isReached func(int) bool) {
+func printMutations(w io.Writer, points []mutate.Point, mutations []int, results map[int]trial, isReached func(int) bool) {
 	byKind := shares{}
 	for _, number := range mutations {
 		t := results[number]
-		byKind.add(string(points[number].kind), t.outcome == judge.Fail)
+		byKind.add(string(points[number].Kind), t.outcome == judge.Fail)
 		switch {
 		case t.outcome == judge.Fail:
 			fmt.Fprintf(w, "caught       %s\n               by %.200s\n", points[number], t.reason)

@@ -1,4 +1,4 @@
-package main
+package mutate
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/tools/gatepower/switches"
+	"reckon.dev/reckon/harness/tools/gatepower/mutate/switches"
 )
 
 const sampleProgram = `package main
@@ -27,7 +27,7 @@ func main() { fmt.Print(clamp(2), clamp(5)) }
 
 func TestEachMutationChangesTheProgramOnlyWhenItIsOn(t *testing.T) {
 	t.Parallel()
-	var points []point
+	var points []Point
 	rewritten, err := rewrite("main.go", []byte(sampleProgram), &points)
 	if err != nil {
 		t.Fatal(err)
@@ -50,8 +50,8 @@ func TestEachMutationChangesTheProgramOnlyWhenItIsOn(t *testing.T) {
 	for number, p := range points {
 		cmd := exec.CommandContext(t.Context(), filepath.Join(dir, "sample"))
 		cmd.Env = []string{fmt.Sprint(switches.MutationsVariable, "=", number)}
-		if out, _ := cmd.Output(); p.kind != statement || string(out) != "2 4" {
-			got = append(got, fmt.Sprintf("%s: %s", p.kind, out))
+		if out, _ := cmd.Output(); p.Kind != Statement || string(out) != "2 4" {
+			got = append(got, fmt.Sprintf("%s: %s", p.Kind, out))
 		}
 	}
 	const want = "early return: 0 0; negated condition: 1 5; off by one: 1 4; dropped assignment: 2 5; " +

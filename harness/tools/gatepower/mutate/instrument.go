@@ -1,4 +1,6 @@
-package main
+// Package mutate rewrites the sources of Argo Rollouts, so that its statements mark when they run, and small
+// mutations can be switched on.
+package mutate
 
 import (
 	"cmp"
@@ -15,7 +17,7 @@ import (
 	"slices"
 	"strings"
 
-	"reckon.dev/reckon/harness/tools/gatepower/switches"
+	"reckon.dev/reckon/harness/tools/gatepower/mutate/switches"
 )
 
 //go:embed switches/switches.go
@@ -30,38 +32,40 @@ var measuredDirs = []string{"analysis", "experiments", "ingress", "rollout", "se
 	"utils/experiment", "utils/ingress", "utils/istio", "utils/replicaset", "utils/rollout", "utils/service",
 	"utils/template"}
 
-// A pointKind is a statement, or a kind of mutation.
-type pointKind string
+// A Kind is a statement, or a kind of mutation.
+type Kind string
 
 const (
-	statement         pointKind = "statement"
-	negatedCondition  pointKind = "negated condition"
-	droppedCall       pointKind = "dropped call"
-	droppedAssignment pointKind = "dropped assignment"
-	earlyReturn       pointKind = "early return"
-	offByOne          pointKind = "off by one"
-	// plantedBug is a call of plantedFunc that was written into the sources by hand.
-	plantedBug pointKind = "planted bug"
+	// Statement only marks that it has run.
+	Statement         Kind = "statement"
+	negatedCondition  Kind = "negated condition"
+	droppedCall       Kind = "dropped call"
+	droppedAssignment Kind = "dropped assignment"
+	earlyReturn       Kind = "early return"
+	offByOne          Kind = "off by one"
+	// PlantedBug is a call of plantedFunc that was written into the sources by hand.
+	PlantedBug Kind = "planted bug"
 )
 
 // plantedFunc is called as planted("NAME") in a condition.
 const plantedFunc = "planted"
 
-// A point is a place in the controller that marks when it is reached. Its number is its index.
-type point struct {
-	kind pointKind
-	file string
-	line int
-	// text is the start of the original code.
-	text string
+// A Point is a place in the controller that marks when it is reached. Its number is its index.
+type Point struct {
+	Kind Kind
+	File string
+	Line int
+	// Text is the start of the original code.
+	Text string
 }
 
-func (p point) String() string { return fmt.Sprintf("%s:%d: %s: %s", p.file, p.line, p.kind, p.text) }
+func (p Point) String() string { return fmt.Sprintf("%s:%d: %s: %s", p.File, p.Line, p.Kind, p.Text) }
 
-func (p point) dir() string { return path.Dir(p.file) }
+// Dir returns the directory of the point's package.
+func (p Point) Dir() string { return path.Dir(p.File) }
 
-// instrument rewrites the measured packages of the module in root, and returns their points.
-func instrument(root string) (points []point, err error) {
+// Instrument rewrites the measured packages of the module in root, and returns their points.
+func Instrument(root string) (points []Point, err error) {
 	for _, dir := range measuredDirs {
 		err := fs.WalkDir(os.DirFS(root), dir, func(name string, entry fs.DirEntry, err error) error {
 			switch {
@@ -96,7 +100,7 @@ type rewriter struct {
 	name   string
 	source []byte
 	file   *token.File
-	points *[]point
+	points *[]Point
 	edits  []textEdit
 }
 
@@ -108,7 +112,7 @@ type textEdit struct {
 	order int
 }
 
-func rewrite(name string, source []byte, points *[]point) ([]byte, error) {
+func rewrite(name string, source []byte, points *[]Point) ([]byte, error) {
 	files := token.NewFileSet()
 	parsed, err := parser.ParseFile(files, name, source, parser.SkipObjectResolution)
 	if err != nil {
@@ -156,19 +160,19 @@ func (r *rewriter) textOf(node ast.Node) string {
 }
 
 // addPoint returns the number of a new point.
-func (r *rewriter) addPoint(kind pointKind, node ast.Node) int {
+func (r *rewriter) addPoint(kind Kind, node ast.Node) int {
 	text := strings.Join(strings.Fields(r.textOf(node)), " ")
-	*r.points = append(*r.points, point{kind, r.name, r.file.Line(node.Pos()), text[:min(len(text), 100)]})
+	*r.points = append(*r.points, Point{kind, r.name, r.file.Line(node.Pos()), text[:min(len(text), 100)]})
 	return len(*r.points) - 1
 }
 
 // plantedPoint returns the point of a planted bug, which all its calls share.
 func (r *rewriter) plantedPoint(call *ast.CallExpr) int {
-	isSame := func(p point) bool { return p.kind == plantedBug && p.text == r.textOf(call) }
+	isSame := func(p Point) bool { return p.Kind == PlantedBug && p.Text == r.textOf(call) }
 	if i := slices.IndexFunc(*r.points, isSame); i >= 0 {
 		return i
 	}
-	return r.addPoint(plantedBug, call)
+	return r.addPoint(PlantedBug, call)
 }
 
 func (r *rewriter) visit(node ast.Node) bool {
@@ -205,7 +209,7 @@ func (r *rewriter) addStatements(list []ast.Stmt) {
 		case *ast.CaseClause, *ast.CommClause: // the body of a switch or select
 			return
 		}
-		r.open(s.Pos(), fmt.Sprintf("switches.Mark(%d); ", r.addPoint(statement, s)))
+		r.open(s.Pos(), fmt.Sprintf("switches.Mark(%d); ", r.addPoint(Statement, s)))
 		if kind := r.droppable(s); kind != "" {
 			r.wrap(s, fmt.Sprintf("if !switches.On(%d) { ", r.addPoint(kind, s)), " }")
 		}
@@ -213,7 +217,7 @@ func (r *rewriter) addStatements(list []ast.Stmt) {
 }
 
 // droppable returns the kind of mutation that leaves a statement out, or "".
-func (r *rewriter) droppable(s ast.Stmt) pointKind {
+func (r *rewriter) droppable(s ast.Stmt) Kind {
 	switch s := s.(type) {
 	case *ast.ExprStmt:
 		call, isCall := s.X.(*ast.CallExpr)
