@@ -54,7 +54,7 @@ func TestADirectoryIsBuiltWithCoverageAndKeepsItsPatches(t *testing.T) {
 	path, _ := covered.BinaryPath("widgetd")
 	cmd := exec.CommandContext(t.Context(), path)
 	cmd.Env = []string{"GOCOVERDIR=" + counters}
-	out, err := cmd.Output()
+	out, err := cmd.CombinedOutput()
 	written, _ := os.ReadDir(counters)
 	if err != nil || !strings.Contains(string(out), "loopback") || len(written) == 0 ||
 		covered.CacheKey == plain.CacheKey {

@@ -26,7 +26,8 @@ const (
 
 // shortNames gives the most telling fields a short name. Any other field is named by its path.
 var shortNames = map[string]string{
-	replicasPath: fieldReplicas, "status.availableReplicas": fieldAvailable, "status.phase": "phase",
+	states.FieldCount: "number", replicasPath: fieldReplicas,
+	"status.availableReplicas": fieldAvailable, "status.phase": "phase",
 	"metadata.annotations.rollout.argoproj.io/revision":      "revision",
 	"metadata.annotations.deployment.kubernetes.io/revision": "revision",
 	"status.stableRS": "stable version", "status.currentRevision": "stable version",

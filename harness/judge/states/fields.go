@@ -13,8 +13,11 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-// anyTime replaces a time, unless it is a deadline that lies hours ahead.
-const anyTime = "TIME"
+const (
+	// anyTime replaces a time, unless it is a deadline that lies hours ahead.
+	anyTime      = "TIME"
+	anyNamespace = "NAMESPACE"
+)
 
 // FieldsOf returns the compared fields of an object. The caller must not modify them.
 func (r *Replay) FieldsOf(o *Object) Fields {

@@ -39,6 +39,9 @@ type Replay struct {
 	// names maps the texts that differ between runs, such as hashes, to those that replace them.
 	names    map[string]string
 	replacer *strings.Replacer
+	// namespace is the run's. If isNamespaceInName is set, it is replaced only where it qualifies a name.
+	namespace         string
+	isNamespaceInName bool
 }
 
 // NewReplay returns an empty replay of the recording with the given header.
@@ -97,12 +100,14 @@ func (o *Object) isStatefulPod() bool {
 	return o.Resource == recording.ResourcePods && o.view.Controller().Kind == "StatefulSet"
 }
 
+// isRepeated reports whether a version of a workload can have several such objects, one after another.
+func (o *Object) isRepeated() bool { return o.kind == "AnalysisRun" || o.kind == "Experiment" }
+
 // learnNames names the hash of a ReplicaSet or of a StatefulSet's pod after its version label. Further
 // hashes with the same label are numbered in order of appearance.
 func (r *Replay) learnNames(o *Object) {
-	if o.Namespace != "" {
-		r.names[o.Namespace] = "NAMESPACE"
-	}
+	r.namespace = cmp.Or(o.Namespace, r.namespace)
+	r.isNamespaceInName = r.isNamespaceInName || o.Namespace != "" && strings.HasPrefix(o.Name, o.Namespace)
 	if o.Resource == recording.ResourceRollouts && addressPattern.Match(o.Body) {
 		var rollout struct {
 			Status struct{ CurrentStepHash string }
@@ -146,6 +151,11 @@ func (r *Replay) Normalize(text string) string {
 		for _, generated := range slices.Backward(KeysOf(r.names)) { // a text comes before its prefixes
 			pairs = append(pairs, generated, r.names[generated])
 		}
+		if r.isNamespaceInName {
+			pairs = append(pairs, r.namespace+"/", anyNamespace+"/", "."+r.namespace, "."+anyNamespace)
+		} else if r.namespace != "" {
+			pairs = append(pairs, r.namespace, anyNamespace)
+		}
 		r.replacer = strings.NewReplacer(pairs...)
 	}
 	text = r.replacer.Replace(text)
@@ -160,7 +170,6 @@ func (r *Replay) Normalize(text string) string {
 // NameOf returns a name for an object that does not depend on the run: "ReplicaSet v2".
 func (r *Replay) NameOf(o *Object) string {
 	version := r.names[o.templateHash()]
-	isRepeated := o.kind == "AnalysisRun" || o.kind == "Experiment"
 	switch {
 	case o.kind == "Pod" && !o.isStatefulPod() && (version == "" || r.scope == Repeatable):
 		return "Pod of " + r.Normalize(o.view.Controller().Name)
@@ -168,7 +177,7 @@ func (r *Replay) NameOf(o *Object) string {
 	case o.view.Controller().Kind == "Experiment" && r.scope == Repeatable: // Experiments can share a hash
 	case o.kind == "ReplicaSet":
 		return o.kind + " " + version
-	case o.kind == "Pod" && !o.isStatefulPod(), isRepeated && r.scope == Disturbed:
+	case o.kind == "Pod" && !o.isStatefulPod(), o.isRepeated() && r.scope == Disturbed:
 		return o.kind + " of " + version
 	}
 	return o.kind + " " + r.Normalize(o.Name)
@@ -177,16 +186,21 @@ func (r *Replay) NameOf(o *Object) string {
 // State returns the state of a snapshot's objects.
 func (r *Replay) State(objects Snapshot) State {
 	groups := map[string][]Fields{}
+	isCounted := map[string]bool{}
 	for _, o := range objects {
 		// Pods start and stop at their own pace in a disturbed run. Their ReplicaSet counts them.
 		if r.scope == Repeatable || o.Resource != recording.ResourcePods || o.isStatefulPod() {
 			name := r.NameOf(o)
 			groups[name] = append(groups[name], r.FieldsOf(o))
+			isCounted[name] = o.kind == "Pod" || o.isRepeated() && r.scope == Disturbed
 		}
 	}
 	out := State{}
 	for name, group := range groups {
-		out[name] = mergeGroup(group)
+		out[name] = group[0]
+		if isCounted[name] || len(group) > 1 {
+			out[name] = mergeGroup(group)
+		}
 	}
 	return out
 }

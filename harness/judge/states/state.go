@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -23,6 +24,9 @@ const (
 	Present = "present"
 	Absent  = "absent"
 )
+
+// FieldCount holds the number of objects that share a name.
+const FieldCount = "count"
 
 // A Change is a field that has different values in two states.
 type Change struct {
@@ -66,12 +70,9 @@ func (s State) valueOf(c Change) (value string, ok bool) {
 }
 
 // mergeGroup returns the fields of objects that share a name, such as the pods of a ReplicaSet. It
-// counts them by value: "False, 2 x True".
+// counts them, and where they differ also by value: "False, 2 x True".
 func mergeGroup(group []Fields) Fields {
-	if len(group) == 1 {
-		return group[0]
-	}
-	out := Fields{}
+	out := Fields{FieldCount: strconv.Itoa(len(group))}
 	for _, field := range KeysOf(group...) {
 		counts := map[string]int{}
 		for _, f := range group {
@@ -79,7 +80,7 @@ func mergeGroup(group []Fields) Fields {
 		}
 		var values []string
 		for _, value := range KeysOf(counts) {
-			if n := counts[value]; n > 1 {
+			if n := counts[value]; n > 1 && n < len(group) {
 				value = fmt.Sprintf("%d x %s", n, value)
 			}
 			values = append(values, value)

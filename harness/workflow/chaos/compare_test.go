@@ -102,8 +102,7 @@ func TestTamperedRuns(t *testing.T) {
 		}},
 		{name: "another message", alter: func(r *tampered) { r.set("quiet", recording.ResourceRollouts, "", "reworded", "status", "message") }},
 		{name: "end state", alter: func(r *tampered) { r.set("quiet", recording.ResourceRollouts, "", true, "status", "abort") },
-			kind: chaos.KindState, want: "after move 7 (restart controller), abort of Rollout drill is true " +
-				"instead of unset"},
+			kind: chaos.KindState, want: "after move 7 (restart controller), abort of Rollout drill is true"},
 		{name: "hidden by a later move", alter: func(r *tampered) { resize(r, 0) },
 			kind: chaos.KindState, want: "after move 1 (update), ReplicaSet v2 has 0 replicas instead of 2", hidden: true},
 		{name: "a selector", alter: func(r *tampered) {
@@ -116,7 +115,7 @@ func TestTamperedRuns(t *testing.T) {
 		{name: "a duplicate AnalysisRun", alter: func(r *tampered) {
 			r.InsertModifiedCopy(r.IndexOfStepStart(second)-1, r.last(second, recording.ResourceAnalysisRuns, ""),
 				func(o *recording.Object) { o.Name += ".9" })
-		}, kind: chaos.KindState, want: "phase of AnalysisRun of v2 is 2 x Running instead of Running"},
+		}, kind: chaos.KindState, want: "number of AnalysisRun of v2 is 2 instead of 1"},
 		{name: "repaired by a resync", alter: func(r *tampered) { resize(r, 0); r.insertMove(second, "9: resync"); resize(r, 2) },
 			kind: chaos.KindState, want: "0 replicas", recovery: chaos.AtResync},
 		{name: "not repaired by a resync", alter: func(r *tampered) { resize(r, 0); r.insertMove(second, "9: resync") },

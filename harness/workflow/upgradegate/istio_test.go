@@ -146,7 +146,7 @@ func TestIstioGateExitCodes(t *testing.T) {
 		"no run":                 {acceptAll, GateRuns{sides[0]}, exit.CodeInconclusive, "UNDECIDED"},
 	} {
 		c.gate.SetTarget("istio", april, august)
-		result, err := c.gate.Decide(c.sides, nil)
+		result, err := c.gate.Decide(c.sides, nil, nil)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
