@@ -57,7 +57,10 @@ func (f *gateFlags) whyNoCases(given func(flag string) bool) string {
 }
 
 // selectCases sets f.Cases, unless the gate runs a drill.
-func (f *gateFlags) selectCases(given func(flag string) bool) error {
+func (f *gateFlags) selectCases(cmd *cobra.Command) error {
+	given := func(name string) bool { // an empty value, as from an unset shell variable, is ignored
+		return cmd.Flags().Changed(name) && !slices.Contains([]string{"", "[]", "false"}, cmd.Flag(name).Value.String())
+	}
 	why := f.whyNoCases(given)
 	if f.SkipsUpgrade && (f.ManifestsPath != "" || f.ComparesProxyConfig()) {
 		return errors.New("--skip-upgrade cannot be combined with --manifests or istio, because it would " +

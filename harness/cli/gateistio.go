@@ -94,7 +94,7 @@ func (f *gateFlags) setTarget(cmd *cobra.Command, args []string) error {
 	if f.output == "sarif" && !f.ComparesProxyConfig() {
 		return errors.New("-o sarif " + only)
 	}
-	if err := f.selectCases(cmd.Flags().Changed); err != nil {
+	if err := f.selectCases(cmd); err != nil {
 		return err
 	}
 	return f.ApplySettings(cmd.Context(), f.settingsFile)

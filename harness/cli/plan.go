@@ -186,7 +186,7 @@ func resourceNotes(p *plan.Plan) []string {
 func planVersionNotes(p *plan.Plan) []string {
 	used := scenario.VersionSet{}
 	for _, c := range p.Cells {
-		if c.Scenario == istioconfig.Name { // it uses no model
+		if c.Scenario == istioconfig.Name || c.IsRepeatable() { // they use no model
 			continue
 		}
 		for component, version := range c.Versions {

@@ -28,7 +28,7 @@ func TestEveryDrillAndTestTargetRunsOnceAWeek(t *testing.T) {
 	for _, name := range drills.BuiltInNames() {
 		shipped = append(shipped, "drill "+name)
 	}
-	targets := regexp.MustCompile(`(?m)^(test[a-z-]*|bench|dist|fuzz|lint-macos|soak):`)
+	targets := regexp.MustCompile(`(?m)^(test[a-z-]*|bench|dist|fuzz|lint-macos|soak|gate-power):`)
 	for _, match := range targets.FindAllStringSubmatch(readFromRepository(t, "Makefile"), -1) {
 		shipped = append(shipped, "make "+match[1])
 	}

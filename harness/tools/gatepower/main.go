@@ -93,9 +93,10 @@ func run(ctx context.Context, o options) (err error) {
 	}
 	mutations := sample(points, o)
 	results, err := b.search(ctx, mutations)
-	if err == nil {
-		printMutations(os.Stdout, points, mutations, results, b.isReached)
+	if err != nil {
+		fmt.Println("The search is incomplete, so more mutations may be caught than listed.")
 	}
+	printMutations(os.Stdout, points, mutations, results, b.isReached)
 	return err
 }
 

@@ -33,7 +33,7 @@ func (b *bench) search(ctx context.Context, mutations []int) (map[int]trial, err
 	s := &search{bench: b, results: map[int]trial{}}
 	log.Printf("trying %d mutations alone", len(mutations))
 	if err := each(ctx, b, mutations, s.tryAlone); err != nil {
-		return nil, err
+		return s.results, err
 	}
 	log.Printf("%d did not pass; trying the others on all cases that reach them", len(s.results))
 	err := each(ctx, b, b.cases, func(ctx context.Context, c *testCase) error {
