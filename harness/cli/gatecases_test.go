@@ -19,12 +19,12 @@ func TestWhichCasesAGatePlans(t *testing.T) {
 	t.Parallel()
 	const plan, run = "plan gate argo-rollouts v1.8.3 v1.9.2 ", "gate argo-rollouts v1.8.3 v1.9.2 "
 	for args, want := range map[string]string{
-		plan + "--budget 1m":              "drill rollouts-generated: 9 cells",
-		plan + "--case 3,1,3 --seed -4":   "drill rollouts-generated: 4 cells",
-		plan + "--drill rollouts-upgrade": "drill rollouts-upgrade: 23 cells",
+		plan + "--budget 1m":                "drill rollouts-generated: 9 cells",
+		plan + "--case 3,1,3 --seed -4":     "drill rollouts-generated: 4 cells",
+		plan + "--drill rollouts-upgrade":   "drill rollouts-upgrade: 23 cells",
 		plan + "--budget 1m --skip-upgrade": "drill rollouts-generated: 8 cells",
-		plan + "--set replicas=4":         "drill rollouts-upgrade",
-		plan + "--baselines":              "drill rollouts-upgrade",
+		plan + "--set replicas=4":           "drill rollouts-upgrade",
+		plan + "--baselines":                "drill rollouts-upgrade",
 
 		plan + "--case 0":                   "--case: invalid number 0",
 		plan + "--case 1 --budget 1m":       "cannot be combined with --manifests or --budget",
