@@ -30,7 +30,7 @@ const GeneratedDrill = "rollouts-generated"
 const (
 	// DefaultBudget is the time that the generated cases take by default.
 	DefaultBudget = 8 * time.Minute
-	// timePerCase is what a case adds to a gate on two idle cores, with both versions and reruns.
+	// timePerCase is what a case adds to a gate on two idle cores, with both versions but without reruns.
 	timePerCase = 15 * time.Second
 	// MaxCases keeps a campaign's plan small enough to be stored.
 	MaxCases = 5000
