@@ -313,8 +313,8 @@ features:
   options:
   - {name: default, gives: [deadline], spec: {progressDeadlineSeconds: null}}
   - {name: 1 h, gives: [deadline], spec: {progressDeadlineSeconds: 3600}}
-  - {name: 2 h with abort, gives: [deadline], spec: {progressDeadlineSeconds: 7200, progressDeadlineAbort: true}}
-  - {name: 1 h with abort, gives: [deadline], spec: {progressDeadlineSeconds: 3600, progressDeadlineAbort: true}}
+  - {name: 2 h with abort, gives: [deadline, deadlineAbort], spec: {progressDeadlineSeconds: 7200, progressDeadlineAbort: true}}
+  - {name: 1 h with abort, gives: [deadline, deadlineAbort], spec: {progressDeadlineSeconds: 3600, progressDeadlineAbort: true}}
 - name: rollbackWindow
   unset: 3
   options:
@@ -929,6 +929,12 @@ features:
   - {name: missing VirtualNode, needs: [appMesh], moves: [delete VirtualNode/canary, resync, revert, resync]}
   - {name: TraefikService without Services, needs: [traefik], temporary: {objects: [{kind: TraefikService, metadata: {name: app}, spec: {weighted: {services: []}}}]}}
   - {name: missing APISIX rule, needs: [apisix], temporary: {routing: {apisix: {route: {rules: null}}}}}
+
+# Moves at random points seldom make the controller abort by itself, so these updates fail from their start.
+# The move revert brings back a Rollout or a strategy that the last option has removed.
+endings:
+- {name: missed deadline, needs: [deadlineAbort], moves: [revert, ready all, update, wait 2h, wait 1h]}
+- {name: failed analysis, needs: [check|watch], moves: [revert, ready all, analysis fails, update, proceed, proceed, proceed]}
 
 # The fields of the API that no case sets, by their Go type. A test compares this list with the API.
 omitted:

@@ -168,6 +168,12 @@ func (g *generator) scriptOf(chosen []choice, rollout manifest) rolloutstates.Sc
 	for _, c := range slices.Concat(idle, byMoment[whenLast]) {
 		script = append(script, c.script()...)
 	}
+	tags := slices.Concat(lists.Map(chosen, func(c choice) []string { return c.Gives })...)
+	for _, ending := range loadTable().Endings {
+		if areMet(ending.Needs, tags) {
+			script = slices.Concat(script, ending.Moves, proceed(length))
+		}
+	}
 	return script
 }
 

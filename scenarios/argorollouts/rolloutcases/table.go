@@ -22,9 +22,11 @@ type manifest = rolloutstates.Manifest
 // A table is the content of features.yaml, which describes its format.
 type table struct {
 	// Anchors holds the values that rows share.
-	Anchors  []manifest  `json:"anchors"`
-	Features []feature   `json:"features"`
-	Omitted  []exclusion `json:"omitted"`
+	Anchors  []manifest `json:"anchors"`
+	Features []feature  `json:"features"`
+	// Endings are appended to the script of every case that has their tags.
+	Endings []option    `json:"endings"`
+	Omitted []exclusion `json:"omitted"`
 }
 
 // An exclusion lists fields of the API that no case sets.

@@ -16,6 +16,8 @@ const (
 	// writeDelay lets the controller's cache receive a write before the controller goes on. Otherwise the
 	// next reconcile reads the earlier state about every other time, and can undo the write.
 	writeDelay = 30 * time.Millisecond
+	// experimentWriteDelay is longer, because an Experiment never recovers from such a reconcile.
+	experimentWriteDelay = 120 * time.Millisecond
 	// maxPause limits the time between two checks while work is pending.
 	maxPause = 400 * time.Millisecond
 	// backoffTime is twice the longest delay of a reconcile after failures (utils/queue/queue.go, v1.10.1).

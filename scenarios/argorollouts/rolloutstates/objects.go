@@ -113,7 +113,11 @@ func (p *Params) needs() *scenario.RepeatableRun {
 	text, _ := json.Marshal(p) // it was decoded from JSON
 	mentions := func(key string) bool { return strings.Contains(string(text), `"`+key+`":`) }
 	out := &scenario.RepeatableRun{HasScriptedPlugins: mentions("plugins") || mentions("plugin")}
-	if !p.StaleReads {
+	switch {
+	case p.StaleReads:
+	case mentions("experiment") || p.find(kindExperiment) != nil:
+		out.WriteDelay = experimentWriteDelay
+	default:
 		out.WriteDelay = writeDelay
 	}
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
