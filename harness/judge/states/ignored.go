@@ -81,8 +81,8 @@ func (s Scope) ignores(resource, pattern string) bool {
 	})
 }
 
-// unorderedLists names the lists whose order depends on which write or goroutine came first.
-var unorderedLists = []string{"conditions", "metricResults", "templateStatuses", "analysisRuns", "args"}
+// unorderedLists names the lists whose order depends on which write, goroutine or map key came first.
+var unorderedLists = []string{"conditions", "metricResults", "templateStatuses", "analysisRuns", "args", "subsets"}
 
 func isUnordered(pattern string) bool {
 	return slices.Contains(unorderedLists, pattern[strings.LastIndexByte(pattern, '.')+1:])

@@ -66,7 +66,8 @@ func writeUncovered(file string, points []mutate.Point, isReached func(int) bool
 	return os.WriteFile(file, text, 0o644)
 }
 
-func printMutations(w io.Writer, points []mutate.Point, mutations []int, results map[int]trial, isReached func(int) bool) {
+func printMutations(w io.Writer, points []mutate.Point, mutations []int, results map[int]trial,
+	isReached func(int) bool) {
 	byKind := shares{}
 	for _, number := range mutations {
 		t := results[number]
