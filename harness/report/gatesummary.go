@@ -126,7 +126,7 @@ func (g GateResult) firstFinding(classes ...gate.UpgradeEffect) []string {
 // maxFindingLength keeps the first finding on one line of a log. The test case's section has all of it.
 const maxFindingLength = 160
 
-// isOldAsUnsafe reports whether a cell fails for another reason than a harm, which the old version also has.
+// isOldAsUnsafe reports whether the old version has the same result as h, and no guard got worse.
 func (g GateResult) isOldAsUnsafe(c gate.CellResult, h Headline) bool {
 	isWorse := func(d compare.Difference) bool { return d.Kind == compare.KindGuard && d.Worse }
 	pair := g.pair(c)

@@ -3,7 +3,6 @@ package campaignrun
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -114,5 +113,5 @@ func (x *Executor) decideGate(results []scheduler.Result, codes []int, decide De
 		all[i].Outcome = &engine.RunResult{Dir: r.Outcome.Dir, Run: run}
 	}
 	x.printResumeHint(results)
-	return decide(&x.campaign.Manifest, slices.Clip(all), codes)
+	return decide(&x.campaign.Manifest, all, codes)
 }

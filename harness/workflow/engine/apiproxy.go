@@ -81,8 +81,8 @@ func (s *processRuntime) startProxiedRollouts(ctx context.Context, rec *recorder
 	return hooks, err
 }
 
-// kubeconfigForRollouts returns the kubeconfig of a controller that gets no faults. If a repeatable run delays
-// the responses to writes, that is the one of a proxy, which end closes.
+// kubeconfigForRollouts returns the cluster's kubeconfig. If the run delays the responses to writes, it
+// starts a proxy and returns the proxy's kubeconfig instead. end closes the proxy.
 func (s *processRuntime) kubeconfigForRollouts(ctx context.Context) (kubeconfig string, end func(), err error) {
 	r := s.run
 	needs := r.repeatable()
@@ -91,7 +91,7 @@ func (s *processRuntime) kubeconfigForRollouts(ctx context.Context) (kubeconfig 
 	}
 	proxy, err := apiproxy.Start(ctx, apiproxy.Config{
 		Upstream: r.cluster.RESTConfig(), Dir: filepath.Dir(r.cluster.Kubeconfig()), WriteDelay: needs.WriteDelay,
-		Namespace: "-", // no request needs to be read
+		Namespace: "-", // matches no request, so none is recorded
 		OnFailure: func(err error) { s.fail(&componentFault{"api-proxy", err}) },
 	})
 	if err != nil {

@@ -77,10 +77,14 @@ func rolloutsProbe(page recorder.MetricsEndpoint, namespace string) driver.Probe
 	}
 }
 
-// countRequests returns the API requests that an Argo Rollouts controller has made, by verb and resource.
-// Requests that failed are counted apart.
-func countRequests(ctx context.Context, metricsURL string) (map[string]int, error) {
-	page := recorder.MetricsEndpoint{URL: metricsURL, NamePrefixes: []string{"controller_clientset_k8s_request_total"}}
+// countRequests returns the API requests that the newest controller has made, by verb and resource.
+// Requests that failed are counted separately.
+func (c *rolloutsUpgrader) countRequests(ctx context.Context) (map[string]int, error) {
+	if err := c.CheckRunning(); err != nil {
+		return nil, err
+	}
+	page := recorder.MetricsEndpoint{URL: c.running[len(c.running)-1].MetricsURL,
+		NamePrefixes: []string{"controller_clientset_k8s_request_total"}}
 	samples, err := recorder.MetricsSampler("", 0, page).Sample(ctx)
 	out := map[string]int{}
 	for _, s := range samples {
@@ -91,13 +95,6 @@ func countRequests(ctx context.Context, metricsURL string) (map[string]int, erro
 		out[request] += int(s.Value)
 	}
 	return out, err
-}
-
-func (c *rolloutsUpgrader) countRequests(ctx context.Context) (map[string]int, error) {
-	if err := c.CheckRunning(); err != nil {
-		return nil, err
-	}
-	return countRequests(ctx, c.running[len(c.running)-1].MetricsURL)
 }
 
 // probe queries the newest controller.

@@ -111,8 +111,8 @@ func pacedQueues(cells []Cell, m machine.Resources) []Queue {
 	}
 }
 
-// repeatableQueues fills the machine with the runs that share a cluster, which load cannot change. The few
-// others take turns beside them.
+// repeatableQueues fills the machine with the runs that share a cluster. The few that need their own
+// cluster get a short queue beside them.
 func repeatableQueues(cells []Cell, m machine.Resources) []Queue {
 	shared := lists.Filter(cells, func(c Cell) bool { return c.SharesCluster })
 	dedicated := lists.Filter(cells, func(c Cell) bool { return !c.SharesCluster })

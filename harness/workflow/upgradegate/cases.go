@@ -101,7 +101,7 @@ func Reruns(cases []*Case) (out []plan.Cell) {
 			confirming[fieldOf(d)]++
 			runs = states.ConfirmingRuns
 		}
-		if d != nil && comparisons[i].Race == nil { // after a race, the later states need a second opinion too
+		if d != nil && comparisons[i].Race == nil { // after a race, rerun the whole script
 			moves = max(d.Move, 1)
 		}
 		c.rounds++

@@ -17,7 +17,7 @@ import (
 func (f *Gate) UserManifests(p *plan.Plan) map[string]string {
 	out := map[string]string{}
 	// The paths in a built-in drill are samples, unless a flag replaces them.
-	hasOnlySamples := slices.Contains(drills.BuiltInNames(), f.Drill) && !drills.IsFile(f.Drill) &&
+	hasOnlySamples := slices.Contains(drills.BuiltInNames(), f.Drill) &&
 		cmp.Or(f.RolloutPath, f.DeploymentPath, f.StatefulSetPath) == "" && len(f.ParamAssignments) == 0
 	for _, c := range p.Cells {
 		if hasOnlySamples && c.Drill == f.Drill {

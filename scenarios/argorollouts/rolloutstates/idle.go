@@ -35,7 +35,7 @@ const (
 type idleness struct {
 	// resources are the recorded resources.
 	resources []string
-	// last is the latest answer of the controller, and version identifies the objects at that time.
+	// last is the result of the latest probe, and version identifies the objects at that time.
 	last    driver.Activity
 	version objectsVersion
 	// awaitsFirst is set until a new Rollout or a new controller has had its first reconcile.
@@ -58,7 +58,7 @@ func (i *idleness) beginMove() { i.activity, i.fruitless = 0, 0 }
 
 func (i *idleness) isLooping() bool { return i.activity > maxActivity || i.fruitless > maxFruitless }
 
-// observe takes the controller's answer and the objects after it. It reports whether anything happened.
+// observe takes the result of a probe and the current objects. It reports whether anything happened.
 func (i *idleness) observe(now driver.Activity, version objectsVersion) (isActive bool) {
 	reconciles := now.Reconciles - i.last.Reconciles
 	failures := now.Failures - i.last.Failures
@@ -91,7 +91,7 @@ func (s *session) objectsVersion() (out objectsVersion) {
 }
 
 // awaitIdle waits until Kubernetes has nothing left to do, the controller's work queues are empty, and
-// nothing has been changed or logged for quietTime before and after its answer.
+// nothing has changed for quietTime before and after the probe.
 func (s *session) awaitIdle(ctx context.Context) error {
 	activeAt := s.Clock.Now()
 	for pause := quietTime; ; {

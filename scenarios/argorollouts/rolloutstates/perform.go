@@ -25,12 +25,12 @@ import (
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
-// SecretName names the Secret that every run has, for the arguments of analyses. Its key is "token".
-const SecretName = "scripted"
+// secretName names the Secret that every run has, for the arguments of analyses. Its key is "token".
+const secretName = "scripted"
 
 // create creates the Rollout last, so that the controller finds all that it refers to.
 func (s *session) create(ctx context.Context, _ Move) error {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: SecretName},
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: secretName},
 		StringData: map[string]string{"token": "scripted-token"}}
 	if err := s.Client.Create(ctx, secret); err != nil {
 		return err
@@ -69,10 +69,10 @@ func (s *session) nextMove() Move {
 	switch {
 	case len(s.newPods()) > 0:
 		return Move{Keyword: moveReady, Arguments: moves.Arguments{Operand: "1"}}
-	case ro == nil || ro.Spec.Paused || ro.Status.Abort:
+	case ro == nil || ro.Spec.Paused || ro.Status.Abort: // only another move can continue it
 	case len(ro.Status.PauseConditions) > 0 && !hasTimedPause(ro):
 		return Move{Keyword: movePromote}
-	case s.waits >= maxWaits && stepOf(ro) == s.waitingStep:
+	case s.waits >= maxWaits && stepOf(ro) == s.waitingStep: // waiting does not help
 	case len(ro.Status.PauseConditions) > 0 || s.hasRunningTimer(ro):
 		return Move{Arguments: moves.Arguments{Wait: new(scenario.Duration(time.Hour))}}
 	}

@@ -18,8 +18,8 @@ import (
 	"reckon.dev/reckon/harness/util/tree"
 )
 
-// The controller keeps no timer in memory: each one starts or ends at a time that is stored in an object.
-// The move wait moves those times back. All timers last whole hours, so none expires at another moment.
+// The controller derives each timer from a time that is stored in an object.
+// The move "wait" sets those times back. All timers last whole hours, so none expires at another moment.
 const (
 	// leadTime is what remains of an expiring timer that the controller must wake up for by itself. It
 	// reconciles without pause during the last second of a progress deadline.
