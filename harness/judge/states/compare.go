@@ -15,7 +15,7 @@ import (
 // versions lose half of the time then passes for a difference once in 500 cases that have it.
 const ConfirmingRuns = 5
 
-// A Difference is the first move after which the runs of two versions have no value of a field in common.
+// A Difference is a move after which the runs of two versions have no value of a field in common.
 type Difference struct {
 	// Move counts from 1. It is 0 for the controller's start.
 	Move int `json:"move"`
@@ -28,8 +28,10 @@ type Difference struct {
 
 // A Comparison is the result of all runs of one case.
 type Comparison struct {
-	// Difference is nil if the versions agree wherever both have a run.
+	// Difference is the first one. It is nil if the versions agree wherever both have a run.
 	Difference *Difference
+	// Later holds the differences of further moves, which may all follow from the first.
+	Later []Difference
 	// Race is the first move, up to the Difference, after which two runs of one version differ.
 	Race *Difference
 	// Moves is the number of moves after which both versions were compared and agree. It does not count
@@ -45,30 +47,51 @@ type Comparison struct {
 // IsConfirmed reports whether enough runs show the difference.
 func (d *Difference) IsConfirmed() bool { return d != nil && d.Runs >= ConfirmingRuns }
 
+// LastMove returns the move of the last difference. The comparison must have one.
+func (c Comparison) LastMove() int {
+	if len(c.Later) > 0 {
+		return c.Later[len(c.Later)-1].Move
+	}
+	return c.Difference.Move
+}
+
 // Compare compares the runs of two versions on a script with the given number of moves. A run may have
-// made only the first moves.
+// made only the first moves. A change counts at the move that causes it, and not again while it lasts, so
+// the lasting result of a race is not taken for a difference.
 func Compare(old, new []Run, moves int) (out Comparison) {
+	var lasting []Change
 	for i := 0; i <= moves; i++ {
 		before, after := movesAt(old, i), movesAt(new, i)
 		if len(before) == 0 || len(after) == 0 {
-			out.SharedEnding = sharedEnding(old, new, i-1)
-			out.IsComplete = out.SharedEnding != ""
+			if out.Difference == nil {
+				out.SharedEnding = sharedEnding(old, new, i-1)
+				out.IsComplete = out.SharedEnding != ""
+			}
 			return out
 		}
-		if out.Race == nil {
+		if out.Race == nil && out.Difference == nil {
 			out.Race = cmp.Or(raceOf(i, before), raceOf(i, after))
 		}
-		if changes := disjointChanges(before, after); len(changes) > 0 {
-			out.Difference = &Difference{i, before[0].Name, changes, min(len(before), len(after))}
-			return out
-		}
-		if i > 0 && !before[0].IsSkipped {
+		all := after[0].State.ChangesFrom(before[0].State)
+		caused := lists.Filter(all, func(c Change) bool { return !slices.Contains(lasting, c) })
+		lasting = all
+		if changes := disjointChanges(caused, before, after); len(changes) > 0 {
+			out.add(&Difference{i, before[0].Name, changes, min(len(before), len(after))})
+		} else if out.Difference == nil && i > 0 && !before[0].IsSkipped {
 			out.Moves++
 		}
 	}
-	out.Difference = compareRequests(old, new, moves)
+	out.add(compareRequests(old, new, moves))
 	out.IsComplete = out.Difference == nil
 	return out
+}
+
+func (c *Comparison) add(d *Difference) {
+	if c.Difference == nil {
+		c.Difference = d
+	} else if d != nil {
+		c.Later = append(c.Later, *d)
+	}
 }
 
 func movesAt(runs []Run, i int) (out []Move) {
@@ -104,10 +127,9 @@ func sharedEnding(old, new []Run, i int) string {
 	return fmt.Sprintf("at %s, %s", last.Name, last.State[ControllerObject][FieldOutcome])
 }
 
-// disjointChanges returns the fields of which no run of one version has the value of a run of the other.
-// Such a field also differs between the first two runs.
-func disjointChanges(before, after []Move) []Change {
-	changes := lists.Filter(after[0].State.ChangesFrom(before[0].State), func(c Change) bool {
+// disjointChanges returns the candidates for which no run of one version has the value of a run of the other.
+func disjointChanges(candidates []Change, before, after []Move) []Change {
+	changes := lists.Filter(candidates, func(c Change) bool {
 		old, new := valuesOf(before, c), valuesOf(after, c)
 		return !slices.ContainsFunc(old, func(value string) bool { return slices.Contains(new, value) })
 	})

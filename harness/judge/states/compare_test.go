@@ -51,6 +51,7 @@ func TestCompare(t *testing.T) {
 		{"a race is no difference", "abc ax", "axc ab", "race at 2, complete"},
 		{"a race in one version", "abc ab", "axc ab", "race at 2, complete"},
 		{"a race hides no later difference", "abc axc", "axy aby", "Rollout app differs at 3 in 2 runs, race at 2"},
+		{"the result of a race lasts", "abb ab", "axx ab", "race at 2, complete"},
 		{"a race between other values", "abc ac", "axc ay", "Rollout app differs at 2 in 2 runs, race at 2"},
 		{"only the new version loops", "abc", "a!", "controller differs at 2 in 1 runs"},
 		{"only the old version loops", "!", "abc", "controller differs at 1 in 1 runs"},

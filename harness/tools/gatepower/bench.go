@@ -55,6 +55,11 @@ type testCase struct {
 	mu sync.Mutex
 }
 
+// reaches returns whether the first moves of the case reach a point.
+func (c *testCase) reaches(moves int) func(point int) bool {
+	return func(point int) bool { return c.reachedAt[point] != 0 && c.reachedAt[point] <= moves }
+}
+
 func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, error) {
 	p, err := g.Plan(ctx)
 	if err != nil {

@@ -17,6 +17,8 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -37,6 +39,8 @@ type options struct {
 	caseSeed                    int64
 	seed                        uint64
 	mutations, parallel, runs   int
+	only                        string
+	cases                       []int
 }
 
 func main() {
@@ -48,6 +52,12 @@ func main() {
 	flag.StringVar(&o.dir, "dir", "bin/gate-power", "directory for the sources, the unchanged runs and uncovered.txt")
 	flag.DurationVar(&o.budget, "budget", upgradegate.DefaultBudget, "the gate's --budget")
 	flag.Int64Var(&o.caseSeed, "case-seed", 1, "the gate's --seed")
+	flag.Func("case", "the gate's --case (repeatable)", func(text string) error {
+		n, err := strconv.Atoi(text)
+		o.cases = append(o.cases, n)
+		return err
+	})
+	flag.StringVar(&o.only, "only", "", "test only the mutations of the sample whose description contains this")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of the sample of mutations")
 	flag.IntVar(&o.mutations, "mutations", 100, "size of the sample")
 	flag.IntVar(&o.runs, "runs", 2, "runs of each version that must show a difference; the gate itself makes 5")
@@ -77,7 +87,7 @@ func run(ctx context.Context, o options) (err error) {
 	version := sources + "@" + o.version
 	g := &upgradegate.Gate{Component: scenario.ArgoRollouts, OldVersion: version, NewVersion: version, Drill: o.drill}
 	if o.drill == "" {
-		g.Cases = &campaign.CaseOptions{Seed: o.caseSeed, Count: upgradegate.CasesWithin(o.budget)}
+		g.Cases = &campaign.CaseOptions{Seed: o.caseSeed, Count: upgradegate.CasesWithin(o.budget), Only: o.cases}
 	}
 	b, err := newBench(ctx, g, o)
 	if err != nil {
@@ -128,5 +138,5 @@ func sample(points []mutate.Point, o options) (out []int) {
 	out = lists.Map(rand.New(rand.NewPCG(o.seed, 0)).Perm(len(out)), func(i int) int { return out[i] })
 	out = out[:min(len(out), o.mutations)]
 	slices.Sort(out)
-	return out
+	return lists.Filter(out, func(number int) bool { return strings.Contains(points[number].String(), o.only) })
 }

@@ -38,7 +38,7 @@ func (b *bench) search(ctx context.Context, mutations []int) (map[int]trial, err
 	log.Printf("%d did not pass; trying the others on all cases that reach them", len(s.results))
 	err := each(ctx, b, b.cases, func(ctx context.Context, c *testCase) error {
 		defer log.Printf("%s is done", c.cell.Name)
-		return s.bisect(ctx, c, math.MaxInt, mutations)
+		return s.tryTogether(ctx, c, mutations)
 	})
 	return s.results, err
 }
@@ -56,46 +56,86 @@ func (s *search) tryAlone(ctx context.Context, mutation int) error {
 		return c.reachedAt[mutation]
 	}
 	c := slices.MinFunc(reaching, func(a, b *testCase) int { return cost(a) - cost(b) })
-	return s.bisect(ctx, c, c.reachedAt[mutation]+movesAfter, []int{mutation})
+	_, err := s.isolate(ctx, c, c.reachedAt[mutation]+movesAfter, []int{mutation})
+	return err
 }
 
 // undecided returns the mutations without a result that the first moves of a case reach.
 func (s *search) undecided(c *testCase, moves int, mutations []int) []int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return lists.Filter(mutations, func(m int) bool {
-		return c.reachedAt[m] != 0 && c.reachedAt[m] <= moves && s.results[m].outcome == ""
-	})
+	return lists.Filter(mutations, func(m int) bool { return c.reaches(moves)(m) && s.results[m].outcome == "" })
 }
 
-// bisect tries mutations together on the first moves of a case. If the case differs, it finds those that
-// cause the first difference, and tries the others again.
-func (s *search) bisect(ctx context.Context, c *testCase, moves int, mutations []int) error {
-	mutations = s.undecided(c, moves, mutations)
-	if len(mutations) == 0 {
-		return nil
-	}
-	t, err := s.try(ctx, c, moves, mutations)
-	switch {
-	case err != nil || t.outcome == judge.Pass:
-		return err
-	case len(mutations) == 1:
-		log.Printf("mutation %d: %s", mutations[0], t.outcome)
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.results[mutations[0]].outcome != judge.Fail {
-			s.results[mutations[0]] = t
+// maxMisses is how often a difference that no single mutation causes is searched for in one case.
+const maxMisses = 2
+
+// tryTogether tries mutations together on a case. While it differs, it finds one that causes the first
+// difference, and tries the others again.
+func (s *search) tryTogether(ctx context.Context, c *testCase, mutations []int) error {
+	for misses := 0; misses < maxMisses; {
+		mutations = s.undecided(c, math.MaxInt, mutations)
+		if len(mutations) == 0 {
+			return nil
 		}
-		return nil
-	}
-	until := cmp.Or(t.move, moves)
-	for half := range slices.Chunk(mutations, (len(mutations)+1)/2) {
-		if err := s.bisect(ctx, c, until, half); err != nil {
+		t, err := s.try(ctx, c, math.MaxInt, mutations)
+		if err != nil || t.outcome == judge.Pass {
 			return err
 		}
-	}
-	if until < moves && len(s.undecided(c, moves, mutations)) < len(mutations) {
-		return s.bisect(ctx, c, moves, mutations)
+		until := cmp.Or(t.move, math.MaxInt)
+		if len(s.undecided(c, until, mutations)) < len(lists.Filter(mutations, c.reaches(until))) {
+			continue // another case has just caught a suspect
+		}
+		isFound, err := s.isolate(ctx, c, until, mutations)
+		if err != nil {
+			return err
+		}
+		if !isFound {
+			misses++
+		}
 	}
 	return nil
+}
+
+// isolate looks for one of the mutations that does not pass the first moves of a case alone.
+func (s *search) isolate(ctx context.Context, c *testCase, moves int, mutations []int) (isFound bool, err error) {
+	suspects := s.undecided(c, moves, mutations)
+	// A mutation most likely shows as soon as it is reached.
+	slices.SortStableFunc(suspects, func(a, b int) int { return c.reachedAt[b] - c.reachedAt[a] })
+	for len(suspects) > 1 {
+		n := len(suspects) / 2
+		if latest := lists.Count(suspects, func(m int) bool { return c.reachedAt[m] == moves }); latest > 0 {
+			n = min(n, latest)
+		}
+		t, err := s.try(ctx, c, moves, suspects[:n])
+		switch {
+		case err != nil:
+			return false, err
+		case t.outcome == judge.Pass:
+			suspects = suspects[n:]
+		case n == 1:
+			s.setResult(suspects[0], t)
+			return true, nil
+		default:
+			suspects = suspects[:n]
+		}
+	}
+	if len(suspects) == 0 {
+		return false, nil
+	}
+	t, err := s.try(ctx, c, moves, suspects)
+	if err != nil || t.outcome == judge.Pass {
+		return false, err
+	}
+	s.setResult(suspects[0], t)
+	return true, nil
+}
+
+func (s *search) setResult(mutation int, t trial) {
+	log.Printf("mutation %d: %s", mutation, t.outcome)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.results[mutation].outcome != judge.Fail {
+		s.results[mutation] = t
+	}
 }

@@ -80,8 +80,9 @@ const (
 
 // Reruns returns the cells to run next. It returns none once every case is decided, or cannot be.
 //
-// A difference is first repeated once. If it stays, it is repeated until states.ConfirmingRuns runs of
-// each version show it, unless another case has confirmed a difference in the same field.
+// A case is first repeated once up to its last difference, which exposes most races and all that follows
+// from them. A difference that stays is repeated until states.ConfirmingRuns runs of each version show
+// it, unless another case has confirmed a difference in the same field.
 func Reruns(cases []*Case) (out []plan.Cell) {
 	comparisons := lists.Map(cases, (*Case).Compare)
 	confirmed := confirmedFields(comparisons)
@@ -94,15 +95,12 @@ func Reruns(cases []*Case) (out []plan.Cell) {
 			continue
 		case d == nil: // a run is missing, or ended early
 		case d.Runs < 2:
-			runs = 2
+			moves, runs = comparisons[i].LastMove(), 2
 		case confirming[fieldOf(d)] == casesPerField:
 			continue
 		default:
 			confirming[fieldOf(d)]++
-			runs = states.ConfirmingRuns
-		}
-		if d != nil && comparisons[i].Race == nil { // after a race, rerun the whole script
-			moves = max(d.Move, 1)
+			moves, runs = d.Move, states.ConfirmingRuns
 		}
 		c.rounds++
 		reached := moves
@@ -111,7 +109,7 @@ func Reruns(cases []*Case) (out []plan.Cell) {
 		}
 		for _, side := range []*Side{&c.Old, &c.New} {
 			for range runs - lists.Count(side.Runs, func(r states.Run) bool { return len(r.Moves) > reached }) {
-				out = append(out, side.rerun(c.Params, moves))
+				out = append(out, side.rerun(c.Params, max(moves, 1)))
 			}
 		}
 	}

@@ -118,3 +118,21 @@ func TestABuiltInDrillHasNoUserManifestsAndTestsBothVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestAResumedGateKeepsTheCellsThatNameTheirVersions(t *testing.T) {
+	t.Parallel()
+	f := &Gate{Component: scenario.ArgoRollouts, OldVersion: "v1.9.2", NewVersion: "v1.10.1", Drill: "rollouts-reports"}
+	d, err := f.loadDrill()
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := planVersion(d, f.Overrides, f.Component, f.OldVersion)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.resumedCells = all.Cells
+	p, err := f.Plan(t.Context())
+	if err != nil || len(p.old.Cells) != len(all.Cells) {
+		t.Errorf("got %d of %d cells, %v", len(p.old.Cells), len(all.Cells), err)
+	}
+}

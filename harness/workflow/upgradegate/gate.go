@@ -56,6 +56,8 @@ type Gate struct {
 	// Settings is set by ApplySettings.
 	Settings campaign.GateSettings
 
+	// resumedCells are the cells of the campaign that Resume continues.
+	resumedCells []plan.Cell
 	// notes describe what Plan resolved or left out.
 	notes []string
 }
@@ -152,6 +154,7 @@ func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string,
 		if f.HasNothingNewer() {
 			return nil, errors.New("the gate has no runs")
 		}
+		f.resumedCells = c.Plan.Cells
 		f.Parallel = cmp.Or(given.Parallel, f.Parallel)
 		f.addDecisionOptions(&given)
 		if p, err = f.Plan(ctx); err != nil {

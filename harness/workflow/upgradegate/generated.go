@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/campaignrun"
@@ -31,7 +32,7 @@ const (
 	// DefaultBudget is the time that the generated cases take by default.
 	DefaultBudget = 8 * time.Minute
 	// timePerCase is what a case adds to a gate on two idle cores, with both versions but without reruns.
-	timePerCase = 15 * time.Second
+	timePerCase = 18 * time.Second
 	// MaxCases keeps a campaign's plan small enough to be stored.
 	MaxCases = 5000
 )
@@ -91,18 +92,18 @@ func isGenerated(c plan.Cell) bool {
 
 // addRuns adds the runs of generated cells to their cases, and returns the other results.
 func addRuns(cases []*Case, results []scheduler.Result) (others []scheduler.Result, err error) {
-	for _, r := range results {
-		if !isGenerated(r.Cell) {
-			others = append(others, r)
-			continue
-		}
-		if i := slices.IndexFunc(cases, func(c *Case) bool { return c.sideOf(r.Cell) != nil }); i >= 0 {
+	errs := make([]error, len(cases))
+	parallel.For(len(cases), func(i int) {
+		for _, r := range results {
+			if !isGenerated(r.Cell) || cases[i].sideOf(r.Cell) == nil {
+				continue
+			}
 			if err := cases[i].Add(r.Cell, r.Outcome); err != nil {
-				return nil, unusableRecording(r.Outcome.Dir, err)
+				errs[i] = unusableRecording(r.Outcome.Dir, err)
 			}
 		}
-	}
-	return others, nil
+	})
+	return lists.Filter(results, func(r scheduler.Result) bool { return !isGenerated(r.Cell) }), cmp.Or(errs...)
 }
 
 func unusableRecording(dir engine.RunDir, err error) error {

@@ -128,12 +128,12 @@ func (f *Gate) makePlan() (GatePlan, error) {
 }
 
 // dropFixedVersions leaves out the cells whose parameters name the versions, unless the drill has no others.
-// They would run the same on both sides, and so test neither version.
+// They would run the same on both sides, and so test neither version. A resumed campaign keeps its cells.
 func (f *Gate) dropFixedVersions(p GatePlan) {
 	isFixed := func(c plan.Cell) bool {
-		return f.OldVersion != f.NewVersion && slices.ContainsFunc(p.old.Cells, func(old plan.Cell) bool {
-			return old.Name == c.Name && maps.Equal(old.Versions, c.Versions)
-		})
+		isSame := func(old plan.Cell) bool { return old.Name == c.Name && maps.Equal(old.Versions, c.Versions) }
+		return f.OldVersion != f.NewVersion && slices.ContainsFunc(p.old.Cells, isSame) &&
+			!slices.ContainsFunc(f.resumedCells, isSame)
 	}
 	fixed := plan.CellNames(lists.Filter(p.new.Cells, isFixed))
 	if len(fixed) == 0 || len(fixed) == len(p.new.Cells) {

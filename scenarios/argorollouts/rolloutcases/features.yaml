@@ -283,10 +283,11 @@ features:
   options:
   - {name: omitted, spec: {replicas: null}}
   - {name: "1", spec: {replicas: 1}}
-  - {name: "2", weight: 3, spec: {replicas: 2}}
-  - {name: "3", weight: 4, spec: {replicas: 3}}
-  - {name: "4", weight: 3, spec: {replicas: 4}}
-  - {name: "5", spec: {replicas: 5}}
+  - {name: "2", weight: 5, spec: {replicas: 2}}
+  # With subsets, the controller waits for each pod by failing, with a backoff of up to 10 s.
+  - {name: "3", weight: 5, needs: ["!subsets"], spec: {replicas: 3}}
+  - {name: "4", weight: 2, needs: ["!subsets"], spec: {replicas: 4}}
+  - {name: "5", needs: ["!subsets"], spec: {replicas: 5}}
 - name: workloadRef
   unset: 16
   options:
@@ -357,12 +358,13 @@ features:
   - {name: maxUnavailable 0, canary: {maxSurge: 1, maxUnavailable: 0}}
   - {name: percentages, canary: {maxSurge: 100%, maxUnavailable: 50%}}
   - {name: both round to 0, canary: {maxSurge: 0%, maxUnavailable: 1%}}
+# If the progress deadline passes during a scale-down delay, v1.10.1 loops. That is an option of "end".
 - name: scale-down
   needs: [routed]
   unset: 2
   options:
-  - {name: after 2 h, weight: 2, canary: {scaleDownDelaySeconds: 7200}}
-  - {name: with a revision limit, needs: ["!noHistory"], canary: {scaleDownDelaySeconds: 14400, scaleDownDelayRevisionLimit: 1}}
+  - {name: after 2 h, weight: 2, needs: ["!deadline"], canary: {scaleDownDelaySeconds: 7200}}
+  - {name: with a revision limit, needs: ["!noHistory|deadline"], canary: {scaleDownDelaySeconds: 14400, scaleDownDelayRevisionLimit: 1}}
   - {name: dynamicStableScale, weight: 3, gives: [dynamic], canary: {dynamicStableScale: true}}
 - name: abortScaleDownDelaySeconds
   needs: [routed|blueGreen]
@@ -474,9 +476,16 @@ features:
           - {name: text, value: "{{templates.trial.podTemplateHash}} {{experiment.availableAt}}"}
           - {name: latest, valueFrom: {podTemplateHashValue: Latest}}
           - {name: label, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-        dryRun: [{metricName: arguments}]
         analysisRunMetadata: *labels
         scaleDownDelaySeconds: 0
+  - name: experiment with a dry run
+    limit: 1
+    gives: [experiment, check]
+    steps:
+    - experiment:
+        templates: [*trial]
+        analyses: [{name: dry, templateName: check, requiredForCompletion: true}]
+        dryRun: [{metricName: rate}]
   - name: experiment with a duration and an analysis
     gives: [experiment, check]
     steps:
@@ -580,7 +589,7 @@ features:
   - {name: manual, weight: 3, blueGreen: {autoPromotionEnabled: false}}
   - {name: after 1 h, weight: 2, blueGreen: {autoPromotionSeconds: 3600}}
 - name: blue-green scale-down
-  needs: [blueGreen]
+  needs: [blueGreen, "!deadline"]
   unset: 1
   options:
   - {name: after 2 h, blueGreen: {scaleDownDelaySeconds: 7200, maxUnavailable: 1}}
@@ -848,6 +857,13 @@ features:
     edit: {canary: {scaleDownDelaySeconds: 0}}
     moves: &promoted [update, promote full, ready all]
   - {name: no scale-down delay in blue-green, limit: 1, needs: [blueGreen], when: last, edit: {blueGreen: {scaleDownDelaySeconds: 0}}, moves: *promoted}
+  - name: deadline during a scale-down delay
+    limit: 1
+    weight: 3
+    needs: [routed, deadline, "!dynamic"]
+    when: last
+    edit: {canary: {scaleDownDelaySeconds: 14400}}
+    moves: [update, promote full, ready all, wait 2h]
   - name: switch to blue-green
     needs: [basic, hosts]
     when: last

@@ -89,11 +89,17 @@ func (g *generator) isAvailable(c choice, chosen []choice) bool {
 	return !isTaken && (c.Limit == 0 || g.uses[[2]string{c.id, c.id}] < c.Limit)
 }
 
+// unusedFactor favors the options that no case has yet, so that a default gate has every strategy.
+const unusedFactor = 0.4
+
 // leastUsed returns the candidate that is furthest behind its weight, alone and beside the chosen options.
 func (g *generator) leastUsed(candidates, chosen []choice) choice {
 	scores := map[string]float64{}
 	for _, c := range candidates {
 		uses := float64(g.uses[[2]string{c.id, c.id}]) + g.random.Float64()
+		if uses < 1 {
+			uses *= unusedFactor
+		}
 		for i, other := range chosen {
 			share := 2 / float64(len(chosen))
 			if i == 0 { // the strategy decides most about what an option does

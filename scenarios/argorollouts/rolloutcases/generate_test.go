@@ -134,3 +134,14 @@ func TestEveryFieldOfTheAPIIsGeneratedOrHasAReason(t *testing.T) {
 		}
 	}
 }
+
+func TestADefaultGateHasEveryStrategy(t *testing.T) {
+	t.Parallel()
+	strategies := len(loadTable().Features[0].Options)
+	for seed := range int64(5) {
+		first := lists.Map(Generate(seed, 26), func(c rolloutstates.Params) string { return c.Features[0] })
+		if got := len(lists.Unique(first)); got != strategies {
+			t.Errorf("seed %d has %d of %d strategies", seed, got, strategies)
+		}
+	}
+}

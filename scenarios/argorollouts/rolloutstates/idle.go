@@ -2,8 +2,11 @@ package rolloutstates
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -40,6 +43,10 @@ type idleness struct {
 	version objectsVersion
 	// awaitsFirst is set until a new Rollout or a new controller has had its first reconcile.
 	awaitsFirst bool
+	// keepsFailing is set if the reconciles had lasting failures when the controller was last idle.
+	keepsFailing bool
+	// recoveredAt is the start of the latest reconcile that ended lasting failures.
+	recoveredAt time.Duration
 	// activity counts the reconciles and changes since the move began.
 	activity int
 	// fruitless counts the successful reconciles of the Rollout since the latest change.
@@ -119,14 +126,32 @@ func (s *session) awaitIdle(ctx context.Context) error {
 			return observation(recording.ControllerHangs)
 		case now.Queued > 0:
 			pause = min(2*pause, maxPause)
+		case logged.hasJustRecovered() && logged.startedAt != s.idleness.recoveredAt:
+			if err := s.endBackoff(ctx, version, logged); err != nil {
+				return err
+			}
 		case !s.expectsReconcile(logged, version):
 			if s.staysQuiet(ctx, version, logged, quietTime) {
+				s.idleness.keepsFailing = logged.keepFailing()
 				return nil
 			}
 		case s.staysQuiet(ctx, version, logged, backoffTime):
 			return observation(recording.ControllerIgnores)
 		}
 	}
+}
+
+// endBackoff causes a reconcile after one that ended lasting failures. What that one has changed is still
+// queued with the long backoff, but a new event is not.
+func (s *session) endBackoff(ctx context.Context, version objectsVersion, logged reconciles) error {
+	if !s.staysQuiet(ctx, version, logged, quietTime) { // the reconcile may still fail
+		return nil
+	}
+	s.idleness.recoveredAt = logged.startedAt
+	if err := s.resync(ctx, Move{}); !errors.Is(err, errSkipped) {
+		return client.IgnoreNotFound(err)
+	}
+	return nil
 }
 
 func (s *session) expectsReconcile(logged reconciles, version objectsVersion) bool {

@@ -54,7 +54,7 @@ func (s *session) create(ctx context.Context, _ Move) error {
 		return err
 	}
 	isInvalid := func(c v1alpha1.RolloutCondition) bool { return c.Type == v1alpha1.InvalidSpec }
-	if ro := s.rollout(); ro != nil && s.log.read().keepFailing() &&
+	if ro := s.rollout(); ro != nil && s.idleness.keepsFailing &&
 		slices.ContainsFunc(ro.Status.Conditions, isInvalid) {
 		return observation(recording.RolloutRefused) // every further move would wait for the controller's backoff
 	}
@@ -281,7 +281,7 @@ func (s *session) terminate(ctx context.Context, _ Move) error {
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		if err := s.awaitIdle(ctx); err != nil {
+		if err := s.settle(ctx); err != nil {
 			return err
 		}
 		result = nil

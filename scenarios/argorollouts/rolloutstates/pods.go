@@ -126,7 +126,7 @@ func (s *session) setGates(ctx context.Context, count int, status corev1.Conditi
 	body := fmt.Appendf(nil, `{"status":{"conditions":[{"type":%q,"status":%q}]}}`, cluster.ReadinessGate, status)
 	for i := range count {
 		if i > 0 {
-			if err := s.awaitIdle(ctx); err != nil {
+			if err := s.settle(ctx); err != nil {
 				return err
 			}
 			s.idleness.beginMove()

@@ -12,6 +12,7 @@ import (
 const (
 	reconcileStarts = `"Started syncing rollout"`
 	reconcileFailed = `"rollout syncHandler queue retries`
+	childChanged    = `"Enqueueing parent of `
 )
 
 // reconciles is what the controller's log says about its reconciles of the Rollout. Its metrics do not
@@ -22,6 +23,8 @@ type reconciles struct {
 	// startedAt is when the latest reconcile began, and resourceVersion is the Rollout that it read.
 	startedAt       time.Duration
 	resourceVersion string
+	// isRequested is set if a ReplicaSet, AnalysisRun or Experiment has queued another one since.
+	isRequested bool
 	// hasFailed is set if that reconcile failed. failures counts it, and those in a row before it.
 	hasFailed bool
 	failures  int
@@ -40,6 +43,9 @@ func (r *reconciles) add(line string, now time.Duration) {
 			r.failures = 0
 		}
 		r.startedAt, r.resourceVersion, r.hasFailed = now, entry.ResourceVersion, false
+		r.isRequested = false
+	case strings.Contains(line, childChanged) && strings.Contains(line, ": "+kindRollout+" "):
+		r.isRequested = true
 	case strings.Contains(line, reconcileFailed):
 		r.hasFailed = true
 		r.failures++
@@ -48,11 +54,14 @@ func (r *reconciles) add(line string, now time.Duration) {
 
 func (r reconciles) keepFailing() bool { return r.hasFailed && r.failures >= lastingFailures }
 
+// hasJustRecovered reports whether the latest reconcile was the first to succeed after lasting failures.
+func (r reconciles) hasJustRecovered() bool { return !r.hasFailed && r.failures >= lastingFailures }
+
 // isDue reports whether a reconcile that could change something is still to come, given the Rollout's
 // current version and the time of the latest change of any object.
 func (r reconciles) isDue(resourceVersion string, changedAt time.Duration) bool {
 	hasReadAll := r.resourceVersion == "" || r.resourceVersion == resourceVersion
-	return !hasReadAll || r.hasFailed && (!r.keepFailing() || r.startedAt < changedAt)
+	return !hasReadAll || r.isRequested || r.hasFailed && (!r.keepFailing() || r.startedAt < changedAt)
 }
 
 // A reconcileLog collects reconciles while the script runs.

@@ -104,7 +104,7 @@ func (s *session) runMove(ctx context.Context, number int, m Move) (err error) {
 	if err := s.settle(ctx); err != nil {
 		return err
 	}
-	if s.rollout() != nil && s.log.read().keepFailing() {
+	if s.rollout() != nil && s.idleness.keepsFailing {
 		return observation(recording.ControllerFails)
 	}
 	return nil

@@ -51,7 +51,7 @@ type timedObject struct {
 func (s *session) timedObjects() (out []timedObject) {
 	for _, run := range inStableOrder[v1alpha1.AnalysisRun](s, recording.ResourceAnalysisRuns) {
 		if !run.Status.Phase.Completed() || run.Spec.TTLStrategy != nil {
-			out = append(out, timedObject{kindAnalysisRun, run.Name, lastError(run) == nil})
+			out = append(out, timedObject{kindAnalysisRun, run.Name, len(retriesOf(run)) == 0})
 		}
 	}
 	for _, e := range inStableOrder[v1alpha1.Experiment](s, recording.ResourceExperiments) {
@@ -128,7 +128,7 @@ func (s *session) wait(ctx context.Context, m Move) error {
 		if err == nil && t == leader {
 			err = s.awaitWakeUp(ctx, base)
 		}
-		if err = cmp.Or(client.IgnoreNotFound(err), s.awaitIdle(ctx)); err != nil {
+		if err = cmp.Or(client.IgnoreNotFound(err), s.settle(ctx)); err != nil {
 			return err
 		}
 	}
@@ -193,57 +193,6 @@ func withShiftedTimes(value any, shift func(time.Time) time.Time) any {
 		}
 	}
 	return value
-}
-
-// lastError returns the latest measurement of a metric if it is an error that the controller will retry.
-func lastError(run *v1alpha1.AnalysisRun) *v1alpha1.Measurement {
-	for _, result := range run.Status.MetricResults {
-		if n := len(result.Measurements); n > 0 && !result.Phase.Completed() && !run.Status.Phase.Completed() &&
-			result.Measurements[n-1].Phase == v1alpha1.AnalysisPhaseError {
-			return &result.Measurements[n-1]
-		}
-	}
-	return nil
-}
-
-// holdShortTimer extends one timer of a few seconds to an hour, and reports whether it found one. These
-// are the default scale-down delays, and the retries of a measurement or a step plugin after an error.
-func (s *session) holdShortTimer(ctx context.Context) (bool, error) {
-	now := s.Clock.Now()
-	isNear := func(at time.Time) bool { return at.Sub(now).Round(time.Hour) == 0 }
-	for _, rs := range inStableOrder[appsv1.ReplicaSet](s, recording.ResourceReplicaSets) {
-		at, err := time.Parse(time.RFC3339, rs.Annotations[recording.ScaleDownDeadlineAnnotation])
-		if err == nil && at.After(now) && isNear(at) {
-			patch := nested(now.Add(time.Hour).UTC().Format(time.RFC3339), timerFields[kindReplicaSet][0]...)
-			return true, s.mergePatch(ctx, kindReplicaSet, rs.Name, patch, false)
-		}
-	}
-	return s.holdRetry(ctx, isNear, now.Add(time.Hour))
-}
-
-// holdRetry moves the time of one recent error ahead.
-func (s *session) holdRetry(ctx context.Context, isNear func(time.Time) bool, to time.Time) (bool, error) {
-	for _, run := range inStableOrder[v1alpha1.AnalysisRun](s, recording.ResourceAnalysisRuns) {
-		if m := lastError(run); m != nil && m.FinishedAt != nil && isNear(m.FinishedAt.Time) {
-			run = run.DeepCopy()
-			lastError(run).FinishedAt.Time = to
-			patch := Manifest{"status": Manifest{"metricResults": run.Status.MetricResults}}
-			return true, s.mergePatch(ctx, kindAnalysisRun, run.Name, patch, false)
-		}
-	}
-	ro := s.rollout().DeepCopy()
-	if ro == nil {
-		return false, nil
-	}
-	for _, p := range ro.Status.Canary.StepPluginStatuses {
-		if p.Phase == v1alpha1.StepPluginPhaseError && p.UpdatedAt != nil && isNear(p.UpdatedAt.Time) {
-			p.UpdatedAt.Time = to
-			canary := Manifest{"stepPluginStatuses": ro.Status.Canary.StepPluginStatuses}
-			patch := Manifest{"status": Manifest{"canary": canary}}
-			return true, s.mergePatch(ctx, kindRollout, ro.Name, patch, true)
-		}
-	}
-	return false, nil
 }
 
 // awaitNextSecond waits until the newest object of the resources is from an earlier second. The
