@@ -82,7 +82,8 @@ func (s Scope) ignores(resource, pattern string) bool {
 }
 
 // unorderedLists names the lists whose order depends on which write, goroutine or map key came first.
-var unorderedLists = []string{"conditions", "metricResults", "templateStatuses", "analysisRuns", "args", "subsets"}
+var unorderedLists = []string{"conditions", "metricResults", "templateStatuses", "analysisRuns", "args", "subsets",
+	"route"}
 
 func isUnordered(pattern string) bool {
 	return slices.Contains(unorderedLists, pattern[strings.LastIndexByte(pattern, '.')+1:])

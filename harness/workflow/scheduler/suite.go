@@ -84,7 +84,11 @@ func (s *Suite) runTimeout(c plan.Cell) time.Duration {
 	if s.Timeout != nil {
 		return s.Timeout(c)
 	}
-	return 3*c.ExpectedDuration() + 5*time.Minute
+	limit := 3*c.ExpectedDuration() + 5*time.Minute
+	if c.IsRepeatable() { // it gives the same result on a slow machine, and detects by itself that it hangs
+		return 4 * limit
+	}
+	return limit
 }
 
 // repetitions returns the repetition numbers to run for a cell.

@@ -45,6 +45,9 @@ type idleness struct {
 	awaitsFirst bool
 	// keepsFailing is set if the reconciles had lasting failures when the controller was last idle.
 	keepsFailing bool
+	// earlierFailures is reconciles.failures at the run's latest write, or when another object than the
+	// Rollout last changed.
+	earlierFailures int
 	// recoveredAt is the start of the latest reconcile that ended lasting failures.
 	recoveredAt time.Duration
 	// activity counts the reconciles and changes since the move began.
@@ -57,6 +60,8 @@ type idleness struct {
 type objectsVersion struct {
 	sum   uint64
 	count int
+	// sumOfOthers leaves out the Rollout.
+	sumOfOthers uint64
 	// changedAt is when the recorder received the latest one.
 	changedAt time.Duration
 }
@@ -91,6 +96,9 @@ func (s *session) objectsVersion() (out objectsVersion) {
 		for _, o := range s.Recorder.Objects(resource, s.Namespace) {
 			out.sum += o.ResourceVersion
 			out.count++
+			if resource != recording.ResourceRollouts {
+				out.sumOfOthers += o.ResourceVersion
+			}
 			out.changedAt = max(out.changedAt, o.ReceivedAt)
 		}
 	}
@@ -114,6 +122,9 @@ func (s *session) awaitIdle(ctx context.Context) error {
 			return fmt.Errorf("probing the controller: %w", err)
 		case err != nil:
 			continue
+		}
+		if version.sumOfOthers != s.idleness.version.sumOfOthers {
+			s.idleness.earlierFailures = logged.failures
 		}
 		if s.idleness.observe(now, version) {
 			activeAt, pause = s.Clock.Now(), quietTime
@@ -155,6 +166,10 @@ func (s *session) endBackoff(ctx context.Context, version objectsVersion, logged
 }
 
 func (s *session) expectsReconcile(logged reconciles, version objectsVersion) bool {
+	// Up to v1.8, the message about an invalid spec can hold a memory address, so that each retry rewrites it.
+	if logged.keepFailing() && logged.failures-s.idleness.earlierFailures >= lastingFailures {
+		return false
+	}
 	ro := s.rollout()
 	return ro != nil && (s.idleness.awaitsFirst || logged.isDue(ro.ResourceVersion, version.changedAt))
 }

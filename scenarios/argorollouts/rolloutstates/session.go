@@ -94,6 +94,7 @@ func (s *session) runMove(ctx context.Context, number int, m Move) (err error) {
 		return err
 	}
 	s.idleness.beginMove()
+	s.idleness.earlierFailures = s.log.read().failures
 	err = m.definition().perform(s, ctx, m)
 	if apierrors.IsInvalid(err) || apierrors.IsNotFound(err) { // what the CRD accepts can differ between versions
 		err = observation("the API server refuses the move: " + string(apierrors.ReasonForError(err)))
@@ -222,6 +223,7 @@ func (s *session) mergePatch(ctx context.Context, kind, name string, patch Manif
 
 // awaitWrite waits until the version of an object that a write returned is recorded.
 func (s *session) awaitWrite(ctx context.Context, kind string, o client.Object) error {
+	s.idleness.earlierFailures = s.log.read().failures
 	resource := kinds[kind].groupVersionResource().GroupResource().String()
 	if !s.Recorder.Records(resource) {
 		return nil
