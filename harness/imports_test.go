@@ -24,7 +24,7 @@ const module = "reckon.dev/reckon/"
 var pure = []string{
 	"harness/recording", "harness/infra/traffic", "harness/recording/series", "harness/model/...", "harness/judge",
 	"harness/util/stats", "harness/judge/compare", "harness/judge/gate", "harness/judge/bisect", "harness/report",
-	"harness/judge/chaos", "harness/judge/states",
+	"harness/judge/chaos", "harness/judge/states", "harness/judge/changes",
 	"harness/recording/jsonscan", "harness/util/strictyaml", "harness/util/suggest", "harness/util/yamlpos",
 	"harness/judge/xdsdiff", "harness/judge/xdsgate", "harness/judge/history", "harness/judge/trafficcheck",
 }

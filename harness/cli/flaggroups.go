@@ -57,7 +57,7 @@ var flagGroups = []struct {
 	{localFlags, false, []string{"provider", "node-image", "keep", "name", "nodes", "workers", "audit"}},
 	{existingFlags, true, []string{"context", "kubeconfig", "trust", "allow-drift", "controller-namespace", "subject"}},
 	{inJobFlags, true, []string{"on", "image", "namespace", "shards", "cpu", "arch"}},
-	{istioFlags, true, []string{"mesh-config", "setting", "old-setting", "new-setting", "accept", "accept-file"}},
+	{istioFlags, true, []string{"mesh-config", "setting", "old-setting", "new-setting"}},
 	{otherFlags, false, nil},
 }
 

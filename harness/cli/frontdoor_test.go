@@ -118,7 +118,7 @@ func TestHelpNamesEveryFlagAndDescribesAllIfVerbose(t *testing.T) {
 			}
 		}
 	}
-	const described = "istio: accept a change"
+	const described = "istio: like --setting"
 	if strings.Contains(mustExecute(t, false, "gate", "--help"), described) ||
 		!strings.Contains(mustExecute(t, false, "gate", "istio", "--help"), described) {
 		t.Error("the help of gate must describe the Istio flags for istio, and only name them otherwise")

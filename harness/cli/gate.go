@@ -41,17 +41,17 @@ directories as in --version. "latest" is the newest release, and v1.9.x is the
 newest patch of v1.9. If that is not newer than OLD, nothing runs.
 
 For argo-rollouts, the cases are generated from its API and --seed. After each
-move, every object is compared. A case that differs is repeated, and any
-difference that recurs fails the gate. With --drill, --baselines, --rollout,
---set, --guard or --provider kind, the gate runs a drill instead, and compares it
-with predictions.
+move, every object is compared. The result lists each change once. A change fails
+the gate if it is less safe, or if Reckon does not know it, until you accept it.
+With --drill, --baselines, --rollout, --set, --guard or --provider kind, the gate
+runs a drill instead, and compares it with predictions.
 
-Each cell (one test case of the drill) gets one of these results. The name in
-parentheses is the one that -o json uses.
+Each test case gets one of these results. The name in parentheses is the one
+that -o json uses.
 
   unchanged          both versions behaved the same
-  expected change    the versions differ as predicted ("changed, known")
-  unexpected change  a difference that was not predicted; fails the gate
+  expected change    a predicted, known or accepted change ("changed, known")
+  unexpected change  any other difference; fails the gate
                      ("changed, unknown")
   less safe          the new version exceeds a safety limit, and by more than
                      the old one; fails the gate ("guard got worse")
@@ -107,10 +107,13 @@ gate. --shard and --on split the generated cases across machines.
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error { return f.where.pods.check(cmd.Flags().Changed) })
 	f.istioDecisionFlags = declareFlags(cmd, f.addIstioDecisionFlags)
 	setFlagGroup(cmd, istioFlags, f.istioDecisionFlags...)
+	acceptFlags := declareFlags(cmd, f.addAcceptFlags)
+	setFlagGroup(cmd, decisionFlags, acceptFlags...)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html", "junit", "sarif")
 	f.resume.add(cmd, resumeUsage,
-		append([]string{"from", "allow-not-run", "requests", "kubeconfig", "trust"}, f.istioDecisionFlags...)...)
+		slices.Concat([]string{"from", "allow-not-run", "requests", "kubeconfig", "trust"}, f.istioDecisionFlags,
+			acceptFlags)...)
 	return cmd
 }
 

@@ -27,7 +27,8 @@ func (f *caseFlags) add(cmd *cobra.Command) {
 			"(default %.0fm); with --chaos, also end each sweep after it (default: no limit)",
 			upgradegate.DefaultBudget.Minutes()))
 	cmd.Flags().Int64Var(&f.seed, "seed", 1, "seed of the generated cases, and of the order of a chaos sweep")
-	cmd.Flags().IntSliceVar(&f.only, "case", nil, "run only the generated cases with these numbers")
+	cmd.Flags().IntSliceVar(&f.only, "case", nil,
+		"run only the generated cases with these numbers; --budget then limits the runs that shrink them")
 	setFlagGroup(cmd, workloadFlags, "budget", "seed", "case")
 	addPreRunCheck(cmd, func(*cobra.Command) error {
 		if i := slices.IndexFunc(f.only, func(n int) bool { return n < 1 || n > upgradegate.MaxCases }); i >= 0 {
@@ -66,13 +67,15 @@ func (f *gateFlags) selectCases(cmd *cobra.Command) error {
 		return errors.New("--skip-upgrade cannot be combined with --manifests or istio, because it would " +
 			"leave them untested")
 	}
-	if given("case") && (f.ManifestsPath != "" || given("budget")) {
-		return errors.New("--case runs only the cases that it names, so it cannot be combined with " +
-			"--manifests or --budget")
+	if given("case") && f.ManifestsPath != "" {
+		return errors.New("--case runs only the cases that it names, so it cannot be combined with --manifests")
 	}
 	if why == "" {
 		f.Cases = &campaign.CaseOptions{Seed: f.cases.seed, Count: upgradegate.CasesWithin(f.cases.budget),
 			Only: f.cases.only}
+		if given("case") && !given("budget") {
+			f.Cases.Count = len(f.cases.only)
+		}
 		return nil
 	}
 	for _, flag := range []string{"case", "shard"} {

@@ -27,7 +27,9 @@ func TestWhichCasesAGatePlans(t *testing.T) {
 		plan + "--baselines":                "drill rollouts-upgrade",
 
 		plan + "--case 0":                   "--case: invalid number 0",
-		plan + "--case 1 --budget 1m":       "cannot be combined with --manifests or --budget",
+		plan + "--case 1 --manifests .":     "cannot be combined with --manifests",
+		run + "--baselines --accept a:b":    "--accept and --accept-file work only with generated cases",
+		run + "--accept-file missing.txt":   "--accept-file: ",
 		plan + "--case 1 --baselines":       "--case selects generated cases, but with --baselines",
 		plan + "--seed 2 --provider kind":   "--seed requires --chaos or generated cases",
 		plan + "--budget -1s":               "--budget: invalid value",
@@ -70,8 +72,8 @@ func TestTheGateFailsAMutatedController(t *testing.T) {
 	args := []string{"gate", "argo-rollouts", patchedVersion, fork, "--case", shortCases[0], "-o", "json"}
 	for _, more := range [][]string{{"--results", p.results}, {"--recorded", p.results}} {
 		d := decisionOf(p.start(append(args, more...)...), exit.CodeFail)
-		if diff := d.Cells[0].Difference; diff == nil || diff.Runs != states.ConfirmingRuns {
-			t.Errorf("%s: got %+v, want a confirmed difference", more[0], d.Cells[0])
+		if len(d.Changes) == 0 || !d.Changes[0].Fails() || d.Changes[0].Example.Runs != states.ConfirmingRuns {
+			t.Errorf("%s: got %+v, want a confirmed change", more[0], d.Changes)
 		}
 	}
 	p.expectNoLeaks(nil)

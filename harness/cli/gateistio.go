@@ -41,20 +41,26 @@ func (f *gateFlags) addIstioPlanFlags(cmd *cobra.Command) {
 }
 
 func (f *gateFlags) addIstioDecisionFlags(cmd *cobra.Command) {
-	flags, o := cmd.Flags(), &f.Istio
-	flags.StringArrayVar(&o.Accept, "accept", nil, "istio: accept a change, as 'ID: REASON' (repeatable)")
-	flags.StringVar(&o.AcceptPath, "accept-file", "", "istio: file with one 'ID: REASON' per line")
-	flags.StringVar(&o.FailOn, "fail-on", "",
+	cmd.Flags().StringVar(&f.Istio.FailOn, "fail-on", "",
 		"istio: mildest class of change that fails the gate: breaking or behavior (default: behavior, or breaking with --against)")
+	restrictFlag(cmd, "fail-on", "--fail-on value", []string{string(xdsgate.Breaking), string(xdsgate.Behavior)})
+}
+
+func (f *gateFlags) addAcceptFlags(cmd *cobra.Command) {
+	flags, o := cmd.Flags(), &f.Istio
+	flags.StringArrayVar(&o.Accept, "accept", nil, "accept a change, as 'ID: REASON' (repeatable)")
+	flags.StringVar(&o.AcceptPath, "accept-file", "", "file with one 'ID: REASON' per line")
 	addPreRunCheck(cmd, func(*cobra.Command) error {
 		for _, value := range o.Accept {
 			if id, reason, _ := strings.Cut(value, ":"); strings.TrimSpace(id) == "" || strings.TrimSpace(reason) == "" {
 				return fmt.Errorf("--accept %q: expected 'ID: REASON'", value)
 			}
 		}
+		if flags.Changed("accept-file") && o.AcceptPath == "" { // probably an unset shell variable
+			return errors.New("--accept-file: the value is missing")
+		}
 		return nil
 	})
-	restrictFlag(cmd, "fail-on", "--fail-on value", []string{string(xdsgate.Breaking), string(xdsgate.Behavior)})
 }
 
 // gateArgs requires a component and two versions, or with --against at most one version.

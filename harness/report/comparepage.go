@@ -15,6 +15,7 @@ import (
 type comparisonView struct {
 	Kicker, SideA, SideB string
 	Lead                 lead
+	Changes              []judge.Table
 	GateCells            []gateRow
 	Unpaired             []string
 	Cells                []comparedCell

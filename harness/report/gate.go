@@ -25,8 +25,9 @@ func WriteGateText(w io.Writer, g GateResult, o TextOptions) error {
 
 func (t *textWriter) printFullGate(g GateResult) {
 	t.lead(g.lead())
+	t.printChanges(g)
 	t.rows(g.cellTable())
-	t.printCaseDetails(g)
+	t.printMissingFeatures(g)
 	for _, c := range g.Cells {
 		for _, detail := range c.Details {
 			t.printDetail(c.Cell, detail, len(detail.Rows))
@@ -73,6 +74,10 @@ func WriteGateMarkdown(w io.Writer, g GateResult) error {
 	var m markdownWriter
 	lead := g.lead()
 	m.lead(lead)
+	for _, table := range g.changeTables() {
+		m.block("## %s", table.Title)
+		m.table(table)
+	}
 	if onlyMesh(g.Comparison) == nil && !g.NothingNewer {
 		m.block("## Test cases")
 		m.table(g.cellTable())
@@ -102,6 +107,7 @@ func WriteGateHTML(w io.Writer, g GateResult, old, new []RunData) error {
 
 func (g GateResult) view(old, new []RunData) (*comparisonView, error) {
 	v := &comparisonView{Kicker: "upgrade gate", Lead: g.lead(), SideA: g.OldVersion, SideB: g.NewVersion, GateCells: g.cellRows()}
+	v.Changes = g.changeTables()
 	for _, c := range g.Cells {
 		v.Details = append(v.Details, c.Details...)
 	}

@@ -74,9 +74,11 @@ func (g GateResult) causeSentences() []string {
 // printBriefGate prints the decision, what needs attention, and counts of the rest.
 func (t *textWriter) printBriefGate(g GateResult) {
 	t.lead(g.decision())
+	t.printChanges(g)
 	var others []gate.CellResult
 	for _, c := range g.cellsWorstFirst() {
 		switch pair := g.pair(c); {
+		case c.Case > 0 && !c.IsUnfinished: // its changes say it all
 		case len(c.Objects) > 0:
 			t.printUpgrade(g, c)
 		case pair.Mesh != nil:

@@ -6,7 +6,6 @@ import (
 
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/text"
 )
 
 // describeCases states what the generated cases of a gate have exercised, and what they have not.
@@ -15,37 +14,31 @@ func (g GateResult) describeCases() []string {
 	if e == nil {
 		return nil
 	}
-	out := []string{fmt.Sprintf("Exercised: %d of %d features, in %s of seed %d. The versions agree after %s.",
-		len(e.Features), len(e.Features)+len(e.MissingFeatures), count(e.Cases, "generated case"), e.Seed,
-		count(e.Moves, "move"))}
-	if missing := text.JoinFirst(e.MissingFeatures, briefNames, "; "); missing != "" {
-		out = append(out, "Not exercised in this gate: "+missing+".")
+	out := []string{fmt.Sprintf("Exercised: %d of %d features and %s, in %s of seed %d.", len(e.Features),
+		len(e.Features)+len(e.MissingFeatures), count(e.Moves, "move"), count(e.Cases, "generated case"), e.Seed)}
+	if e.DivergedMoves > 0 {
+		out[0] += fmt.Sprintf(" Not compared: %s, which came after a change had led the versions apart.",
+			count(e.DivergedMoves, "more move"))
+	}
+	if len(e.MissingFeatures) > 0 {
+		out[0] += " -v lists the other features."
+	}
+	if n := lists.Count(g.Cells, func(c gate.CellResult) bool { return c.EndsEarly }); n > 0 {
+		out = append(out, "In "+count(n, "case")+", both versions end the script early, as by a loop; -v lists them.")
 	}
 	out = append(out, "Never exercised: "+strings.Join(e.Never, "; ")+".")
 	if e.Races > 0 {
 		out = append(out, "In "+count(e.Races, "case")+", two runs of one version differed, which is no failure.")
 	}
-	first, ok := lists.Find(g.cellsWorstFirst(), func(c gate.CellResult) bool { return c.Case > 0 })
-	if ok && first.Class != gate.Unchanged {
+	if first, ok := lists.Find(g.Cells, func(c gate.CellResult) bool { return c.IsUnfinished }); ok {
 		out = append(out, fmt.Sprintf("To repeat one case, add --seed %d --case %d.", e.Seed, first.Case))
 	}
 	return out
 }
 
-// printCaseDetails prints the features and all reasons of the generated cases that need attention, and the
-// features that no case had.
-func (t *textWriter) printCaseDetails(g GateResult) {
-	for _, c := range g.cellsWorstFirst() {
-		if c.Case == 0 || c.Class == gate.Unchanged {
-			continue
-		}
-		t.printHeading(g.label(c), []gate.CellResult{c})
-		for _, reason := range c.Reasons {
-			t.paragraph(indent, reason)
-		}
-		t.paragraph(indent+"Features: ", strings.Join(c.Features, "; "))
-	}
-	if e := g.Exercised; e != nil && len(e.MissingFeatures) > briefNames {
+// printMissingFeatures lists the features that no case has exercised to its end.
+func (t *textWriter) printMissingFeatures(g GateResult) {
+	if e := g.Exercised; e != nil && len(e.MissingFeatures) > 0 {
 		t.separateParagraph("Not exercised: ", strings.Join(e.MissingFeatures, "; "))
 	}
 }

@@ -33,6 +33,9 @@ func WriteGateJUnit(w io.Writer, g GateResult) error {
 	}
 	lead := g.lead()
 	add("gate", lead.Sentence, lead.Details, lead.Tone == WordUnsafe, lead.Tone != WordSafe)
+	for _, c := range g.changeViews(isAnyChange) {
+		add("change "+c.ID, c.Summary, c.factLines(), c.Fails(), c.IsUndecided())
+	}
 	for _, c := range g.Cells {
 		add(c.Cell, g.label(c), c.Reasons, c.Class.Fails(), c.Class == gate.Inconclusive)
 		if m := g.pair(c).Mesh; m != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/util/lists"
@@ -61,33 +62,48 @@ func (g GateResult) decision() lead {
 	switch {
 	case g.Outcome == judge.Fail:
 		var parts []string
-		if n := len(g.cellsOf(gate.GuardRegression)); n > 0 {
+		if has := g.changesSentence(); has != "" {
+			parts = append(parts, "has "+has)
+		}
+		if n := len(g.drillCellsOf(gate.GuardRegression)); n > 0 {
 			parts = append(parts, "is less safe in "+of(n))
 		}
-		if n := len(g.cellsOf(gate.UnpredictedChange)); n > 0 {
+		if n := len(g.drillCellsOf(gate.UnpredictedChange)); n > 0 {
 			parts = append(parts, "changed unexpectedly in "+of(n))
 		}
 		out.Label, out.Tone, why = "FAILED", WordUnsafe, "the new version "+strings.Join(parts, " and ")
-		out.Details = g.firstFinding(gate.GuardRegression, gate.UnpredictedChange)
+		out.Details = g.firstFinding(g.drillCellsOf(gate.GuardRegression, gate.UnpredictedChange))
 		if harmed := g.disrupted(); len(harmed) > 0 {
 			out.Details = []string{fmt.Sprintf("The upgrade disrupted %s: %s.", gate.CountObjects(harmed), objectNames(harmed))}
 		}
 		exitReason = "the gate failed, because " + why
 	case len(g.Cells) == 0:
 		why = "no test case ran on both versions"
+	case g.Outcome != judge.Pass && slices.ContainsFunc(g.Changes, changes.Entry.IsUndecided):
+		why = "too few runs show " + count(lists.Count(g.Changes, changes.Entry.IsUndecided), "change") +
+			" to rule out a race"
 	case g.Outcome != judge.Pass:
 		why = of(len(g.cellsOf(gate.Inconclusive))) + " gave no reliable result"
-		out.Details = g.firstFinding(gate.Inconclusive)
+		out.Details = g.firstFinding(g.cellsOf(gate.Inconclusive))
 	case g.Exit.Interrupted: // cells that ran on neither version are not in the decision
 		why = "some test cases may not have run"
 	case len(incomplete) > 0:
 		out.Label, why = labelIncomplete, "nothing that was tested became worse, but the chaos sweep did not finish"
 		out.Details = []string{fmt.Sprintf("Test case %s: %s.", incomplete[0].Cell, g.finding(incomplete[0]))}
 		exitReason = "the upgrade made nothing worse in the cases that ran"
+	case slices.ContainsFunc(g.Changes, isAccepted):
+		out.Label, out.Tone = "PASSED", WordSafe
+		why = fmt.Sprintf("apart from %s, nothing became less safe or changed unexpectedly in %s",
+			count(lists.Count(g.Changes, isAccepted), "accepted change"), count(len(g.Cells), "test case"))
+		exitReason = "the gate passed, because every change is known or accepted"
 	default:
 		out.Label, out.Tone = "PASSED", WordSafe
 		why = "nothing became less safe or changed unexpectedly in " + count(len(g.Cells), "test case")
 		exitReason = "the gate passed, because the upgrade made nothing worse"
+	}
+	if e := g.Exercised; e != nil && e.DivergedMoves > 0 && g.Outcome == judge.Pass {
+		why += fmt.Sprintf("; %d of %s were not compared", e.DivergedMoves, count(e.Moves+e.DivergedMoves, "move"))
+		exitReason = "the gate passed, because every change that it saw is known or accepted"
 	}
 	out.Sentence = fmt.Sprintf("%s %s → %s: %s", g.Component, g.OldVersion, g.NewVersion, why)
 	out.ExitLine = g.Exit.Line(cmp.Or(exitReason, "the gate is undecided, because "+why))
@@ -108,15 +124,19 @@ func (g GateResult) cellsWorstFirst() []gate.CellResult {
 	return g.cellsOf(gate.GuardRegression, gate.UnpredictedChange, gate.Inconclusive, gate.PredictedChange, gate.Unchanged)
 }
 
-// firstFinding describes the first cell of the given classes: the effect on the workload if the new
+// drillCellsOf is like cellsOf without the cases that g.Changes describes.
+func (g GateResult) drillCellsOf(classes ...gate.UpgradeEffect) []gate.CellResult {
+	return lists.Filter(g.cellsOf(classes...), func(c gate.CellResult) bool { return c.Case == 0 })
+}
+
+// firstFinding describes the first of some cells: the effect on the workload if the new
 // version is unsafe, and the reason for the class.
-func (g GateResult) firstFinding(classes ...gate.UpgradeEffect) []string {
-	cells := g.cellsOf(classes...)
+func (g GateResult) firstFinding(cells []gate.CellResult) []string {
 	if len(cells) == 0 {
 		return nil
 	}
 	finding := fmt.Sprintf("Test case %s: %s.", strings.TrimPrefix(cells[0].Cell, "case "),
-		text.Truncate(g.finding(cells[0]), maxFindingLength))
+		strings.TrimSuffix(text.Truncate(g.finding(cells[0]), maxFindingLength), "."))
 	if h := worstHeadline(cells[0].Verdicts); h.Word == WordUnsafe && !g.isOldAsUnsafe(cells[0], h) {
 		return []string{fmt.Sprintf("%s (on %s).", h.Sentence, g.NewVersion), finding}
 	}
@@ -171,6 +191,9 @@ func (g GateResult) resultCounts() []string {
 	})
 	if len(parts) < 2 {
 		return nil
+	}
+	if len(g.Changes) > 0 {
+		return []string{"Test cases, by their worst change: " + strings.Join(parts, ", ") + "."}
 	}
 	return []string{"Results: " + strings.Join(parts, ", ") + "."}
 }

@@ -176,6 +176,27 @@ func Acceptances(text string) iter.Seq2[string, string] {
 	}
 }
 
+// MatchAcceptances returns the reason for each of the ids that is accepted, and a note for each acceptance
+// that has no effect. bySource maps a flag or a file to its text.
+func MatchAcceptances(bySource map[string]string, ids []string) (reasons map[string]string, notes []string) {
+	reasons = map[string]string{}
+	for _, source := range slices.Sorted(maps.Keys(bySource)) {
+		for id, reason := range Acceptances(bySource[source]) {
+			switch {
+			case !slices.Contains(ids, id):
+				notes = append(notes, fmt.Sprintf("%s: the acceptance of %q matches no finding%s",
+					source, id, suggest.DidYouMean(id, ids)))
+			case reason == "":
+				notes = append(notes, fmt.Sprintf("%s: %s is not accepted because it gives no reason: write %q",
+					source, id, id+": REASON"))
+			default:
+				reasons[id] = reason
+			}
+		}
+	}
+	return reasons, notes
+}
+
 // NoteSetting adds a note about an acceptance or a setting that has no effect.
 func (r *Report) NoteSetting(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)

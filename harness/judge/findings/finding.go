@@ -96,14 +96,14 @@ func (f Finding) CommandWords() []string {
 		if i == 0 {
 			out = append(out, "reckon")
 		}
-		out = append(out, shellQuote(word))
+		out = append(out, ShellQuote(word))
 	}
 	return out
 }
 
-// shellQuote quotes a word for bash and zsh. Text that reports would have to escape is written
+// ShellQuote quotes a word for bash and zsh. Text that reports would have to escape is written
 // byte by byte, so that the printed command still names the same file.
-func shellQuote(word string) string {
+func ShellQuote(word string) string {
 	if plain.MatchString(word) {
 		return word
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/judge/xdsgate"
@@ -49,6 +50,8 @@ type Decision struct {
 	// Outcome is pass, fail or inconclusive.
 	Outcome judge.Outcome `json:"outcome"`
 	Cells   []CellResult  `json:"cells"`
+	// Changes groups the differences of the cases whose states were compared.
+	Changes []changes.Entry `json:"changes,omitempty"`
 	// Exercised is set if the gate has generated cases.
 	Exercised *Exercised `json:"exercised,omitempty"`
 	// Notes name the versions that the models do not cover.
@@ -70,6 +73,10 @@ type CellResult struct {
 	// Difference is where the versions of such a case first differ, and Race where two runs of one version do.
 	Difference *states.Difference `json:"difference,omitempty"`
 	Race       *states.Difference `json:"race,omitempty"`
+	// EndsEarly is set if both versions end the script of such a case, and IsUnfinished if a failure of the
+	// runs does.
+	EndsEarly    bool `json:"endsEarly,omitempty"`
+	IsUnfinished bool `json:"unfinished,omitempty"`
 	// IsIncomplete marks a chaos sweep in which some cases were not run. Reasons then gives its coverage.
 	IsIncomplete bool `json:"incomplete,omitempty"`
 	// RepetitionsNeeded estimates how many runs of each version would make an inconclusive result

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -24,6 +23,8 @@ type Difference struct {
 	Changes  []Change `json:"changes"`
 	// Runs is the number of runs that show the difference, for the version that has fewer.
 	Runs int `json:"runs"`
+	// FollowsDivergence is set if the versions had diverged before the move, which may explain all its changes.
+	FollowsDivergence bool `json:"-"`
 }
 
 // A Comparison is the result of all runs of one case.
@@ -34,25 +35,22 @@ type Comparison struct {
 	Later []Difference
 	// Race is the first move, up to the Difference, after which two runs of one version differ.
 	Race *Difference
-	// Moves is the number of moves after which both versions were compared and agree. It does not count
+	// Moves counts the moves that both versions began alike, and DivergedMoves the others. Neither counts
 	// skipped ones.
-	Moves int
-	// IsComplete reports that the versions agree up to the end of the script, or up to a move that ends
-	// it for both.
+	Moves, DivergedMoves int
+	// IsComplete reports that the versions were compared up to the end of the script, or up to a move with
+	// which a version ends it.
 	IsComplete bool
 	// SharedEnding says how both versions ended the script early, if they did.
 	SharedEnding string
 }
 
-// IsConfirmed reports whether enough runs show the difference.
-func (d *Difference) IsConfirmed() bool { return d != nil && d.Runs >= ConfirmingRuns }
-
-// LastMove returns the move of the last difference. The comparison must have one.
-func (c Comparison) LastMove() int {
-	if len(c.Later) > 0 {
-		return c.Later[len(c.Later)-1].Move
+// Differences returns all differences in the order of their moves.
+func (c Comparison) Differences() []Difference {
+	if c.Difference == nil {
+		return nil
 	}
-	return c.Difference.Move
+	return append([]Difference{*c.Difference}, c.Later...)
 }
 
 // Compare compares the runs of two versions on a script with the given number of moves. A run may have
@@ -60,29 +58,38 @@ func (c Comparison) LastMove() int {
 // the lasting result of a race is not taken for a difference.
 func Compare(old, new []Run, moves int) (out Comparison) {
 	var lasting []Change
+	isEndedByOne := false
 	for i := 0; i <= moves; i++ {
 		before, after := movesAt(old, i), movesAt(new, i)
 		if len(before) == 0 || len(after) == 0 {
-			if out.Difference == nil {
+			if !isEndedByOne {
 				out.SharedEnding = sharedEnding(old, new, i-1)
-				out.IsComplete = out.SharedEnding != ""
 			}
+			out.IsComplete = isEndedByOne || out.SharedEnding != ""
 			return out
 		}
-		if out.Race == nil && out.Difference == nil {
+		if out.Race == nil {
 			out.Race = cmp.Or(raceOf(i, before), raceOf(i, after))
 		}
+		hadDiverged := out.Difference != nil && slices.ContainsFunc(lasting, Change.Diverges)
 		all := after[0].State.ChangesFrom(before[0].State)
 		caused := lists.Filter(all, func(c Change) bool { return !slices.Contains(lasting, c) })
 		lasting = all
-		if changes := disjointChanges(caused, before, after); len(changes) > 0 {
-			out.add(&Difference{i, before[0].Name, changes, min(len(before), len(after))})
-		} else if out.Difference == nil && i > 0 && !before[0].IsSkipped {
+		changes := disjointChanges(caused, before, after)
+		isEndedByOne = slices.ContainsFunc(changes, Change.EndsScript)
+		if len(changes) > 0 {
+			out.add(&Difference{i, before[0].Name, changes, min(len(before), len(after)), hadDiverged})
+		}
+		switch {
+		case i == 0 || before[0].IsSkipped && after[0].IsSkipped:
+		case hadDiverged:
+			out.DivergedMoves++
+		default:
 			out.Moves++
 		}
 	}
-	out.add(compareRequests(old, new, moves))
-	out.IsComplete = out.Difference == nil
+	out.add(compareRequests(old, new, moves, out.DivergedMoves > 0))
+	out.IsComplete = true
 	return out
 }
 
@@ -107,7 +114,7 @@ func movesAt(runs []Run, i int) (out []Move) {
 func raceOf(i int, moves []Move) *Difference {
 	for _, m := range moves[1:] {
 		if changes := m.State.ChangesFrom(moves[0].State); len(changes) > 0 {
-			return &Difference{i, m.Name, changes, len(moves)}
+			return &Difference{Move: i, MoveName: m.Name, Changes: changes, Runs: len(moves)}
 		}
 	}
 	return nil
@@ -134,25 +141,15 @@ func disjointChanges(candidates []Change, before, after []Move) []Change {
 		return !slices.ContainsFunc(old, func(value string) bool { return slices.Contains(new, value) })
 	})
 	// If a move ended the script for one version only, all objects are missing in its state.
-	if ending := lists.Filter(changes, isEnding); len(ending) > 0 {
+	if ending := lists.Filter(changes, Change.EndsScript); len(ending) > 0 {
 		return ending
 	}
 	slices.SortStableFunc(changes, func(a, b Change) int { return rankOf(a) - rankOf(b) })
 	return changes
 }
 
-func valuesOf(moves []Move, c Change) (out []string) {
-	for _, m := range moves {
-		if value, ok := m.State.valueOf(c); ok {
-			out = append(out, value)
-		}
-	}
-	return out
-}
-
-func isEnding(c Change) bool {
-	return c.Object == ControllerObject && (c.Field == FieldPanic ||
-		c.Field == FieldOutcome && (recording.EndsScript(c.Old) || recording.EndsScript(c.New)))
+func valuesOf(moves []Move, c Change) []string {
+	return lists.Map(moves, func(m Move) string { return m.State.valueOf(c) })
 }
 
 // rankOf orders changes by how much they say about the cause: what the controller set comes before what
@@ -180,7 +177,7 @@ const (
 const RequestsObject = "API requests"
 
 // compareRequests compares the runs that made exactly that many moves.
-func compareRequests(old, new []Run, moves int) *Difference {
+func compareRequests(old, new []Run, moves int, haveDiverged bool) *Difference {
 	isComplete := func(r Run) bool { return len(r.Moves) == moves+1 && len(r.Requests) > 0 }
 	old, new = lists.Filter(old, isComplete), lists.Filter(new, isComplete)
 	if len(old) == 0 || len(new) == 0 {
@@ -197,7 +194,7 @@ func compareRequests(old, new []Run, moves int) *Difference {
 	if len(changes) == 0 {
 		return nil
 	}
-	return &Difference{moves, "the whole script", changes, min(len(old), len(new))}
+	return &Difference{moves, "the whole script", changes, min(len(old), len(new)), haveDiverged}
 }
 
 func isSeveralTimes(more, fewer []int) bool {

@@ -48,6 +48,8 @@ const (
 const (
 	FieldPanic   = "panic"
 	FieldOutcome = "outcome of the move"
+	// EventPrefix comes before the reason of an event.
+	EventPrefix = "event "
 )
 
 // controllerComponent is the component of the controller's log, and the failed part if it exits.
@@ -120,6 +122,7 @@ func (p *runReader) addRecord(record recording.Record) {
 		move.objects, move.isFinal, p.isLost = Snapshot{}, true, true
 	case record.Fault != nil:
 		p.run.Failure, p.isLost = record.Fault.FailedPart+" failed: "+record.Fault.Detail, true
+		move.objects = nil // the failure may have ended the move before the controller was idle
 	}
 }
 
@@ -157,7 +160,7 @@ func (m *recordedMove) addLogLine(line string) {
 		m.activity[FieldPanic], _, _ = strings.Cut(text, "\n")
 		m.isFinal = true
 	} else if entry.Reason != "" {
-		m.activity["event "+entry.Reason] = Present
+		m.activity[EventPrefix+entry.Reason] = Present
 	}
 }
 

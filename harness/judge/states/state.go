@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"reckon.dev/reckon/harness/recording"
 )
 
 // Fields holds the values of one object by path, such as "status.conditions[Available].status". A
@@ -37,6 +39,40 @@ type Change struct {
 	New   string `json:"new"`
 }
 
+// Kind returns the kind of the object, or the name of a pseudo-object such as ControllerObject.
+func (c Change) Kind() string {
+	if c.Object == RequestsObject || c.Object == EndpointObject {
+		return c.Object
+	}
+	kind, _, _ := strings.Cut(c.Object, " ")
+	return kind
+}
+
+// EndsScript reports whether the controller ended the script in one of the states.
+func (c Change) EndsScript() bool {
+	return c.Object == ControllerObject && (c.Field == FieldPanic ||
+		c.Field == FieldOutcome && (recording.EndsScript(c.Old) || recording.EndsScript(c.New)))
+}
+
+// progressFields lists, by kind, the starts of the fields that decide what the next moves do.
+var progressFields = map[string][]string{
+	"Pod":         {FieldCount, "status.conditions[Ready].status"},
+	"AnalysisRun": {"status.phase"},
+	"Experiment":  {"status.phase"},
+	"Rollout": {"status.currentStepIndex", "status.abort", "status.stableRS", "status.pauseConditions",
+		"status.promoteFull", "status.canary.weights", "status.blueGreen.activeSelector"},
+}
+
+// Diverges reports whether the change puts two runs at different points of an update. While it lasts, the
+// same move can have any other effect in each.
+func (c Change) Diverges() bool {
+	if c.Field == "" {
+		return c.Kind() == "Pod" || c.Kind() == "Rollout" || c.Kind() == "Experiment"
+	}
+	isStart := func(start string) bool { return strings.HasPrefix(c.Field, start) }
+	return slices.ContainsFunc(progressFields[c.Kind()], isStart)
+}
+
 // ChangesFrom returns the fields in which s differs from old, sorted by object and field.
 func (s State) ChangesFrom(old State) (out []Change) {
 	for _, name := range KeysOf(s, old) {
@@ -57,16 +93,15 @@ func (s State) ChangesFrom(old State) (out []Change) {
 	return out
 }
 
-// valueOf returns the value of the field that c names. ok is false if its object is missing.
-func (s State) valueOf(c Change) (value string, ok bool) {
-	fields := s[c.Object]
-	switch {
-	case c.Field != "":
-		return cmp.Or(fields[c.Field], Unset), fields != nil
+// valueOf returns the value of the field that c names, or Absent if its object is missing.
+func (s State) valueOf(c Change) string {
+	switch fields := s[c.Object]; {
 	case fields == nil:
-		return Absent, true
+		return Absent
+	case c.Field != "":
+		return cmp.Or(fields[c.Field], Unset)
 	}
-	return Present, true
+	return Present
 }
 
 // mergeGroup returns the fields of objects that share a name, such as the pods of a ReplicaSet. It

@@ -6,14 +6,14 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/harness/judge/xdsdiff"
+	"reckon.dev/reckon/harness/util/backports"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
 // knownRule recognizes one change in Istio.
 type knownRule struct {
 	id, title string
-	// releases holds the first release with the change in each minor version that received it, oldest
-	// first. All later minor versions have it.
+	// releases is as in backports.Contain.
 	releases           []string
 	reference, restore string
 	pattern
@@ -163,15 +163,6 @@ func (r knownRule) isPossible(opts Options) bool {
 		return strings.Contains(r.restore, "=false") // only a feature flag can differ
 	}
 	isRelease := func(v string) bool { return semver.Canonical(v) == v && semver.Prerelease(v) == "" }
-	return !isRelease(from) || !isRelease(to) || !r.isIn(from) && r.isIn(to)
-}
-
-func (r knownRule) isIn(version string) bool {
-	for i, release := range r.releases {
-		isSameMinor := semver.MajorMinor(version) == semver.MajorMinor("v"+release)
-		if semver.Compare(version, "v"+release) >= 0 && (isSameMinor || i == len(r.releases)-1) {
-			return true
-		}
-	}
-	return false
+	return !isRelease(from) || !isRelease(to) ||
+		!backports.Contain(r.releases, from) && backports.Contain(r.releases, to)
 }

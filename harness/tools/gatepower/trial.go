@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -42,7 +43,7 @@ func (b *bench) try(ctx context.Context, c *testCase, moves int, mutations []int
 	shortened := c.generated.Shortened(moves)
 	c.mu.Unlock()
 	cases := []*upgradegate.Case{shortened}
-	for cells := []plan.Cell{shortened.New.Cell}; len(cells) > 0; cells = upgradegate.Reruns(cases) {
+	for cells := []plan.Cell{shortened.New.Cell}; len(cells) > 0; cells = upgradegate.Reruns(cases, changes.Options{}) {
 		for _, cell := range cells {
 			on := mutations
 			if cell.Rerun.Of == shortened.Old.Cell.Name {

@@ -101,7 +101,8 @@ type GateSpec struct {
 // CaseOptions select the generated cases of a gate.
 type CaseOptions struct {
 	Seed int64 `json:"seed"`
-	// Count is the number of cases. If Only lists some by their numbers, the gate runs nothing else.
+	// Count is the number of cases, and limits the runs that shrink them. If Only lists some by their
+	// numbers, the gate runs no others.
 	Count int   `json:"count"`
 	Only  []int `json:"only,omitempty"`
 }

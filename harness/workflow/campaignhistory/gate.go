@@ -106,7 +106,7 @@ func newSide(spec *campaign.GateSpec, cells []plan.Cell) []gateCell {
 	var out []gateCell
 	hasTwin := map[string]bool{}
 	for _, c := range cells {
-		if spec.Cases != nil && c.IsRepeatable() { // another seed gives other cases, so only the decision is followed
+		if c.IsRepeatable() { // another seed gives other cases, so only the decision is followed
 			continue
 		}
 		name, _ := splitName(c)

@@ -72,6 +72,9 @@ func (x *Executor) CampaignID() string { return x.campaign.ID }
 // Printf prints a line of progress.
 func (x *Executor) Printf(format string, args ...any) { x.progress.Printf(format, args...) }
 
+// CampaignDir returns the directory of the current campaign.
+func (x *Executor) CampaignDir() string { return x.campaign.Dir(x.flags.ResultsDir) }
+
 // RunMoreCells adds cells to the current campaign of a gate, and runs each of them once.
 func (x *Executor) RunMoreCells(ctx context.Context, cells []plan.Cell) ([]scheduler.Result, []int, error) {
 	if err := x.campaign.Extend(x.flags.ResultsDir, cells...); err != nil {

@@ -53,7 +53,7 @@ func (x *Executor) WriteGatePage(all []scheduler.Result, result *report.GateResu
 	page := report.CampaignPage{Gate: result, OldRuns: old, NewRuns: new}
 	if result != nil {
 		var text bytes.Buffer
-		file := filepath.Join(x.campaign.Dir(x.flags.ResultsDir), campaign.GateFile)
+		file := filepath.Join(x.CampaignDir(), campaign.GateFile)
 		if err := cmp.Or(report.WriteGateJSON(&text, *result), atomicfile.WriteFile(file, text.Bytes())); err != nil {
 			progress.PrintError(x.Stderr, fmt.Sprintf("cannot store the gate's decision: %v", err))
 		}

@@ -69,6 +69,8 @@ type Cell struct {
 type Rerun struct {
 	Of     string `json:"of"`
 	Number int    `json:"number"`
+	// IsVariant is set if the cell leaves out parts of the objects or of the script, to find which matter.
+	IsVariant bool `json:"variant,omitempty"`
 }
 
 // IsRepeatable reports whether every run of the cell passes through the same states.

@@ -32,7 +32,7 @@ type Suite struct {
 	// Cell.Repetitions numbers. By default, they count up from 1.
 	RepetitionNumbers func(c plan.Cell) []int
 	// Timeout, if set, returns the time limit for one run of a cell. The default is three times the
-	// expected duration plus five minutes.
+	// expected duration plus five minutes, and four times that for a repeatable run.
 	Timeout func(c plan.Cell) time.Duration
 }
 

@@ -6,17 +6,18 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutcases"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
 )
 
-// A Case is a generated test case with its runs on both versions.
+// A Case is a test case whose states are compared, with its runs on both versions.
 type Case struct {
 	// Number is the case's position among those of its seed, from 1.
 	Number   int
@@ -24,6 +25,11 @@ type Case struct {
 	Old, New Side
 	// rounds counts how often Reruns has chosen the case.
 	rounds int
+	// variants holds the smaller cases that were run to shrink this one, by their parameters.
+	variants map[string]*Case
+	// compared caches the result of Compare for comparedRuns runs.
+	compared     states.Comparison
+	comparedRuns int
 }
 
 // A Side is a case on one version.
@@ -32,6 +38,10 @@ type Side struct {
 	Runs []states.Run
 	// reruns is the number of the latest rerun cell.
 	reruns int
+}
+
+func (s *Side) longestRun() states.Run {
+	return slices.MaxFunc(s.Runs, func(a, b states.Run) int { return len(a.Moves) - len(b.Moves) })
 }
 
 // sideOf returns the side that a cell runs or reruns, or nil.
@@ -49,6 +59,9 @@ func (c *Case) sideOf(cell plan.Cell) *Side {
 func (c *Case) Add(cell plan.Cell, run *engine.RunResult) error {
 	side := c.sideOf(cell)
 	side.reruns = max(side.reruns, cell.Rerun.Number)
+	if cell.Rerun.IsVariant {
+		side = c.addVariant(paramsOf(cell)).sideOf(cell)
+	}
 	if run == nil || run.Run.SeriesSet == nil { // it has no recording
 		return nil
 	}
@@ -68,111 +81,56 @@ func readStates(run *engine.RunResult) (states.Run, error) {
 
 // Compare compares the runs so far.
 func (c *Case) Compare() states.Comparison {
-	return states.Compare(c.Old.Runs, c.New.Runs, len(c.Params.Script))
-}
-
-const (
-	// maxRounds is how often a case is rerun. A difference takes two rounds, and a race one or two.
-	maxRounds = 5
-	// casesPerField is the number of cases that confirm a difference in the same field at the same time.
-	casesPerField = 2
-)
-
-// Reruns returns the cells to run next. It returns none once every case is decided, or cannot be.
-//
-// A case is first repeated once up to its last difference, which exposes most races and all that follows
-// from them. A difference that stays is repeated until states.ConfirmingRuns runs of each version show
-// it, unless another case has confirmed a difference in the same field.
-func Reruns(cases []*Case) (out []plan.Cell) {
-	comparisons := lists.Map(cases, (*Case).Compare)
-	confirmed := confirmedFields(comparisons)
-	confirming := map[string]int{}
-	for i, c := range cases {
-		d := comparisons[i].Difference
-		moves, runs := len(c.Params.Script), 1
-		switch {
-		case c.rounds == maxRounds || comparisons[i].IsComplete || confirmed.covers(d):
-			continue
-		case d == nil: // a run is missing, or ended early
-		case d.Runs < 2:
-			moves, runs = comparisons[i].LastMove(), 2
-		case confirming[fieldOf(d)] == casesPerField:
-			continue
-		default:
-			confirming[fieldOf(d)]++
-			moves, runs = d.Move, states.ConfirmingRuns
-		}
-		c.rounds++
-		reached := moves
-		if d != nil {
-			reached = d.Move
-		}
-		for _, side := range []*Side{&c.Old, &c.New} {
-			for range runs - lists.Count(side.Runs, func(r states.Run) bool { return len(r.Moves) > reached }) {
-				out = append(out, side.rerun(c.Params, max(moves, 1)))
-			}
-		}
+	if runs := len(c.Old.Runs) + len(c.New.Runs); runs != c.comparedRuns {
+		c.compared, c.comparedRuns = states.Compare(c.Old.Runs, c.New.Runs, len(c.Params.Script)), runs
 	}
-	return out
+	return c.compared
 }
 
-// rerun returns a cell that repeats the first moves of the side's cell.
-func (s *Side) rerun(params rolloutstates.Params, moves int) plan.Cell {
+func (c *Case) forGrouping() changes.Case {
+	return changes.Case{Number: c.Number, Fields: rolloutcases.FieldsOf(c.Params), Comparison: c.Compare()}
+}
+
+func caseNumbered(cases []*Case, number int) *Case {
+	found, _ := lists.Find(cases, func(c *Case) bool { return c.Number == number })
+	return found
+}
+
+// rerun returns a new cell that is like the side's, with other parameters.
+func (s *Side) rerun(own, params rolloutstates.Params) plan.Cell {
 	s.reruns++
-	cell := withFirstMoves(s.Cell, params, moves)
+	cell := withParams(s.Cell, own, params)
 	cell.Rerun = plan.Rerun{Of: cell.Name, Number: s.reruns}
 	cell.Name = fmt.Sprintf("%s rerun %d", cell.Name, s.reruns)
 	cell.Repetitions = 1
 	return cell
 }
 
-func withFirstMoves(cell plan.Cell, params rolloutstates.Params, moves int) plan.Cell {
-	cell.ExpectedDurationSec *= float64(moves) / float64(len(params.Script))
-	params.Script = params.Script[:moves]
+func withParams(cell plan.Cell, own, params rolloutstates.Params) plan.Cell {
+	cell.ExpectedDurationSec *= float64(len(params.Script)) / float64(len(own.Script))
 	cell.Params, _ = json.Marshal(params) // they were planned from JSON
 	return cell
 }
 
+// firstMoves returns the case's parameters with the start of its script, which has at least one move.
+func (c *Case) firstMoves(moves int) rolloutstates.Params {
+	out := c.Params
+	out.Script = out.Script[:min(max(moves, 1), len(out.Script))]
+	return out
+}
+
 // Shortened returns a copy of the case with at most the given number of moves, and the old version's runs.
 func (c *Case) Shortened(moves int) *Case {
-	moves = min(moves, len(c.Params.Script))
-	out := &Case{Number: c.Number, Params: c.Params,
-		Old: Side{Cell: withFirstMoves(c.Old.Cell, c.Params, moves), Runs: slices.Clone(c.Old.Runs)},
-		New: Side{Cell: withFirstMoves(c.New.Cell, c.Params, moves)}}
-	out.Params.Script = c.Params.Script[:moves]
-	return out
+	params := c.firstMoves(moves)
+	return &Case{Number: c.Number, Params: params,
+		Old: Side{Cell: withParams(c.Old.Cell, c.Params, params), Runs: slices.Clone(c.Old.Runs)},
+		New: Side{Cell: withParams(c.New.Cell, c.Params, params)}}
 }
 
-// fieldOf returns the kind and the field in which a difference shows first.
-func fieldOf(d *states.Difference) string {
-	kind, _, _ := strings.Cut(d.Changes[0].Object, " ")
-	return kind + " " + d.Changes[0].Field
-}
-
-// fieldSet holds results of fieldOf.
-type fieldSet map[string]bool
-
-func confirmedFields(comparisons []states.Comparison) fieldSet {
-	out := fieldSet{}
-	for _, c := range comparisons {
-		if c.Difference.IsConfirmed() {
-			out[fieldOf(c.Difference)] = true
-		}
-	}
-	return out
-}
-
-// covers reports whether d needs no further run to count.
-func (s fieldSet) covers(d *states.Difference) bool { return d != nil && d.Runs >= 2 && s[fieldOf(d)] }
-
-// CaseResults returns the result of each case.
-func CaseResults(cases []*Case) (out []gate.CaseResult) {
-	comparisons := lists.Map(cases, (*Case).Compare)
-	confirmed := confirmedFields(comparisons)
-	for i, c := range cases {
+func caseResults(cases []*Case) (out []gate.CaseResult) {
+	for _, c := range cases {
 		result := gate.CaseResult{Number: c.Number, Scenario: rolloutstates.Name, Provider: c.New.Cell.Provider,
-			Features: c.Params.Features, Comparison: comparisons[i],
-			IsConfirmed: confirmed.covers(comparisons[i].Difference)}
+			Features: c.Params.Features, Comparison: c.Compare()}
 		for _, r := range slices.Concat(c.Old.Runs, c.New.Runs) {
 			result.Failure = cmp.Or(result.Failure, r.Failure)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/campaign"
@@ -59,7 +60,7 @@ func TestRerunsDecide(t *testing.T) {
 	} {
 		cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
 		only, runs := cases[0], 0
-		for cells := p.Cells; len(cells) > 0; cells = Reruns(cases) {
+		for cells := p.Cells; len(cells) > 0; cells = Reruns(cases, changes.Options{}) {
 			for _, cell := range cells {
 				side, values := only.sideOf(cell), c.old
 				if side == &only.New {

@@ -22,7 +22,6 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/resolve"
 	"reckon.dev/reckon/harness/workflow/scheduler"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutcases"
 )
 
 // A Gate specifies the comparison of two versions of a component.
@@ -56,6 +55,8 @@ type Gate struct {
 	// Settings is set by ApplySettings.
 	Settings campaign.GateSettings
 
+	// campaignDir is set once the gate has a campaign.
+	campaignDir string
 	// resumedCells are the cells of the campaign that Resume continues.
 	resumedCells []plan.Cell
 	// notes describe what Plan resolved or left out.
@@ -87,12 +88,16 @@ func (f *Gate) Decide(sides GateRuns, cases []*Case, codes []int, more ...gate.C
 	}
 	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, report.Verdicts(sides[2]))
 	d.Add(more...)
-	if f.Cases != nil {
-		d.AddCases(f.Cases.Seed, CaseResults(cases), rolloutcases.AllFeatures(), rolloutcases.NeverExercised())
-	}
 	d.Against, d.Notes = f.Istio.Against, f.notes
+	if len(cases) > 0 {
+		notes, err := f.addCases(&d, cases)
+		if err != nil {
+			return report.GateResult{}, &exit.Error{Code: exit.CodeInvalid, Err: err}
+		}
+		d.Notes = slices.Concat(d.Notes, notes)
+	}
 	if !f.ComparesProxyConfig() { // that comparison uses no model
-		d.Notes = slices.Concat(f.notes, resolve.CoverageNotes(slices.Concat(sides[:]...)))
+		d.Notes = slices.Concat(d.Notes, resolve.CoverageNotes(slices.Concat(sides[:]...)))
 	}
 	if f.Component == scenario.ArgoRollouts && f.Cases == nil && f.Drill == "" {
 		d.Notes = append(d.Notes,
@@ -184,12 +189,13 @@ func (f *Gate) execute(ctx context.Context, x *campaignrun.Executor, p GatePlan,
 		warnOfOtherKubernetes(x.Stderr, sides[0], p.old)
 	}
 	return x.RunGate(ctx, run, func(m *campaign.Manifest, all []scheduler.Result, codes []int) error {
+		f.campaignDir = x.CampaignDir()
 		joined, of := p.Combined(f)
 		cases := f.CasesOf(m.Plan.Cells, m.SelectedCells)
 		others, err := addRuns(cases, all)
 		if err == nil && len(codes) == 0 {
 			var reruns []scheduler.Result
-			reruns, codes, err = rerunCases(ctx, x, cases)
+			reruns, codes, err = f.rerunCases(ctx, x, cases)
 			all = append(all, reruns...)
 		}
 		for _, r := range others {

@@ -43,37 +43,43 @@ func CasesWithin(budget time.Duration) int {
 	return min(max(1, int(cmp.Or(budget, DefaultBudget)/timePerCase)), MaxCases)
 }
 
-// generate returns a drill of generated cases.
-func generate(o campaign.CaseOptions) (*drills.Drill, error) {
-	type entry struct {
-		Name   string               `json:"name"`
-		Label  string               `json:"label"`
-		Params rolloutstates.Params `json:"params"`
-	}
-	gate, _ := json.Marshal(judge.Gate{Claims: "report", Guards: "report"}) // the scripts break guards on purpose
-	text := fmt.Appendf(nil, "apiVersion: %s\nkind: %s\nmetadata: {name: %s}\nspec:\n  gate: %s\n  scenarios:\n",
-		drills.APIVersion, drills.Kind, GeneratedDrill, gate)
-	numbers := o.Numbers()
-	all := rolloutcases.Generate(o.Seed, slices.Max(numbers))
-	for _, n := range numbers {
-		line, err := json.Marshal(entry{rolloutstates.Name, fmt.Sprint("case ", n), all[n-1]})
-		if err != nil {
-			return nil, err
-		}
-		text = fmt.Appendf(text, "  - %s\n", line)
-	}
-	return drills.Load(GeneratedDrill, text)
+type drillEntry struct {
+	Name   string               `json:"name"`
+	Label  string               `json:"label,omitempty"`
+	Params rolloutstates.Params `json:"params"`
 }
 
-// CasesOf returns the generated cases of a gate's cells, without runs. It leaves out those whose cells are
-// not named in selected.
-func (f *Gate) CasesOf(cells []plan.Cell, selected []string) (out []*Case) {
-	if f.Cases == nil {
-		return nil
+// drillOf returns a drill as YAML. Each entry is on its own line, so that the drill can have any number.
+func drillOf(name string, entries []drillEntry) []byte {
+	gate, _ := json.Marshal(judge.Gate{Claims: "report", Guards: "report"}) // the scripts break guards on purpose
+	text := fmt.Appendf(nil, "apiVersion: %s\nkind: %s\nmetadata: {name: %s}\nspec:\n  gate: %s\n  scenarios:\n",
+		drills.APIVersion, drills.Kind, name, gate)
+	for _, e := range entries {
+		line, _ := json.Marshal(e) // the parameters were decoded from JSON
+		text = fmt.Appendf(text, "  - %s\n", line)
 	}
-	pairs := lists.Filter(cells, func(c plan.Cell) bool { return isGenerated(c) && !c.IsRerun() })
+	return text
+}
+
+// generate returns a drill of generated cases.
+func generate(o campaign.CaseOptions) (*drills.Drill, error) {
+	numbers := o.Numbers()
+	all := rolloutcases.Generate(o.Seed, slices.Max(numbers))
+	return drills.Load(GeneratedDrill, drillOf(GeneratedDrill, lists.Map(numbers, func(n int) drillEntry {
+		return drillEntry{rolloutstates.Name, fmt.Sprint("case ", n), all[n-1]}
+	})))
+}
+
+// CasesOf returns the cases among a gate's cells, without runs. It leaves out those whose cells are not
+// named in selected.
+func (f *Gate) CasesOf(cells []plan.Cell, selected []string) (out []*Case) {
+	pairs := lists.Filter(cells, func(c plan.Cell) bool { return isCase(c) && !c.IsRerun() })
+	numbers := campaign.CaseOptions{Count: len(pairs) / 2}.Numbers()
+	if f.Cases != nil {
+		numbers = f.Cases.Numbers()[:len(pairs)/2]
+	}
 	isSelected := sets.New(selected...)
-	for i, number := range f.Cases.Numbers()[:len(pairs)/2] {
+	for i, number := range numbers {
 		if old, new := pairs[2*i], pairs[2*i+1]; isSelected.Has(old.Name) {
 			out = append(out, &Case{Number: number, Params: paramsOf(old), Old: Side{Cell: old}, New: Side{Cell: new}})
 		}
@@ -86,16 +92,15 @@ func paramsOf(c plan.Cell) (out rolloutstates.Params) {
 	return out
 }
 
-func isGenerated(c plan.Cell) bool {
-	return c.Drill == GeneratedDrill && c.Scenario == rolloutstates.Name
-}
+// isCase reports whether the gate compares the states of a cell's runs.
+func isCase(c plan.Cell) bool { return c.Scenario == rolloutstates.Name }
 
-// addRuns adds the runs of generated cells to their cases, and returns the other results.
+// addRuns adds the runs of cases to them, and returns the other results.
 func addRuns(cases []*Case, results []scheduler.Result) (others []scheduler.Result, err error) {
 	errs := make([]error, len(cases))
 	parallel.For(len(cases), func(i int) {
 		for _, r := range results {
-			if !isGenerated(r.Cell) || cases[i].sideOf(r.Cell) == nil {
+			if !isCase(r.Cell) || cases[i].sideOf(r.Cell) == nil {
 				continue
 			}
 			if err := cases[i].Add(r.Cell, r.Outcome); err != nil {
@@ -103,24 +108,32 @@ func addRuns(cases []*Case, results []scheduler.Result) (others []scheduler.Resu
 			}
 		}
 	})
-	return lists.Filter(results, func(r scheduler.Result) bool { return !isGenerated(r.Cell) }), cmp.Or(errs...)
+	return lists.Filter(results, func(r scheduler.Result) bool { return !isCase(r.Cell) }), cmp.Or(errs...)
 }
 
 func unusableRecording(dir engine.RunDir, err error) error {
 	return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot use the recording in %s: %w", dir, err)}
 }
 
-// rerunCases repeats the cases that differ until they are decided. It returns those runs, and exit codes
-// for an interruption or an incomplete cleanup.
-func rerunCases(ctx context.Context, x *campaignrun.Executor, cases []*Case) ([]scheduler.Result, []int, error) {
-	var all []scheduler.Result
-	for cells := Reruns(cases); len(cells) > 0; cells = Reruns(cases) {
-		x.Printf("%s, to tell differences from races", plural.Count(len(cells), "more run"))
-		results, codes, err := x.RunMoreCells(ctx, cells)
-		all = append(all, results...)
-		if _, readErr := addRuns(cases, results); cmp.Or(err, readErr) != nil || len(codes) > 0 {
-			return all, codes, cmp.Or(err, readErr)
+// rerunCases repeats the cases that differ until they are decided, and then shrinks them. It returns those
+// runs, and exit codes for an interruption or an incomplete cleanup.
+func (f *Gate) rerunCases(ctx context.Context, x *campaignrun.Executor,
+	cases []*Case) (all []scheduler.Result, codes []int, err error) {
+	o, err := f.changeOptions()
+	for err == nil && len(codes) == 0 {
+		cells, purpose := Reruns(cases, o), "tell differences from races"
+		if len(cells) == 0 && f.Cases != nil {
+			cells, purpose = nextVariants(cases, o, f.Cases.Count), "shrink the cases that fail"
 		}
+		if len(cells) == 0 {
+			break
+		}
+		x.Printf("%s, to %s", plural.Count(len(cells), "more run"), purpose)
+		var results []scheduler.Result
+		results, codes, err = x.RunMoreCells(ctx, cells)
+		all = append(all, results...)
+		_, readErr := addRuns(cases, results)
+		err = cmp.Or(err, readErr)
 	}
-	return all, nil, nil
+	return all, codes, err
 }

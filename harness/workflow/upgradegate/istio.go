@@ -20,6 +20,7 @@ import (
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/strictyaml"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/istiod/istioconfig"
 	"reckon.dev/reckon/scenarios/istiod/usermesh"
@@ -228,19 +229,24 @@ const maxAcceptFileSize = 1 << 20
 
 // meshOptions returns the options for classifying changes in the proxy configuration.
 func (f *Gate) meshOptions() (xdsgate.Options, error) {
-	o := xdsgate.Options{SameIstiod: f.Istio.Against != "", FailOn: xdsgate.Class(f.Istio.FailOn),
-		Accept: map[string]string{"--accept": strings.Join(f.Istio.Accept, "\n")}}
+	accept, err := f.acceptances()
+	return xdsgate.Options{SameIstiod: f.Istio.Against != "", FailOn: xdsgate.Class(f.Istio.FailOn), Accept: accept}, err
+}
+
+// acceptances returns the text of --accept and of the accept file, by their names.
+func (f *Gate) acceptances() (map[string]string, error) {
+	out := map[string]string{"--accept": strings.Join(f.Istio.Accept, "\n")}
 	if path := f.Istio.AcceptPath; path != "" {
 		text, err := bounded.ReadFile(path, maxAcceptFileSize)
 		if err == nil {
 			text, err = strictyaml.ToUTF8(text)
 		}
 		if err != nil {
-			return o, fmt.Errorf("--accept-file: %w", err)
+			return nil, exit.UsageError(fmt.Errorf("--accept-file: %w", err))
 		}
-		o.Accept[path] = commentLine.ReplaceAllString(string(text), "")
+		out[path] = commentLine.ReplaceAllString(string(text), "")
 	}
-	return o, nil
+	return out, nil
 }
 
 var commentLine = regexp.MustCompile(`(?m)^[ \t]*#.*$`)

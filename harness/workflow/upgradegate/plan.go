@@ -3,6 +3,7 @@ package upgradegate
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/search"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
 )
 
 // GatePlan holds a gate's three plans: the old version, the new version, and the upgrade itself.
@@ -121,10 +123,27 @@ func (f *Gate) makePlan() (GatePlan, error) {
 		return out, err
 	}
 	f.dropFixedVersions(out)
+	if err := f.checkCaseOptions(out); err != nil {
+		return out, err
+	}
 	if !f.SkipsUpgrade && (f.Cases == nil || len(f.Cases.Only) == 0) {
 		out.upgrades, err = f.planUpgrade(d)
 	}
 	return out, err
+}
+
+// checkCaseOptions rejects the options that do not fit whether the gate compares states.
+func (f *Gate) checkCaseOptions(p GatePlan) error {
+	switch hasCases := slices.ContainsFunc(p.new.Cells, isCase); {
+	case hasCases && f.BaselinesDir != "":
+		return fmt.Errorf("--baselines cannot be combined with the scenario %s, whose cases the gate must be "+
+			"able to repeat on both versions", rolloutstates.Name)
+	case !hasCases && (len(f.Istio.Accept) > 0 || f.Istio.AcceptPath != ""):
+		return errors.New("--accept and --accept-file work only with generated cases, with the drills that " +
+			"they save, and with `reckon gate istio` without --drill")
+	}
+	_, err := f.acceptances()
+	return err
 }
 
 // dropFixedVersions leaves out the cells whose parameters name the versions, unless the drill has no others.

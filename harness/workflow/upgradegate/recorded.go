@@ -2,7 +2,9 @@ package upgradegate
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"reflect"
 	"slices"
 
@@ -24,7 +26,7 @@ func (f *Gate) DecideRecorded(ctx context.Context, dir string, p GatePlan, print
 		version string
 		of      *plan.Plan
 	}{{f.OldVersion, p.old}, {f.NewVersion, p.new}, {f.OldVersion, p.upgrades}} {
-		others := &plan.Plan{Drill: side.of.Drill, Cells: slices.DeleteFunc(slices.Clone(side.of.Cells), isGenerated)}
+		others := &plan.Plan{Drill: side.of.Drill, Cells: slices.DeleteFunc(slices.Clone(side.of.Cells), isCase)}
 		if len(others.Cells) == 0 {
 			continue
 		}
@@ -46,7 +48,7 @@ func HasGeneratedRuns(dir string) bool {
 	dirs, _ := resolve.FindRunDirs(dir) // loading the runs reports the error
 	return slices.ContainsFunc(dirs, func(d engine.RunDir) bool {
 		p, err := d.ReadPlan()
-		return err == nil && isGenerated(p.Cell)
+		return err == nil && p.Cell.Drill == GeneratedDrill
 	})
 }
 
@@ -63,6 +65,9 @@ func (f *Gate) addRecordedRuns(ctx context.Context, dir string, cases []*Case) e
 		}
 		for _, d := range dirs {
 			p, err := d.ReadPlan()
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return unusableRecording(d, err)
+			}
 			i := slices.IndexFunc(cases, func(c *Case) bool { return err == nil && c.isRunBy(p.Cell) })
 			if i < 0 {
 				continue
@@ -77,9 +82,9 @@ func (f *Gate) addRecordedRuns(ctx context.Context, dir string, cases []*Case) e
 			found++
 		}
 	}
-	if found == 0 {
-		return exit.UsageError(fmt.Errorf("--recorded: %s has no recording of the generated cases of seed %d; "+
-			"pass the --seed of that gate, or remove the flag to run them", dir, f.Cases.Seed))
+	if found == 0 && f.Cases != nil {
+		return exit.UsageError(fmt.Errorf("--recorded: %s has no recording of these generated cases; pass the "+
+			"--seed, --budget, --case and --kubernetes of that gate, or remove the flag to run them", dir))
 	}
 	return nil
 }
@@ -89,6 +94,9 @@ func (c *Case) isRunBy(cell plan.Cell) bool {
 	side := c.sideOf(cell)
 	if side == nil || !reflect.DeepEqual(cell.Versions, side.Cell.Versions) {
 		return false
+	}
+	if cell.Rerun.IsVariant { // it counts only where its parameters are asked for
+		return true
 	}
 	params := paramsOf(cell)
 	params.Script = append(params.Script, c.Params.Script[min(len(params.Script), len(c.Params.Script)):]...)

@@ -32,7 +32,7 @@ func (f *Gate) selectShard(m *campaign.Manifest, shard string) ([]plan.Cell, err
 	if own.Total > len(cases) {
 		return nil, fmt.Errorf("got %d shards, expected at most one for each of the %d cases", own.Total, len(cases))
 	}
-	cells := lists.Filter(m.Plan.Cells, func(c plan.Cell) bool { return own.Number == 1 && !isGenerated(c) })
+	cells := lists.Filter(m.Plan.Cells, func(c plan.Cell) bool { return own.Number == 1 && !isCase(c) })
 	for i := own.Number - 1; i < len(cases); i += own.Total {
 		cells = append(cells, cases[i].Old.Cell, cases[i].New.Cell)
 	}
@@ -51,6 +51,7 @@ func Merge(ctx context.Context, x *campaignrun.Executor, pieces []campaign.Merge
 	printResult PrintGateFunc) error {
 	return x.MergeGate(ctx, pieces, lacks, func(m *campaign.Manifest, all []scheduler.Result, codes []int) error {
 		f := gateOf(m)
+		f.campaignDir = x.CampaignDir()
 		cases := f.CasesOf(m.Plan.Cells, m.SelectedCells)
 		upgrades, err := addRuns(cases, all)
 		if err != nil {

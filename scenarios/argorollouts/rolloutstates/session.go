@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"reflect"
 	"strconv"
+	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -109,6 +110,16 @@ func (s *session) runMove(ctx context.Context, number int, m Move) (err error) {
 		return observation(recording.ControllerFails)
 	}
 	return nil
+}
+
+// Resolved returns the move that a step of a recording has made for m. They differ only for the move proceed.
+func (m Move) Resolved(step string) Move {
+	if _, phrase, ok := strings.Cut(step, " ("); ok && m.Keyword == moveProceed {
+		if made, err := ParseScript(strings.TrimSuffix(phrase, ")")); err == nil {
+			return made[0]
+		}
+	}
+	return m
 }
 
 // settle waits until the controller is idle, and no short timer is running.

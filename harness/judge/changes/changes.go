@@ -1,0 +1,174 @@
+// Package changes groups the differences between two versions of a controller by their cause, and decides
+// which of them block an upgrade. It does no I/O.
+package changes
+
+import (
+	"cmp"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// A Case is the comparison of all runs of one test case.
+type Case struct {
+	Number int
+	// Fields lists the optional fields of the API that the case sets, such as "canary.dynamicStableScale".
+	Fields []string
+	states.Comparison
+}
+
+// Options hold what decides whether a change is expected.
+type Options struct {
+	// OldRelease and NewRelease select the known changes. For a fork, they are its base.
+	OldRelease, NewRelease string
+	// Accept is as in findings.MatchAcceptances.
+	Accept map[string]string
+}
+
+// An Entry is a group of differences with one cause.
+type Entry struct {
+	// ID is the name by which users accept the change.
+	ID     string `json:"id"`
+	Effect Effect `json:"effect"`
+	// Summary is one or two sentences.
+	Summary string `json:"summary"`
+	// Needs lists the fields without which the change does not show, as far as that is known.
+	Needs []string `json:"needs,omitempty"`
+	Known *Known   `json:"known,omitempty"`
+	// Accepted is the user's reason for accepting the change.
+	Accepted string `json:"accepted,omitempty"`
+	// IsConfirmed is set if reruns have ruled out a race. An expected change is not rerun.
+	IsConfirmed bool `json:"confirmed"`
+	// Cases lists the cases that show the change.
+	Cases []int `json:"cases"`
+	// Example is the shortest way that is known to show it.
+	Example Occurrence `json:"example"`
+	// Script holds the moves of Example, and Command repeats it. The caller sets both.
+	Script  []string `json:"script,omitempty"`
+	Command []string `json:"command,omitempty"`
+	// Evidence holds the earliest occurrence in each case that has the entry's Effect, the shortest first.
+	Evidence []Occurrence `json:"-"`
+
+	// all holds every occurrence, and row the known change that they match, if any.
+	all []Occurrence
+	row *row
+}
+
+// An Occurrence is the part of a difference that has one cause.
+type Occurrence struct {
+	Case int `json:"case"`
+	states.Difference
+}
+
+// IsExpected reports whether the change lets an upgrade pass.
+func (e Entry) IsExpected() bool { return e.Accepted != "" || e.Known != nil && e.Effect != LessSafe }
+
+// Fails reports whether the change blocks the upgrade.
+func (e Entry) Fails() bool { return !e.IsExpected() && e.IsConfirmed }
+
+// IsUndecided reports whether the change needs more runs.
+func (e Entry) IsUndecided() bool { return !e.IsExpected() && !e.IsConfirmed }
+
+// ConfirmingCases is the number of cases that confirm a change if each shows it in two runs of each version.
+// A race passes for a change as seldom then as with states.ConfirmingRuns runs of one case.
+const ConfirmingCases = states.ConfirmingRuns - 1
+
+// Group returns one entry for each cause, those that need attention first. The notes name the acceptances
+// that have no effect.
+func Group(cases []Case, o Options) (entries []Entry, notes []string) {
+	rows := rowsBetween(o.OldRelease, o.NewRelease)
+	for _, c := range cases {
+		for _, a := range attribute(c, rows) {
+			i := slices.IndexFunc(entries, a.belongsTo)
+			if i < 0 {
+				i, entries = len(entries), append(entries, Entry{row: a.row})
+			}
+			entries[i].all = append(entries[i].all, a.Occurrence)
+		}
+	}
+	var accepted []string
+	for _, text := range o.Accept {
+		for id := range findings.Acceptances(text) {
+			accepted = append(accepted, id)
+		}
+	}
+	for i := range entries {
+		entries[i].complete()
+		entries[i].ID = entries[i].chooseID(accepted)
+	}
+	reasons, notes := findings.MatchAcceptances(o.Accept, lists.Map(entries, func(e Entry) string { return e.ID }))
+	for i, e := range entries {
+		entries[i].Accepted = reasons[e.ID]
+	}
+	slices.SortStableFunc(entries, func(a, b Entry) int {
+		return cmp.Or(a.rank()-b.rank(), a.Effect.rank()-b.Effect.rank(), len(b.Cases)-len(a.Cases))
+	})
+	return entries, notes
+}
+
+func (e Entry) rank() int {
+	return slices.Index([]bool{e.Fails(), e.IsUndecided(), true}, true)
+}
+
+// complete derives the exported fields from the occurrences.
+func (e *Entry) complete() {
+	evidence := lists.Filter(e.all, func(o Occurrence) bool { return effectOf(o.Changes) == LessSafe })
+	switch {
+	case len(evidence) > 0:
+		e.Effect = LessSafe
+	case e.row != nil:
+		e.Effect, evidence = e.row.effect(), e.all
+	case slices.ContainsFunc(e.all, func(o Occurrence) bool { return effectOf(o.Changes) == Safer }):
+		e.Effect, evidence = Safer, e.all
+	default:
+		e.Effect, evidence = Changed, e.all
+	}
+	caseOf := func(o Occurrence) int { return o.Case }
+	e.Cases = lists.Unique(lists.Map(e.all, caseOf))
+	e.Evidence = lists.Map(lists.GroupBy(evidence, caseOf), func(inCase []Occurrence) Occurrence { return inCase[0] })
+	slices.SortStableFunc(e.Evidence, func(a, b Occurrence) int { return a.Move - b.Move })
+	e.Example = slices.MaxFunc(e.Evidence, func(a, b Occurrence) int { return a.Runs - b.Runs })
+	e.IsConfirmed = e.Example.Runs >= states.ConfirmingRuns ||
+		lists.Count(e.Evidence, func(o Occurrence) bool { return o.Runs >= 2 }) >= ConfirmingCases
+	if e.row != nil {
+		e.Summary, e.Needs, e.Known = e.row.summary(), e.row.Needs, e.row.known()
+	} else {
+		e.Summary = Describe(e.Example.Difference)
+	}
+}
+
+// chooseID returns the entry's ID. The cases of an unknown change can start with different fields, each of
+// which gives an ID. One that the user has accepted comes first, so that it holds for another seed.
+func (e Entry) chooseID(accepted []string) string {
+	ids := lists.Map(e.all, func(o Occurrence) string {
+		id := signatureOf(o.Changes[0]).id()
+		if e.row != nil {
+			id = e.row.ID
+		}
+		if e.Effect == LessSafe { // accepting a change must not accept harm that turns out to follow from it
+			id += "-less-safe"
+		}
+		return id
+	})
+	return ids[max(slices.IndexFunc(ids, func(id string) bool { return slices.Contains(accepted, id) }), 0)]
+}
+
+// FindIn returns where another case shows the same change, with the same harm.
+func (e Entry) FindIn(c Case, o Options) (Occurrence, bool) {
+	found, ok := lists.Find(attribute(c, rowsBetween(o.OldRelease, o.NewRelease)), func(a attribution) bool {
+		isSame := a.row == nil && e.row == nil && a.has(e.Example.Changes[0]) || a.row != nil && a.belongsTo(e)
+		return isSame && (e.Effect != LessSafe || effectOf(a.Changes) == LessSafe)
+	})
+	return found.Occurrence, ok
+}
+
+// SetExample replaces the example with a shorter one, which needs the given fields.
+func (e *Entry) SetExample(o Occurrence, needs []string) {
+	o.Runs = e.Example.Runs
+	e.Example = o
+	if e.row == nil {
+		e.Summary, e.Needs = Describe(o.Difference), needs
+	}
+}

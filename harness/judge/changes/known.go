@@ -1,0 +1,131 @@
+package changes
+
+import (
+	_ "embed"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/mod/semver"
+	"sigs.k8s.io/yaml"
+
+	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/util/backports"
+)
+
+//go:embed known.yaml
+var knownYAML []byte
+
+// Known says where a change comes from.
+type Known struct {
+	// Release lists the first release with the change in each minor version.
+	Release string `json:"release"`
+	// Reference is the URL of the pull request. It is empty if the change is unexplained.
+	Reference string `json:"reference,omitempty"`
+	// IsUndone is set if the gate tests a downgrade.
+	IsUndone bool `json:"undone,omitempty"`
+}
+
+// A row is one change in known.yaml, which describes the fields.
+type row struct {
+	ID          string    `json:"id"`
+	Summary     string    `json:"summary"`
+	Releases    []string  `json:"releases"`
+	Pull        int       `json:"pull"`
+	Unannounced bool      `json:"unannounced"`
+	Effect      Effect    `json:"effect"`
+	Needs       []string  `json:"needs"`
+	Move        *matcher  `json:"move"`
+	Changes     []pattern `json:"changes"`
+	Also        []pattern `json:"also"`
+	Diverges    bool      `json:"diverges"`
+
+	isUndone bool
+}
+
+// A pattern matches the object, the field, the old and the new value of a change. It may omit the last ones.
+type pattern []*matcher
+
+// A matcher is a regular expression for a whole text.
+type matcher struct{ *regexp.Regexp }
+
+func (m *matcher) UnmarshalText(text []byte) (err error) {
+	m.Regexp, err = regexp.Compile("^(?s:" + string(text) + ")$")
+	return err
+}
+
+var loadRows = sync.OnceValue(func() (rows []row) {
+	if err := yaml.UnmarshalStrict(knownYAML, &rows); err != nil {
+		panic(fmt.Sprintf("known.yaml: %v", err)) // the file is embedded, and a test loads it
+	}
+	return rows
+})
+
+// rowsBetween returns the changes that only one of two releases has.
+func rowsBetween(old, new string) (out []*row) {
+	if !semver.IsValid(old) || !semver.IsValid(new) {
+		return nil
+	}
+	for _, r := range loadRows() {
+		r.isUndone = r.isIn(old)
+		if r.isUndone != r.isIn(new) {
+			out = append(out, &r)
+		}
+	}
+	return out
+}
+
+// isIn treats a pre-release like its release.
+func (r *row) isIn(version string) bool {
+	return backports.Contain(r.Releases, strings.TrimSuffix(version, semver.Prerelease(version)))
+}
+
+func (r *row) isPossibleWith(fields []string) bool {
+	isSet := func(field string) bool { return slices.Contains(fields, field) }
+	return !slices.ContainsFunc(r.Needs, func(need string) bool {
+		return !slices.ContainsFunc(strings.Split(need, " or "), isSet)
+	})
+}
+
+func (r *row) isShownBy(d states.Difference) bool {
+	return (r.Move == nil || r.Move.MatchString(d.MoveName)) &&
+		slices.ContainsFunc(d.Changes, func(c states.Change) bool { return r.matches(r.Changes, c) })
+}
+
+// covers reports whether the row explains a change of a case that has shown it.
+func (r *row) covers(c states.Change) bool { return r.matches(r.Changes, c) || r.matches(r.Also, c) }
+
+func (r *row) matches(patterns []pattern, c states.Change) bool {
+	values := []string{c.Object, c.Field, c.Old, c.New}
+	if r.isUndone {
+		values[2], values[3] = c.New, c.Old
+	}
+	return slices.ContainsFunc(patterns, func(p pattern) bool {
+		return slices.EqualFunc(p, values[:len(p)], (*matcher).MatchString)
+	})
+}
+
+// effect returns the effect of a row whose occurrences show no harm.
+func (r *row) effect() Effect {
+	if r.Effect == Safer && !r.isUndone {
+		return Safer
+	}
+	return Changed
+}
+
+func (r *row) summary() string {
+	if r.isUndone {
+		return "The downgrade undoes this: " + r.Summary
+	}
+	return r.Summary
+}
+
+func (r *row) known() *Known {
+	out := &Known{Release: strings.Join(r.Releases, ", "), IsUndone: r.isUndone}
+	if r.Pull != 0 {
+		out.Reference = fmt.Sprint("https://github.com/argoproj/argo-rollouts/pull/", r.Pull)
+	}
+	return out
+}

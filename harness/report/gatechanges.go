@@ -1,0 +1,199 @@
+package report
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/changes"
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// Limits that keep the changes of a release on one screen.
+const (
+	briefFailingChanges = 6
+	briefMoves          = 8
+	// maxListedChanges limits the fields that -v shows of a change's example. JSON has all.
+	maxListedChanges = 20
+)
+
+func isAccepted(e changes.Entry) bool { return e.Accepted != "" }
+
+// A changeView is a change between two versions in the words of a report.
+type changeView struct{ changes.Entry }
+
+func (g GateResult) changeViews(keep func(changes.Entry) bool) []changeView {
+	return lists.Map(lists.Filter(g.Changes, keep), func(e changes.Entry) changeView { return changeView{e} })
+}
+
+func isAnyChange(changes.Entry) bool    { return true }
+func isUnexpected(e changes.Entry) bool { return !e.IsExpected() }
+
+func (c changeView) label() string {
+	if c.IsUndecided() {
+		return string(c.Effect) + " (not confirmed)"
+	}
+	return string(c.Effect)
+}
+
+// origin says whether the change is known or accepted.
+func (c changeView) origin() string {
+	switch {
+	case c.Accepted != "":
+		return "accepted: " + c.Accepted
+	case c.Known == nil:
+		return "not a known change"
+	case c.Known.Reference == "":
+		return "since " + c.Known.Release + ", unexplained"
+	}
+	return fmt.Sprintf("since %s, %s", c.Known.Release, c.Known.Reference)
+}
+
+// needs lists the fields that must all be set.
+func (c changeView) needs() string { return strings.Join(c.Needs, "; and ") }
+
+// measured describes the harm of a known change, whose summary has no figure.
+func (c changeView) measured() string {
+	if c.Known == nil || c.Effect != changes.LessSafe {
+		return ""
+	}
+	return changes.Describe(c.Example.Difference)
+}
+
+// facts returns what a user needs to act on the change, apart from the command.
+func (c changeView) facts() []pair {
+	out := []pair{{Name: "Needs", Value: c.needs()}, {Name: "Measured", Value: c.measured()}}
+	if c.Known == nil {
+		out = append(out, pair{Name: "Script", Value: c.script()})
+	}
+	if c.IsUndecided() {
+		out = append(out, pair{Name: "Seen in", Value: fmt.Sprintf("%s of each version; a change needs %d",
+			count(c.Example.Runs, "run"), states.ConfirmingRuns)})
+	}
+	out = append(out, pair{Name: "Origin", Value: c.origin()})
+	return lists.Filter(out, func(p pair) bool { return p.Value != "" })
+}
+
+func (c changeView) factLines() []string {
+	lines := lists.Map(c.facts(), func(p pair) string { return p.Name + ": " + p.Value })
+	return append(lines, "Repeat: "+strings.Join(c.command(), " "))
+}
+
+// script returns the moves that lead to the change, without the start of a long script.
+func (c changeView) script() string {
+	if skipped := len(c.Script) - briefMoves; skipped > 1 {
+		return fmt.Sprintf("%s that end with %s", count(len(c.Script), "move"), strings.Join(c.Script[skipped:], ", "))
+	}
+	return strings.Join(c.Script, ", ")
+}
+
+func (c changeView) command() []string { return lists.Map(c.Command, findings.ShellQuote) }
+
+// changesSentence says why changes fail the gate, or returns "".
+func (g GateResult) changesSentence() string {
+	failing := g.changeViews(changes.Entry.Fails)
+	lessSafe := lists.Count(failing, func(c changeView) bool { return c.Effect == changes.LessSafe })
+	var parts []string
+	if lessSafe > 0 {
+		parts = append(parts, count(lessSafe, "less safe change"))
+	}
+	if n := len(failing) - lessSafe; n > 0 {
+		parts = append(parts, count(n, "unexpected change"))
+	}
+	return strings.Join(parts, " and ")
+}
+
+// printChanges prints the changes that need attention in full, and the expected ones in a sentence each.
+func (t *textWriter) printChanges(g GateResult) {
+	open := g.changeViews(isUnexpected)
+	if t.o.Verbose {
+		open = g.changeViews(isAnyChange)
+	}
+	for i, c := range open {
+		t.print("\n")
+		if i == briefFailingChanges && !t.o.Verbose {
+			t.paragraph("", fmt.Sprintf("Not shown: %s; -v lists all.", count(len(open)-i, "more change")))
+			break
+		}
+		t.printChange(c)
+	}
+	if slices.ContainsFunc(g.Changes, isUnexpected) {
+		t.separateParagraph("", "To let a change pass, add --accept 'ID: REASON', or list it in an --accept-file.")
+	}
+	if t.o.Verbose {
+		return
+	}
+	t.printChangeList("Accepted changes:", g.changeViews(isAccepted))
+	t.printChangeList("Known changes, with their pull requests:", g.changeViews(func(e changes.Entry) bool {
+		return e.IsExpected() && !isAccepted(e)
+	}))
+}
+
+func (t *textWriter) printChangeList(title string, all []changeView) {
+	width := 0
+	for _, c := range all {
+		width = max(width, len(c.label()))
+	}
+	for i, c := range all {
+		if i == 0 {
+			t.separateParagraph("", title)
+		}
+		t.paragraph(fmt.Sprintf("%s%-*s%s", indent, width, c.label(), columnGap), c.Summary+" ("+c.shortOrigin()+")")
+	}
+}
+
+func (c changeView) shortOrigin() string {
+	switch {
+	case c.Accepted != "":
+		return c.ID + ": " + c.Accepted
+	case c.Known.Reference != "":
+		return "#" + path.Base(c.Known.Reference)
+	}
+	return c.origin()
+}
+
+func (t *textWriter) printChange(c changeView) {
+	t.labeled(strings.ToUpper(gate.ClassOf(c.Entry).Title()), strings.ToUpper(c.label()),
+		fmt.Sprintf("%s, in %s", c.ID, count(len(c.Cases), "test case")))
+	t.paragraph(indent, c.Summary)
+	for _, p := range c.facts() {
+		t.paragraph(indent+p.Name+": ", p.Value)
+	}
+	t.command(indent+"Repeat: ", c.command())
+	if t.o.Verbose {
+		for _, change := range c.Example.Changes[:min(len(c.Example.Changes), maxListedChanges)] {
+			t.paragraph(indent+"- ", changes.DescribeChange(change))
+		}
+	}
+}
+
+// changeTable lists all changes, for Markdown and HTML.
+func (g GateResult) changeTable() judge.Table {
+	out := judge.Table{Title: "Changes", Head: []string{"Effect", "Change", "Needs", "Origin", "Cases", "ID"}}
+	for _, c := range g.changeViews(isAnyChange) {
+		out.Rows = append(out.Rows, []string{c.label(), strings.TrimSpace(c.Summary + " " + c.measured()), c.needs(),
+			c.origin(),
+			strings.Join(lists.Map(c.Cases, strconv.Itoa), ", "), c.ID})
+	}
+	return out
+}
+
+// repeatTable gives the script and the command of each change that needs attention.
+func (g GateResult) repeatTable() judge.Table {
+	out := judge.Table{Title: "How to repeat them", Head: []string{"ID", "Script", "Command"}}
+	for _, c := range g.changeViews(isUnexpected) {
+		out.Rows = append(out.Rows, []string{c.ID, c.script(), strings.Join(c.command(), " ")})
+	}
+	return out
+}
+
+func (g GateResult) changeTables() []judge.Table {
+	all := []judge.Table{g.changeTable(), g.repeatTable()}
+	return lists.Filter(all, func(t judge.Table) bool { return len(t.Rows) > 0 })
+}

@@ -1,0 +1,188 @@
+package upgradegate
+
+import (
+	"encoding/json"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/changes"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutcases"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
+)
+
+// variantsPerCase limits the variants that a gate runs. One takes about a fifth of the time of a case, and a
+// change needs 20 to 40.
+const variantsPerCase = 4
+
+func variantKey(params rolloutstates.Params) string {
+	text, _ := json.Marshal(params) // they were planned from JSON
+	return string(text)
+}
+
+// addVariant returns the variant with the given parameters, and adds it if it is new.
+func (c *Case) addVariant(params rolloutstates.Params) *Case {
+	key := variantKey(params)
+	if c.variants == nil {
+		c.variants = map[string]*Case{}
+	}
+	if c.variants[key] == nil {
+		c.variants[key] = &Case{Number: c.Number, Params: params,
+			Old: Side{Cell: c.Old.Cell}, New: Side{Cell: c.New.Cell}}
+	}
+	return c.variants[key]
+}
+
+// madeMoves returns the case with the moves that its runs made up to an occurrence.
+func (c *Case) madeMoves(o changes.Occurrence) rolloutstates.Params {
+	out := c.firstMoves(o.Move)
+	planned := out.Script
+	out.Script = planned[:1:1]
+	old, new := c.Old.longestRun(), c.New.longestRun()
+	for i := 2; i <= len(planned); i++ {
+		switch {
+		case !old.Moves[i].IsSkipped:
+			out.Script = append(out.Script, planned[i-1].Resolved(old.Moves[i].Name))
+		case !new.Moves[i].IsSkipped:
+			out.Script = append(out.Script, planned[i-1].Resolved(new.Moves[i].Name))
+		}
+	}
+	return out
+}
+
+// A shrinking looks for the smallest variant of a case that shows a change. It removes ever smaller groups of
+// parts. It depends only on the variants that have run, so it continues after a resume or a merge.
+type shrinking struct {
+	entry   changes.Entry
+	options changes.Options
+	source  *Case
+	// origin is the source up to the change, and parts are its parts.
+	origin rolloutstates.Params
+	parts  []rolloutcases.Part
+
+	// smallest is the smallest case so far, and example is where it shows the change.
+	smallest rolloutstates.Params
+	example  changes.Occurrence
+	// needs is set once no part of smallest can be removed.
+	needs []string
+	// pending holds the variants that must run before the shrinking can go on.
+	pending []rolloutstates.Params
+}
+
+// shrink returns how far the variants so far shrink an entry.
+func shrink(e changes.Entry, cases []*Case, o changes.Options) *shrinking {
+	var best *shrinking
+	for _, occurrence := range e.Evidence {
+		c := caseNumbered(cases, occurrence.Case)
+		origin := c.madeMoves(occurrence)
+		s := &shrinking{entry: e, options: o, source: c, origin: origin, parts: rolloutcases.PartsOf(origin),
+			smallest: origin, example: occurrence}
+		s.run()
+		if best == nil || s.cost() < best.cost() {
+			best = s
+		}
+	}
+	return best
+}
+
+// cost estimates the work that is left. A case with a cluster of its own is the last choice.
+func (s *shrinking) cost() int {
+	const ownCluster = 1000
+	cost := len(rolloutcases.PartsOf(s.smallest)) * len(s.smallest.Script)
+	if !s.source.Old.Cell.SharesCluster && len(s.pending) > 0 {
+		cost += ownCluster
+	}
+	return cost
+}
+
+func (s *shrinking) run() {
+	var removed []int
+	kept := make([]int, len(s.parts))
+	for i := range kept {
+		kept[i] = i
+	}
+	const firstGroups = 4
+	for size := (len(kept) + firstGroups - 1) / firstGroups; len(kept) > 0; {
+		spare := lists.Filter(slices.Collect(slices.Chunk(kept, size)), func(group []int) bool {
+			return s.showsWithout(slices.Concat(removed, group))
+		})
+		if len(s.pending) > 0 {
+			return
+		}
+		all := slices.Concat(spare...)
+		if len(spare) > 1 && !s.showsWithout(slices.Concat(removed, all)) { // the groups stand in for each other
+			if len(s.pending) > 0 {
+				return
+			}
+			all = spare[0]
+		}
+		removed = append(removed, all...)
+		kept = slices.DeleteFunc(slices.Clone(kept), func(i int) bool { return slices.Contains(all, i) })
+		if size == 1 && len(spare) == 0 {
+			break
+		}
+		size = (size + 1) / 2
+	}
+	fields := lists.Map(kept, func(i int) string { return s.parts[i].Field })
+	s.needs = lists.Unique(lists.Filter(fields, func(field string) bool { return field != "" }))
+	if slices.Contains(rolloutcases.FieldsOf(s.smallest), "blueGreen") { // a case keeps its strategy
+		s.needs = slices.Insert(s.needs, 0, "blueGreen")
+	}
+}
+
+// showsWithout reports whether the change shows without some parts. It adds a variant that has not run to
+// s.pending.
+func (s *shrinking) showsWithout(removed []int) bool {
+	params := rolloutcases.Without(s.origin, lists.Map(removed, func(i int) rolloutcases.Part { return s.parts[i] }))
+	variant := s.source.variants[variantKey(params)]
+	if variant == nil {
+		s.pending = append(s.pending, params)
+		return false
+	}
+	occurrence, ok := s.entry.FindIn(variant.forGrouping(), s.options)
+	if shortest := variant.firstMoves(occurrence.Move); ok && sizeOf(shortest) <= sizeOf(s.smallest) {
+		s.smallest, s.example = shortest, occurrence
+	}
+	return ok
+}
+
+func sizeOf(p rolloutstates.Params) int { return len(rolloutcases.PartsOf(p)) }
+
+// nextVariants returns the cells that shrink the failing changes that are not known, the worst first. budget is
+// a number of cases.
+func nextVariants(cases []*Case, o changes.Options, budget int) (out []plan.Cell) {
+	// reserve keeps variants for the changes that come first, so that the budget finishes some.
+	const reserve = 25
+	left := budget * variantsPerCase
+	for _, c := range cases {
+		left -= len(c.variants)
+	}
+	entries, _ := changes.Group(lists.Map(cases, (*Case).forGrouping), o)
+	for _, e := range lists.Filter(entries, func(e changes.Entry) bool { return e.Fails() && e.Known == nil }) {
+		s := shrink(e, cases, o)
+		if len(s.pending) > left {
+			break
+		}
+		if len(s.pending) > 0 {
+			left -= max(len(s.pending), reserve)
+		}
+		for _, params := range s.pending {
+			out = append(out, s.source.variantCells(params)...)
+		}
+	}
+	return out
+}
+
+// variantCells returns the cells of a variant on both versions, unless it has been requested before.
+func (c *Case) variantCells(params rolloutstates.Params) (out []plan.Cell) {
+	if c.variants[variantKey(params)] != nil {
+		return nil
+	}
+	c.addVariant(params)
+	for _, side := range []*Side{&c.Old, &c.New} {
+		cell := side.rerun(c.Params, params)
+		cell.Rerun.IsVariant = true
+		out = append(out, cell)
+	}
+	return out
+}
