@@ -95,8 +95,8 @@ func (c changeView) script() string {
 
 func (c changeView) command() []string { return lists.Map(c.Command, findings.ShellQuote) }
 
-// changesSentence says why changes fail the gate, or returns "".
-func (g GateResult) changesSentence() string {
+// countFailingChanges returns a phrase such as "1 less safe change and 2 unexpected changes", or "".
+func (g GateResult) countFailingChanges() string {
 	failing := g.changeViews(changes.Entry.Fails)
 	lessSafe := lists.Count(failing, func(c changeView) bool { return c.Effect == changes.LessSafe })
 	var parts []string
@@ -177,9 +177,9 @@ func (t *textWriter) printChange(c changeView) {
 func (g GateResult) changeTable() judge.Table {
 	out := judge.Table{Title: "Changes", Head: []string{"Effect", "Change", "Needs", "Origin", "Cases", "ID"}}
 	for _, c := range g.changeViews(isAnyChange) {
-		out.Rows = append(out.Rows, []string{c.label(), strings.TrimSpace(c.Summary + " " + c.measured()), c.needs(),
-			c.origin(),
-			strings.Join(lists.Map(c.Cases, strconv.Itoa), ", "), c.ID})
+		summary := strings.TrimSpace(c.Summary + " " + c.measured())
+		cases := strings.Join(lists.Map(c.Cases, strconv.Itoa), ", ")
+		out.Rows = append(out.Rows, []string{c.label(), summary, c.needs(), c.origin(), cases, c.ID})
 	}
 	return out
 }

@@ -62,7 +62,7 @@ func (g GateResult) decision() lead {
 	switch {
 	case g.Outcome == judge.Fail:
 		var parts []string
-		if has := g.changesSentence(); has != "" {
+		if has := g.countFailingChanges(); has != "" {
 			parts = append(parts, "has "+has)
 		}
 		if n := len(g.drillCellsOf(gate.GuardRegression)); n > 0 {

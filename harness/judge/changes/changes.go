@@ -72,7 +72,7 @@ func (e Entry) Fails() bool { return !e.IsExpected() && e.IsConfirmed }
 func (e Entry) IsUndecided() bool { return !e.IsExpected() && !e.IsConfirmed }
 
 // ConfirmingCases is the number of cases that confirm a change if each shows it in two runs of each version.
-// A race passes for a change as seldom then as with states.ConfirmingRuns runs of one case.
+// That mistakes a race for a change as rarely as states.ConfirmingRuns runs of one case do.
 const ConfirmingCases = states.ConfirmingRuns - 1
 
 // Group returns one entry for each cause, those that need attention first. The notes name the acceptances
@@ -83,7 +83,8 @@ func Group(cases []Case, o Options) (entries []Entry, notes []string) {
 		for _, a := range attribute(c, rows) {
 			i := slices.IndexFunc(entries, a.belongsTo)
 			if i < 0 {
-				i, entries = len(entries), append(entries, Entry{row: a.row})
+				i = len(entries)
+				entries = append(entries, Entry{row: a.row})
 			}
 			entries[i].all = append(entries[i].all, a.Occurrence)
 		}
@@ -108,22 +109,29 @@ func Group(cases []Case, o Options) (entries []Entry, notes []string) {
 	return entries, notes
 }
 
+// rank orders entries by how much attention they need.
 func (e Entry) rank() int {
-	return slices.Index([]bool{e.Fails(), e.IsUndecided(), true}, true)
+	switch {
+	case e.Fails():
+		return 0
+	case e.IsUndecided():
+		return 1
+	}
+	return 2
 }
 
 // complete derives the exported fields from the occurrences.
 func (e *Entry) complete() {
-	evidence := lists.Filter(e.all, func(o Occurrence) bool { return effectOf(o.Changes) == LessSafe })
-	switch {
-	case len(evidence) > 0:
-		e.Effect = LessSafe
+	evidence := e.all
+	switch harmful := e.withEffect(LessSafe); {
+	case len(harmful) > 0:
+		e.Effect, evidence = LessSafe, harmful
 	case e.row != nil:
-		e.Effect, evidence = e.row.effect(), e.all
-	case slices.ContainsFunc(e.all, func(o Occurrence) bool { return effectOf(o.Changes) == Safer }):
-		e.Effect, evidence = Safer, e.all
+		e.Effect = e.row.effect()
+	case len(e.withEffect(Safer)) > 0:
+		e.Effect = Safer
 	default:
-		e.Effect, evidence = Changed, e.all
+		e.Effect = Changed
 	}
 	caseOf := func(o Occurrence) int { return o.Case }
 	e.Cases = lists.Unique(lists.Map(e.all, caseOf))
@@ -137,6 +145,10 @@ func (e *Entry) complete() {
 	} else {
 		e.Summary = Describe(e.Example.Difference)
 	}
+}
+
+func (e Entry) withEffect(effect Effect) []Occurrence {
+	return lists.Filter(e.all, func(o Occurrence) bool { return effectOf(o.Changes) == effect })
 }
 
 // chooseID returns the entry's ID. The cases of an unknown change can start with different fields, each of

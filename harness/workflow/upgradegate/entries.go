@@ -39,10 +39,10 @@ func (f *Gate) addCases(d *gate.Decision, cases []*Case) (notes []string, err er
 			return nil, err
 		}
 	}
-	d.AddCases(caseResults(cases), entries)
+	results := caseResults(cases)
+	d.AddCases(results, entries)
 	if f.Cases != nil {
-		d.Exercised = gate.ExercisedBy(f.Cases.Seed, caseResults(cases), rolloutcases.AllFeatures(),
-			rolloutcases.NeverExercised())
+		d.Exercised = gate.ExercisedBy(f.Cases.Seed, results, rolloutcases.AllFeatures(), rolloutcases.NeverExercised())
 	}
 	return notes, nil
 }
@@ -64,6 +64,7 @@ func (f *Gate) repeatCommand(id string, s *shrinking) ([]string, error) {
 	}
 	file := filepath.Join(f.campaignDir, changesDir, id+".yaml")
 	s.smallest.Features = nil
+	// JSONToYAML accepts any YAML. It turns the entry's one line into blocks that a user can edit.
 	text, err := yaml.JSONToYAML(drillOf("change", []drillEntry{{Name: rolloutstates.Name, Params: s.smallest}}))
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(file), 0o755)

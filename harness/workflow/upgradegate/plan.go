@@ -132,7 +132,7 @@ func (f *Gate) makePlan() (GatePlan, error) {
 	return out, err
 }
 
-// checkCaseOptions rejects the options that do not fit whether the gate compares states.
+// checkCaseOptions rejects --baselines if the plan has cases, and acceptances if it has none or cannot read them.
 func (f *Gate) checkCaseOptions(p GatePlan) error {
 	switch hasCases := slices.ContainsFunc(p.new.Cells, isCase); {
 	case hasCases && f.BaselinesDir != "":

@@ -12,8 +12,13 @@ import (
 // maxRounds is how often a case is rerun. A change takes one or two rounds, and so does a race.
 const maxRounds = 5
 
-// A demand asks for a number of runs of each version that reach a move.
-type demand struct{ runs, reached, moves int }
+// A demand asks for runs of one case.
+type demand struct {
+	// runs is how many runs of each version must reach the move with the number reached.
+	runs, reached int
+	// moves is the length of the script of each new run.
+	moves int
+}
 
 // Reruns returns the cells to run next. It returns none once every case is decided, or cannot be.
 //

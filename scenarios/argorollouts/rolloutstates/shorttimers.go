@@ -19,7 +19,8 @@ import (
 
 func isNear(at, now time.Time) bool { return at.Sub(now).Round(time.Hour) == 0 }
 
-// holdShortTimer extends one such timer to an hour, and reports whether it found one.
+// holdShortTimer extends one such timer to an hour, or waits for it if its Job has finished. It reports
+// whether it found one.
 func (s *session) holdShortTimer(ctx context.Context) (bool, error) {
 	now := s.Clock.Now()
 	for _, hold := range []func(context.Context, time.Time) (bool, error){
