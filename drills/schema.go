@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/scenarios"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
+	"reckon.dev/reckon/scenarios/repeatable/statescript"
 	"reckon.dev/reckon/scenarios/shared/moves"
 )
 
@@ -104,8 +104,8 @@ func options() (*jsonschema.ForOptions, error) {
 // addStatesMoveSchema adds the moves of rollout-states, which are a type of their own with the shared fields.
 func addStatesMoveSchema(options *jsonschema.ForOptions) error {
 	shared := options.TypeSchemas[reflect.TypeFor[moves.Move]()]
-	err := addMoveSchema(options, rolloutstates.Grammar, rolloutstates.Move{}.MappingForm())
-	options.TypeSchemas[reflect.TypeFor[rolloutstates.Move]()] = options.TypeSchemas[reflect.TypeFor[moves.Move]()]
+	err := addMoveSchema(options, statescript.Grammar, statescript.Move{}.MappingForm())
+	options.TypeSchemas[reflect.TypeFor[statescript.Move]()] = options.TypeSchemas[reflect.TypeFor[moves.Move]()]
 	options.TypeSchemas[reflect.TypeFor[moves.Move]()] = shared
 	return err
 }

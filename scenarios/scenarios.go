@@ -15,7 +15,6 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/canary"
 	"reckon.dev/reckon/scenarios/argorollouts/rollback"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutscript"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
 	"reckon.dev/reckon/scenarios/argorollouts/upgradeidle"
 	"reckon.dev/reckon/scenarios/argorollouts/upgrademidflight"
 	"reckon.dev/reckon/scenarios/imported"
@@ -30,6 +29,7 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/revisions"
 	"reckon.dev/reckon/scenarios/kubernetes/statefulsetpartition"
 	"reckon.dev/reckon/scenarios/kubernetes/workloadscript"
+	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
 // All returns every scenario, in the order in which they are listed.
@@ -54,7 +54,7 @@ func inGroup(g Group) []scenario.Scenario {
 			canary.RoutingScenario.AsScenario(),
 			upgradeidle.Scenario.AsScenario(),
 			upgrademidflight.Scenario.AsScenario(),
-			rolloutstates.Scenario.AsScenario(),
+			statescript.RolloutScenario.AsScenario(),
 		}
 	case GroupKubernetes:
 		return []scenario.Scenario{
@@ -71,6 +71,7 @@ func inGroup(g Group) []scenario.Scenario {
 			eviction.SharedBudgetScenario.AsScenario(),
 			autoscaled.UpdateScenario.AsScenario(),
 			autoscaled.ManifestApplyScenario.AsScenario(),
+			statescript.WorkloadScenario.AsScenario(),
 		}
 	case GroupIstio:
 		return []scenario.Scenario{

@@ -41,14 +41,14 @@ func TestChaosResumesAfterAnInterrupt(t *testing.T) {
 func TestChaosRejectsBadFlags(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
-		"chaos checkout.yaml":                                 "pass a manifest with --rollout",
-		"chaos --budget -1s":                                  "--budget: invalid value",
-		"chaos --parallel 1000":                               "--parallel: invalid",
-		"chaos --shard 3/2":                                   "--shard: invalid shard",
-		"chaos --resume --seed 2":                             "--resume cannot be combined with --seed",
-		"chaos --resume --parallel 1000":                      "--parallel: invalid",
-		"gate argo-rollouts v1.8.2 v1.8.3 --require-complete": "--require-complete requires --chaos",
-		"gate kubernetes v1.33.4 v1.34.3 --budget 1m":         "--budget requires --chaos",
+		"chaos checkout.yaml":                                     "pass a manifest with --rollout",
+		"chaos --budget -1s":                                      "--budget: invalid value",
+		"chaos --parallel 1000":                                   "--parallel: invalid",
+		"chaos --shard 3/2":                                       "--shard: invalid shard",
+		"chaos --resume --seed 2":                                 "--resume cannot be combined with --seed",
+		"chaos --resume --parallel 1000":                          "--parallel: invalid",
+		"gate argo-rollouts v1.8.2 v1.8.3 --require-complete":     "--require-complete requires --chaos",
+		"gate kubernetes v1.33.4 v1.34.3 --baselines --budget 1m": "--budget requires --chaos",
 	} {
 		code, _, stderr := inProcess(t, append(strings.Fields(args), "--results", t.TempDir())...)
 		if code != exit.CodeUsage || !strings.Contains(stderr, want) {

@@ -24,7 +24,7 @@ const (
 // unmodeledVersionFlags returns, for each component of s, the flags that select v1.99.0 of it.
 func unmodeledVersionFlags(s scenario.Scenario) [][]string {
 	var out [][]string
-	if s.Name == "istio-config" || s.Name == "rollout-states" { // they have no model
+	if s.Name == "istio-config" || strings.HasSuffix(s.Name, "-states") { // they have no model
 		return nil
 	}
 	for _, component := range scenario.VersionedComponents(s, cluster.CapabilitiesOf(cluster.ProviderEmbedded)) {

@@ -40,11 +40,13 @@ the runs, and pass or fail the upgrade. OLD and NEW are releases, or source
 directories as in --version. "latest" is the newest release, and v1.9.x is the
 newest patch of v1.9. If that is not newer than OLD, nothing runs.
 
-For argo-rollouts, the cases are generated from its API and --seed. After each
-move, every object is compared. The result lists each change once. A change fails
-the gate if it is less safe, or if Reckon does not know it, until you accept it.
-With --drill, --baselines, --rollout, --set, --guard or --provider kind, the gate
-runs a drill instead, and compares it with predictions.
+For argo-rollouts and kubernetes, the cases are generated from the API and --seed.
+After each move, every object is compared. The result lists each change once. A
+change fails the gate if it is less safe, or if Reckon does not know it, until you
+accept it. With --manifests or --rollout, each of your distinct Rollouts also gets
+a script, and a change in a feature that none of them uses does not fail.
+With --drill, --baselines, --set, --guard or --provider kind, the gate runs a
+drill instead, and compares it with predictions.
 
 Each test case gets one of these results. The name in parentheses is the one
 that -o json uses.
@@ -178,11 +180,11 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	a.addSourceFlag(cmd)
 	cmd.Flags().StringVar(&f.Drill, "drill", "",
 		"drill file, built-in drill or scenario to run on both versions, such as rollouts-upgrade "+
-			"(default: generated cases for argo-rollouts, deployments for kubernetes)")
+			"(default: generated cases, and for kubernetes also deployments)")
 	f.cases.add(cmd)
 	addRenamedFlag(cmd, &f.ManifestsPath, "manifests",
-		"also upgrade from OLD to NEW with these manifests deployed, and check that they are not disrupted; for istio, the mesh "+
-			"to compare: a directory, a file, or - for standard input")
+		"run the Rollouts in these manifests on both versions, and upgrade from OLD to NEW with the workloads "+
+			"deployed; for istio, the mesh to compare: a directory, a file, or - for standard input")
 	cmd.Flags().BoolVar(&f.SkipsUpgrade, "skip-upgrade", false,
 		"leave out the upgrade from OLD to NEW under running workloads")
 	setFlagGroup(cmd, workloadFlags, "skip-upgrade")

@@ -23,9 +23,8 @@ type caseFlags struct {
 
 func (f *caseFlags) add(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&f.budget, "budget", 0,
-		fmt.Sprintf("generate as many cases as two idle cores run in this time "+
-			"(default %.0fm); with --chaos, also end each sweep after it (default: no limit)",
-			upgradegate.DefaultBudget.Minutes()))
+		"generate as many cases as two idle cores run in this time (default: 8m, and 2m for kubernetes); "+
+			"with --chaos, also end each sweep after it (default: no limit)")
 	cmd.Flags().Int64Var(&f.seed, "seed", 1, "seed of the generated cases, and of the order of a chaos sweep")
 	cmd.Flags().IntSliceVar(&f.only, "case", nil,
 		"run only the generated cases with these numbers; --budget then limits the runs that shrink them")
@@ -39,14 +38,15 @@ func (f *caseFlags) add(cmd *cobra.Command) {
 }
 
 // drillFlags give the gate something that only a drill can use.
-var drillFlags = []string{"drill", "baselines", "rollout", "deployment", "statefulset", "set", "guard",
-	"requests", "plugin"}
+var drillFlags = []string{"drill", "baselines", "deployment", "statefulset", "set", "guard", "requests", "plugin"}
 
 // whyNoCases returns the reason why the gate runs a drill, or "" if it generates its cases.
 func (f *gateFlags) whyNoCases(given func(flag string) bool) string {
 	switch i := slices.IndexFunc(drillFlags, given); {
-	case f.Component != scenario.ArgoRollouts:
-		return "only argo-rollouts has generated cases"
+	case !upgradegate.HasCases(f.Component):
+		return "only argo-rollouts and kubernetes have generated cases"
+	case given("rollout") && (f.Component != scenario.ArgoRollouts || f.ManifestsPath != ""):
+		return "with --rollout beside --manifests or another component, the gate runs a drill instead"
 	case i >= 0:
 		return "with --" + drillFlags[i] + ", the gate runs a drill instead of generated cases"
 	case f.Provider != "" && f.Provider != cluster.ProviderEmbedded:
@@ -63,15 +63,16 @@ func (f *gateFlags) selectCases(cmd *cobra.Command) error {
 		return cmd.Flags().Changed(name) && !slices.Contains([]string{"", "[]", "false"}, cmd.Flag(name).Value.String())
 	}
 	why := f.whyNoCases(given)
-	if f.SkipsUpgrade && (f.ManifestsPath != "" || f.ComparesProxyConfig()) {
-		return errors.New("--skip-upgrade cannot be combined with --manifests or istio, because it would " +
-			"leave them untested")
+	runsManifests := why == "" && f.Component == scenario.ArgoRollouts
+	if f.SkipsUpgrade && (f.ManifestsPath != "" && !runsManifests || f.ComparesProxyConfig()) {
+		return errors.New("--skip-upgrade cannot be combined with istio, or with --manifests that only the upgrade " +
+			"uses, because it would leave them untested")
 	}
-	if given("case") && f.ManifestsPath != "" {
-		return errors.New("--case runs only the cases that it names, so it cannot be combined with --manifests")
+	if given("case") && f.ManifestsPath != "" && !runsManifests {
+		return errors.New("--case leaves out the upgrade, so for this gate it cannot be combined with --manifests")
 	}
 	if why == "" {
-		f.Cases = &campaign.CaseOptions{Seed: f.cases.seed, Count: upgradegate.CasesWithin(f.cases.budget),
+		f.Cases = &campaign.CaseOptions{Seed: f.cases.seed, Count: upgradegate.CasesWithin(f.Component, f.cases.budget),
 			Only: f.cases.only}
 		if given("case") && !given("budget") {
 			f.Cases.Count = len(f.cases.only)

@@ -9,8 +9,10 @@ import (
 	"syscall"
 	"testing"
 
+	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
@@ -26,17 +28,20 @@ func TestWhichCasesAGatePlans(t *testing.T) {
 		plan + "--set replicas=4":           "drill rollouts-upgrade",
 		plan + "--baselines":                "drill rollouts-upgrade",
 
-		plan + "--case 0":                   "--case: invalid number 0",
-		plan + "--case 1 --manifests .":     "cannot be combined with --manifests",
-		run + "--baselines --accept a:b":    "--accept and --accept-file work only with generated cases",
-		run + "--accept-file missing.txt":   "--accept-file: ",
-		plan + "--case 1 --baselines":       "--case selects generated cases, but with --baselines",
-		plan + "--seed 2 --provider kind":   "--seed requires --chaos or generated cases",
-		plan + "--budget -1s":               "--budget: invalid value",
-		run + "--shard 1/2 --drill default": "--shard selects generated cases",
-		run + "--shard 1/9 --budget 1m":     "at most one for each of the 3 cases",
-		run + "--shard 3/2":                 "--shard: invalid shard",
-		"gate --resume --seed 2":            "--resume cannot be combined with --seed",
+		plan + "--case 0":                                                  "--case: invalid number 0",
+		plan + "--manifests testdata/none":                                 "--manifests: ",
+		"plan gate kubernetes v1.34.2 v1.34.3 --case 1,2":                  "drill workloads-generated: 4 cells",
+		"plan gate kubernetes v1.34.2 v1.34.3 --case 1 --manifests .":      "cannot be combined with --manifests",
+		plan + "--case 1 --rollout ../../manifests/examples/checkout.yaml": "drill rollouts-generated: 4 cells",
+		run + "--baselines --accept a:b":                                   "--accept and --accept-file work only with generated cases",
+		run + "--accept-file missing.txt":                                  "--accept-file: ",
+		plan + "--case 1 --baselines":                                      "--case selects generated cases, but with --baselines",
+		plan + "--seed 2 --provider kind":                                  "--seed requires --chaos or generated cases",
+		plan + "--budget -1s":                                              "--budget: invalid value",
+		run + "--shard 1/2 --drill default":                                "--shard selects generated cases",
+		run + "--shard 1/9 --budget 1m":                                    "at most one for each of the 3 cases",
+		run + "--shard 3/2":                                                "--shard: invalid shard",
+		"gate --resume --seed 2":                                           "--resume cannot be combined with --seed",
 	} {
 		code, stdout, stderr := inProcess(t, strings.Fields(args)...)
 		if isPlan := strings.HasPrefix(want, "drill"); !strings.Contains(stdout+stderr, want) || isPlan != (code == 0) {
@@ -69,11 +74,16 @@ func TestTheGateFailsAMutatedController(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	p := newSandbox(t)
 	fork := patchedSources(t, skipsPauses) + "@" + patchedVersion
-	args := []string{"gate", "argo-rollouts", patchedVersion, fork, "--case", shortCases[0], "-o", "json"}
+	orders, _ := filepath.Abs("../../manifests/examples/orders")
+	args := []string{"gate", "argo-rollouts", patchedVersion, fork, "--case", shortCases[0], "--manifests", orders,
+		"-o", "json"}
 	for _, more := range [][]string{{"--results", p.results}, {"--recorded", p.results}} {
 		d := decisionOf(p.start(append(args, more...)...), exit.CodeFail)
 		if len(d.Changes) == 0 || !d.Changes[0].Fails() || d.Changes[0].Example.Runs != states.ConfirmingRuns {
 			t.Errorf("%s: got %+v, want a confirmed change", more[0], d.Changes)
+		}
+		if len(d.Workloads) != 1 || len(d.Workloads[0].Changes) == 0 {
+			t.Errorf("%s: got %+v, want one affected Rollout", more[0], d.Workloads)
 		}
 	}
 	p.expectNoLeaks(nil)
@@ -97,6 +107,19 @@ func TestTheGatePassesAnUnchangedControllerInShards(t *testing.T) {
 
 	decisionOf(p.start("merge", first, "--results", t.TempDir(), "-o", "json"), exit.CodeInconclusive)
 	d := decisionOf(p.start("merge", first, second, "--results", t.TempDir(), "-o", "json"), exit.CodePass)
+	if len(d.Cells) != 2 || d.Exercised.Moves < 20 {
+		t.Errorf("got %d cases and %+v", len(d.Cells), d.Exercised)
+	}
+	p.expectNoLeaks(nil)
+}
+
+func TestKubernetesPassesItsOwnGate(t *testing.T) {
+	t.Parallel()
+	tier.Long.SkipUnlessEnabled(t)
+	p := newSandbox(t)
+	version := toolchain.ComponentByName(scenario.Kubernetes).Default
+	d := decisionOf(p.start("gate", "kubernetes", version, version, "--case", "4,8", "--results", p.results,
+		"-o", "json"), exit.CodePass)
 	if len(d.Cells) != 2 || d.Exercised.Moves < 20 {
 		t.Errorf("got %d cases and %+v", len(d.Cells), d.Exercised)
 	}

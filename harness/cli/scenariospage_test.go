@@ -28,6 +28,7 @@ import (
 // scenarioFamilies are the sections of the page, by directory below scenarios.
 var scenarioFamilies = []struct{ dir, title string }{
 	{"argorollouts", "Argo Rollouts"}, {"kubernetes", "Kubernetes"}, {"istiod", "istiod"},
+	{"repeatable", "Generated cases of the gate"},
 }
 
 // A referenceEntry describes a parameter or a guard.

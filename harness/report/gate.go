@@ -26,6 +26,7 @@ func WriteGateText(w io.Writer, g GateResult, o TextOptions) error {
 func (t *textWriter) printFullGate(g GateResult) {
 	t.lead(g.lead())
 	t.printChanges(g)
+	t.rows(g.workloadTable())
 	t.rows(g.cellTable())
 	t.printMissingFeatures(g)
 	for _, c := range g.Cells {

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // Limits that keep the changes of a release on one screen.
@@ -24,6 +25,13 @@ const (
 )
 
 func isAccepted(e changes.Entry) bool { return e.Accepted != "" }
+
+// isOnlyUnused reports whether a change passes only because the user's workloads do not have its fields.
+func isOnlyUnused(e changes.Entry) bool {
+	wasUnused := e.IsUnused
+	e.IsUnused = false
+	return wasUnused && !e.IsExpected()
+}
 
 // A changeView is a change between two versions in the words of a report.
 type changeView struct{ changes.Entry }
@@ -47,8 +55,12 @@ func (c changeView) origin() string {
 	switch {
 	case c.Accepted != "":
 		return "accepted: " + c.Accepted
+	case c.Known == nil && c.Effect == changes.Existing:
+		return "not a known problem"
 	case c.Known == nil:
 		return "not a known change"
+	case c.Effect == changes.Existing:
+		return strings.TrimSuffix("a known problem, "+c.Known.Reference, ", ")
 	case c.Known.Reference == "":
 		return "since " + c.Known.Release + ", unexplained"
 	}
@@ -68,7 +80,8 @@ func (c changeView) measured() string {
 
 // facts returns what a user needs to act on the change, apart from the command.
 func (c changeView) facts() []pair {
-	out := []pair{{Name: "Needs", Value: c.needs()}, {Name: "Measured", Value: c.measured()}}
+	out := []pair{{Name: "Affects", Value: briefList(c.Workloads)}, {Name: "May affect", Value: briefList(c.MayAffect)},
+		{Name: "Needs", Value: c.needs()}, {Name: "Measured", Value: c.measured()}}
 	if c.Known == nil {
 		out = append(out, pair{Name: "Script", Value: c.script()})
 	}
@@ -126,13 +139,41 @@ func (t *textWriter) printChanges(g GateResult) {
 	if slices.ContainsFunc(g.Changes, isUnexpected) {
 		t.separateParagraph("", "To let a change pass, add --accept 'ID: REASON', or list it in an --accept-file.")
 	}
-	if t.o.Verbose {
-		return
+	if !t.o.Verbose {
+		t.printExpectedChanges(g)
 	}
+	t.printExistingProblems(g)
+}
+
+func (t *textWriter) printExpectedChanges(g GateResult) {
 	t.printChangeList("Accepted changes:", g.changeViews(isAccepted))
 	t.printChangeList("Known changes, with their pull requests:", g.changeViews(func(e changes.Entry) bool {
-		return e.IsExpected() && !isAccepted(e)
+		return e.IsExpected() && !isAccepted(e) && !e.IsUnused
 	}))
+	t.printChangeList("Changes in features that none of your Rollouts uses:", g.changeViews(func(e changes.Entry) bool {
+		return !isAccepted(e) && e.IsUnused
+	}))
+}
+
+// printExistingProblems prints the new problems of both versions, and those of the user's workloads. It counts the
+// others, unless the output is verbose.
+func (t *textWriter) printExistingProblems(g GateResult) {
+	var known []string
+	for _, c := range g.problemViews() {
+		if c.Known == nil || len(c.Workloads) > 0 || t.o.Verbose {
+			t.print("\n")
+			t.printChange(c)
+		} else {
+			known = append(known, c.ID)
+		}
+	}
+	if len(known) > 0 {
+		t.separateParagraph("", "Known problems of both versions: "+briefList(known)+"; -v describes them.")
+	}
+}
+
+func (g GateResult) problemViews() []changeView {
+	return lists.Map(g.Problems, func(e changes.Entry) changeView { return changeView{e} })
 }
 
 func (t *textWriter) printChangeList(title string, all []changeView) {
@@ -144,14 +185,24 @@ func (t *textWriter) printChangeList(title string, all []changeView) {
 		if i == 0 {
 			t.separateParagraph("", title)
 		}
-		t.paragraph(fmt.Sprintf("%s%-*s%s", indent, width, c.label(), columnGap), c.Summary+" ("+c.shortOrigin()+")")
+		t.paragraph(fmt.Sprintf("%s%-*s%s", indent, width, c.label(), columnGap), c.oneLine())
 	}
+}
+
+func (c changeView) oneLine() string {
+	out := c.Summary + " (" + c.shortOrigin() + ")"
+	if len(c.Workloads) > 0 {
+		out += " Affects " + text.JoinFirst(c.Workloads, 2, ", ") + "."
+	}
+	return out
 }
 
 func (c changeView) shortOrigin() string {
 	switch {
 	case c.Accepted != "":
 		return c.ID + ": " + c.Accepted
+	case c.Known == nil:
+		return c.ID + ", which needs " + c.needs()
 	case c.Known.Reference != "":
 		return "#" + path.Base(c.Known.Reference)
 	}
@@ -173,11 +224,14 @@ func (t *textWriter) printChange(c changeView) {
 	}
 }
 
-// changeTable lists all changes, for Markdown and HTML.
+// changeTable lists all changes and problems, for Markdown and HTML.
 func (g GateResult) changeTable() judge.Table {
 	out := judge.Table{Title: "Changes", Head: []string{"Effect", "Change", "Needs", "Origin", "Cases", "ID"}}
-	for _, c := range g.changeViews(isAnyChange) {
+	for _, c := range append(g.changeViews(isAnyChange), g.problemViews()...) {
 		summary := strings.TrimSpace(c.Summary + " " + c.measured())
+		if c.IsUnused {
+			summary += " None of your Rollouts has the fields that it needs."
+		}
 		cases := strings.Join(lists.Map(c.Cases, strconv.Itoa), ", ")
 		out.Rows = append(out.Rows, []string{c.label(), summary, c.needs(), c.origin(), cases, c.ID})
 	}
@@ -187,13 +241,14 @@ func (g GateResult) changeTable() judge.Table {
 // repeatTable gives the script and the command of each change that needs attention.
 func (g GateResult) repeatTable() judge.Table {
 	out := judge.Table{Title: "How to repeat them", Head: []string{"ID", "Script", "Command"}}
-	for _, c := range g.changeViews(isUnexpected) {
+	isNew := func(c changeView) bool { return c.Known == nil }
+	for _, c := range append(g.changeViews(isUnexpected), lists.Filter(g.problemViews(), isNew)...) {
 		out.Rows = append(out.Rows, []string{c.ID, c.script(), strings.Join(c.command(), " ")})
 	}
 	return out
 }
 
 func (g GateResult) changeTables() []judge.Table {
-	all := []judge.Table{g.changeTable(), g.repeatTable()}
+	all := []judge.Table{g.workloadTable(), g.changeTable(), g.repeatTable()}
 	return lists.Filter(all, func(t judge.Table) bool { return len(t.Rows) > 0 })
 }

@@ -45,8 +45,8 @@ func (g GateResult) lead() lead {
 
 // background returns what does not affect the decision: existing problems, counts and notes.
 func (g GateResult) background() []string {
-	return slices.Concat(g.resultCounts(), g.describeCases(), g.existingProblems(), readinessNote(g.verdicts()),
-		lists.Map(g.Notes, func(note string) string { return "Note: " + note }))
+	return slices.Concat(g.resultCounts(), g.describeWorkloads(), g.describeCases(), g.existingProblems(),
+		readinessNote(g.verdicts()), lists.Map(g.Notes, func(note string) string { return "Note: " + note }))
 }
 
 // decision returns the lead without causes and background.
@@ -91,6 +91,11 @@ func (g GateResult) decision() lead {
 		out.Label, why = labelIncomplete, "nothing that was tested became worse, but the chaos sweep did not finish"
 		out.Details = []string{fmt.Sprintf("Test case %s: %s.", incomplete[0].Cell, g.finding(incomplete[0]))}
 		exitReason = "the upgrade made nothing worse in the cases that ran"
+	case slices.ContainsFunc(g.Changes, isOnlyUnused):
+		out.Label, out.Tone = "PASSED", WordSafe
+		why = fmt.Sprintf("%s would fail the gate, but none of your Rollouts has the fields for that",
+			count(lists.Count(g.Changes, isOnlyUnused), "change"))
+		exitReason = "the gate passed, because every change that can affect your Rollouts is known or accepted"
 	case slices.ContainsFunc(g.Changes, isAccepted):
 		out.Label, out.Tone = "PASSED", WordSafe
 		why = fmt.Sprintf("apart from %s, nothing became less safe or changed unexpectedly in %s",
@@ -103,8 +108,9 @@ func (g GateResult) decision() lead {
 	}
 	if e := g.Exercised; e != nil && e.DivergedMoves > 0 && g.Outcome == judge.Pass {
 		why += fmt.Sprintf("; %d of %s were not compared", e.DivergedMoves, count(e.Moves+e.DivergedMoves, "move"))
-		exitReason = "the gate passed, because every change that it saw is known or accepted"
+		exitReason = "the gate passed, because every change that it saw is known, accepted or in an unused feature"
 	}
+	out.Details = append(g.workloadSentences(), out.Details...)
 	out.Sentence = fmt.Sprintf("%s %s → %s: %s", g.Component, g.OldVersion, g.NewVersion, why)
 	out.ExitLine = g.Exit.Line(cmp.Or(exitReason, "the gate is undecided, because "+why))
 	return out

@@ -33,6 +33,7 @@ func (n historyNouns) change(kind history.ChangeKind) string {
 		history.ChangeFailure: "new failure", history.ChangeNoResult: "missing result", history.ChangeMissing: "missing test",
 		history.ChangeFixed: "fixed " + n.Cell, history.ChangeFlaky: "newly flaky " + n.Cell, history.ChangeGuard: "changed guard value",
 		history.ChangeVersion: "changed version", history.ChangeAdded: "addition", history.ChangeIncomplete: "incomplete " + n.Incomplete,
+		history.ChangeEntry: "new gate result",
 	}[kind]
 }
 
@@ -167,6 +168,18 @@ func historyTables(h *history.History, all bool) (changes, cells judge.Table) {
 	return changes, cells
 }
 
+// entryTable lists what gates have found. Unless all is set, it leaves out what needs no attention.
+func entryTable(h *history.History, all bool) judge.Table {
+	out := judge.Table{Head: []string{"Effect", "Entry", "Nights", "Details"}}
+	for _, e := range h.Entries {
+		if all || e.NeedsAttention {
+			nights := fmt.Sprintf("%d, from %s to %s", len(e.Nights), e.Nights[0], e.Nights[len(e.Nights)-1])
+			out.Rows = append(out.Rows, []string{e.Effect, history.Title(e.Drill) + ": " + e.ID, nights, e.Summary})
+		}
+	}
+	return out
+}
+
 // maxHistoryRows limits the cells that the terminal shows without -v, unless more need attention.
 const maxHistoryRows = 20
 
@@ -177,7 +190,7 @@ func WriteHistoryText(w io.Writer, h *history.History, o TextOptions) error {
 	label, sentence := HistoryHeadline(h)
 	p.PrintHeadline(label, sentence, append(skippedNotes(h), historyTotals(h))...)
 	changes, cells := historyTables(h, o.Verbose || len(h.Cells) <= maxHistoryRows)
-	for _, t := range []judge.Table{changes, cells} {
+	for _, t := range []judge.Table{changes, entryTable(h, o.Verbose), cells} {
 		if len(t.Rows) > 0 {
 			p.PrintParagraph("", "")
 			p.PrintTable(lists.Map(t.Head, strings.ToUpper), t.Rows...)
@@ -190,8 +203,8 @@ func WriteHistoryText(w io.Writer, h *history.History, o TextOptions) error {
 	return p.Err()
 }
 
-// maxHistoryTableBytes limits each of the two Markdown tables. A GitHub job summary holds 1 MiB.
-const maxHistoryTableBytes = 400 << 10
+// maxHistoryTableBytes limits each of the three Markdown tables. A GitHub job summary holds 1 MiB.
+const maxHistoryTableBytes = 300 << 10
 
 // WriteHistoryMarkdown writes the changes of the last night and the status of the cells for a job summary.
 func WriteHistoryMarkdown(w io.Writer, h *history.History) error {
@@ -219,6 +232,7 @@ func WriteHistoryMarkdown(w io.Writer, h *history.History) error {
 	}
 	changes, cells := historyTables(h, true)
 	section("Changes since the previous night", changes)
+	section("What the gates have found", entryTable(h, true))
 	section(nounsOf(h).Heading+"s", cells)
 	return m.writeTo(w)
 }

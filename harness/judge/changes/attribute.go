@@ -30,7 +30,7 @@ func attribute(c Case, rows []*row) (out []attribution) {
 		hasDiverged = hasDiverged || slices.ContainsFunc(d.Changes, states.Change.Diverges)
 		rest := slices.Clone(d.Changes)
 		take := func(r *row, matches func(states.Change) bool) {
-			part := Occurrence{c.Number, d}
+			part := Occurrence{c.Number, d, c.Fields}
 			part.Changes = lists.Filter(rest, matches)
 			if len(part.Changes) > 0 {
 				out = append(out, attribution{part, r})
@@ -64,9 +64,10 @@ func (a attribution) belongsTo(e Entry) bool {
 
 // isSymptom reports whether almost any cause can lead to a change of that field.
 func isSymptom(c states.Change) bool {
-	isRolloutStatus := c.Kind() == "Rollout" && strings.HasPrefix(c.Field, "status.") &&
+	isWorkload := slices.Contains([]string{"Rollout", "Deployment", "StatefulSet"}, c.Kind())
+	isWorkloadStatus := isWorkload && strings.HasPrefix(c.Field, "status.") &&
 		!strings.HasPrefix(c.Field, "status.canary.")
-	return isRolloutStatus || c.Object == states.ControllerObject || c.Object == states.GuardsObject
+	return isWorkloadStatus || c.Object == states.ControllerObject || c.Object == states.GuardsObject
 }
 
 func (o Occurrence) has(c states.Change) bool {
@@ -90,7 +91,7 @@ func signatureOf(c states.Change) signature {
 	old, isOldNumber := numberOf(c.Old)
 	new, isNewNumber := numberOf(c.New)
 	switch {
-	case c.Field == "" || c.Field == states.FieldOutcome || c.Field == "status.phase":
+	case c.Field == "" || c.EndsScript() || c.Field == states.FieldOutcome || c.Field == "status.phase":
 		out.direction = c.Old + " to " + c.New
 	case isOldNumber && isNewNumber && new > old:
 		out.direction = "more"

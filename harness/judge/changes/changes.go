@@ -21,10 +21,15 @@ type Case struct {
 
 // Options hold what decides whether a change is expected.
 type Options struct {
+	// Component selects the table of known changes.
+	Component string
 	// OldRelease and NewRelease select the known changes. For a fork, they are its base.
 	OldRelease, NewRelease string
 	// Accept is as in findings.MatchAcceptances.
 	Accept map[string]string
+	// Workloads are the user's. If HasAllWorkloads is set, a change that cannot affect any of them is expected.
+	Workloads       []Workload
+	HasAllWorkloads bool
 }
 
 // An Entry is a group of differences with one cause.
@@ -39,6 +44,12 @@ type Entry struct {
 	Known *Known   `json:"known,omitempty"`
 	// Accepted is the user's reason for accepting the change.
 	Accepted string `json:"accepted,omitempty"`
+	// Workloads names the user's workloads whose scripts show the change. MayAffect names the others that have
+	// the fields that it needs.
+	Workloads []string `json:"workloads,omitempty"`
+	MayAffect []string `json:"mayAffect,omitempty"`
+	// IsUnused is set if the change needs a feature that none of the user's workloads has.
+	IsUnused bool `json:"unused,omitempty"`
 	// IsConfirmed is set if reruns have ruled out a race. An expected change is not rerun.
 	IsConfirmed bool `json:"confirmed"`
 	// Cases lists the cases that show the change.
@@ -60,10 +71,15 @@ type Entry struct {
 type Occurrence struct {
 	Case int `json:"case"`
 	states.Difference
+
+	// fields are those of the case.
+	fields []string
 }
 
 // IsExpected reports whether the change lets an upgrade pass.
-func (e Entry) IsExpected() bool { return e.Accepted != "" || e.Known != nil && e.Effect != LessSafe }
+func (e Entry) IsExpected() bool {
+	return e.Accepted != "" || e.IsUnused || e.Effect == Existing || e.Known != nil && e.Effect != LessSafe
+}
 
 // Fails reports whether the change blocks the upgrade.
 func (e Entry) Fails() bool { return !e.IsExpected() && e.IsConfirmed }
@@ -78,9 +94,30 @@ const ConfirmingCases = states.ConfirmingRuns - 1
 // Group returns one entry for each cause, those that need attention first. The notes name the acceptances
 // that have no effect.
 func Group(cases []Case, o Options) (entries []Entry, notes []string) {
-	rows := rowsBetween(o.OldRelease, o.NewRelease)
+	rows := o.changeRows()
+	entries = collect(cases, func(c Case) []attribution { return attribute(c, rows) })
+	var accepted []string
+	for _, text := range o.Accept {
+		for id := range findings.Acceptances(text) {
+			accepted = append(accepted, id)
+		}
+	}
+	for i := range entries {
+		entries[i].complete(o)
+		entries[i].ID = entries[i].chooseID(accepted)
+	}
+	reasons, notes := findings.MatchAcceptances(o.Accept, lists.Map(entries, func(e Entry) string { return e.ID }))
+	for i, e := range entries {
+		entries[i].Accepted = reasons[e.ID]
+	}
+	Sort(entries)
+	return entries, notes
+}
+
+// collect returns an entry for each cause of the attributions of the cases.
+func collect(cases []Case, attributionsOf func(Case) []attribution) (entries []Entry) {
 	for _, c := range cases {
-		for _, a := range attribute(c, rows) {
+		for _, a := range attributionsOf(c) {
 			i := slices.IndexFunc(entries, a.belongsTo)
 			if i < 0 {
 				i = len(entries)
@@ -89,24 +126,15 @@ func Group(cases []Case, o Options) (entries []Entry, notes []string) {
 			entries[i].all = append(entries[i].all, a.Occurrence)
 		}
 	}
-	var accepted []string
-	for _, text := range o.Accept {
-		for id := range findings.Acceptances(text) {
-			accepted = append(accepted, id)
-		}
-	}
-	for i := range entries {
-		entries[i].complete()
-		entries[i].ID = entries[i].chooseID(accepted)
-	}
-	reasons, notes := findings.MatchAcceptances(o.Accept, lists.Map(entries, func(e Entry) string { return e.ID }))
-	for i, e := range entries {
-		entries[i].Accepted = reasons[e.ID]
-	}
+	return entries
+}
+
+// Sort puts the entries that need attention first, and among them those that the user's workloads show.
+func Sort(entries []Entry) {
 	slices.SortStableFunc(entries, func(a, b Entry) int {
-		return cmp.Or(a.rank()-b.rank(), a.Effect.rank()-b.Effect.rank(), len(b.Cases)-len(a.Cases))
+		return cmp.Or(a.rank()-b.rank(), a.Effect.rank()-b.Effect.rank(), len(b.Workloads)-len(a.Workloads),
+			len(b.Cases)-len(a.Cases))
 	})
-	return entries, notes
 }
 
 // rank orders entries by how much attention they need.
@@ -121,10 +149,11 @@ func (e Entry) rank() int {
 }
 
 // complete derives the exported fields from the occurrences.
-func (e *Entry) complete() {
+func (e *Entry) complete(o Options) {
 	evidence := e.all
 	switch harmful := e.withEffect(LessSafe); {
-	case len(harmful) > 0:
+	case e.Effect == Existing:
+	case len(harmful) > 0 && (e.row == nil || !e.row.IsNewField || slices.ContainsFunc(harmful, o.isOfUser)):
 		e.Effect, evidence = LessSafe, harmful
 	case e.row != nil:
 		e.Effect = e.row.effect()
@@ -143,8 +172,9 @@ func (e *Entry) complete() {
 	if e.row != nil {
 		e.Summary, e.Needs, e.Known = e.row.summary(), e.row.Needs, e.row.known()
 	} else {
-		e.Summary = Describe(e.Example.Difference)
+		e.Summary = e.describeExample()
 	}
+	e.matchWorkloads(o)
 }
 
 func (e Entry) withEffect(effect Effect) []Occurrence {
@@ -169,18 +199,31 @@ func (e Entry) chooseID(accepted []string) string {
 
 // FindIn returns where another case shows the same change, with the same harm.
 func (e Entry) FindIn(c Case, o Options) (Occurrence, bool) {
-	found, ok := lists.Find(attribute(c, rowsBetween(o.OldRelease, o.NewRelease)), func(a attribution) bool {
+	attributions := attribute(c, o.changeRows())
+	if e.Effect == Existing {
+		attributions = attributeProblems(c, o.problemRows())
+	}
+	found, ok := lists.Find(attributions, func(a attribution) bool {
 		isSame := a.row == nil && e.row == nil && a.has(e.Example.Changes[0]) || a.row != nil && a.belongsTo(e)
 		return isSame && (e.Effect != LessSafe || effectOf(a.Changes) == LessSafe)
 	})
 	return found.Occurrence, ok
 }
 
-// SetExample replaces the example with a shorter one, which needs the given fields.
-func (e *Entry) SetExample(o Occurrence, needs []string) {
-	o.Runs = e.Example.Runs
-	e.Example = o
+// SetExample replaces the example with a shorter one. needs is nil unless the change has been seen to need each
+// of those fields.
+func (e *Entry) SetExample(example Occurrence, needs []string, o Options) {
+	example.Runs = e.Example.Runs
+	e.Example = example
 	if e.row == nil {
-		e.Summary, e.Needs = Describe(o.Difference), needs
+		e.Summary, e.Needs = e.describeExample(), needs
+		e.matchWorkloads(o)
 	}
+}
+
+func (e Entry) describeExample() string {
+	if e.Effect == Existing {
+		return describeProblem(e.Example.Difference)
+	}
+	return Describe(e.Example.Difference)
 }

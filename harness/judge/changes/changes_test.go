@@ -62,9 +62,9 @@ func TestGroup(t *testing.T) {
 		lists     = "API requests|List pods|300|1"
 		rewrites  = "API requests|Update virtualservices|17|105"
 	)
-	upgrade := Options{OldRelease: "v1.9.2", NewRelease: "v1.10.1"}
-	downgrade := Options{OldRelease: "v1.10.1", NewRelease: "v1.9.2"}
-	fork := Options{OldRelease: "v1.10.1", NewRelease: "v1.10.1"}
+	upgrade := Options{Component: "argo-rollouts", OldRelease: "v1.9.2", NewRelease: "v1.10.1"}
+	downgrade := Options{Component: "argo-rollouts", OldRelease: "v1.10.1", NewRelease: "v1.9.2"}
+	fork := Options{Component: "argo-rollouts", OldRelease: "v1.10.1", NewRelease: "v1.10.1"}
 	minPods := []string{"canary.minPodsPerReplicaSet"}
 	mirror := []string{"canary.trafficRouting.istio", "canary.steps.setMirrorRoute"}
 	type of = []string

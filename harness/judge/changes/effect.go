@@ -20,9 +20,11 @@ const (
 	// Safer means that the old version had one of those.
 	Safer   Effect = "safer"
 	Changed Effect = "changed"
+	// Existing marks a problem that both versions have.
+	Existing Effect = "in both versions"
 )
 
-func (e Effect) rank() int { return slices.Index([]Effect{LessSafe, Changed, Safer}, e) }
+func (e Effect) rank() int { return slices.Index([]Effect{LessSafe, Changed, Safer, Existing}, e) }
 
 // effectOf returns the effect of one cause's changes. Harm outweighs an improvement.
 func effectOf(changes []states.Change) Effect {

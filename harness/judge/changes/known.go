@@ -1,7 +1,8 @@
 package changes
 
 import (
-	_ "embed"
+	"cmp"
+	"embed"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,10 +14,14 @@ import (
 
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/backports"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
-//go:embed known.yaml
-var knownYAML []byte
+//go:embed *.yaml
+var tableFiles embed.FS
+
+// repositories maps the components that have a table to their repositories on GitHub.
+var repositories = map[string]string{"argo-rollouts": "argoproj/argo-rollouts", "kubernetes": "kubernetes/kubernetes"}
 
 // Known says where a change comes from.
 type Known struct {
@@ -28,7 +33,7 @@ type Known struct {
 	IsUndone bool `json:"undone,omitempty"`
 }
 
-// A row is one change in known.yaml, which describes the fields.
+// A row is one change or problem in a component's table. argo-rollouts.yaml describes the fields.
 type row struct {
 	ID          string    `json:"id"`
 	Summary     string    `json:"summary"`
@@ -41,8 +46,10 @@ type row struct {
 	Changes     []pattern `json:"changes"`
 	Also        []pattern `json:"also"`
 	Diverges    bool      `json:"diverges"`
+	IsNewField  bool      `json:"newField"`
 
-	isUndone bool
+	repository string
+	isUndone   bool
 }
 
 // A pattern matches the object, the field, the old and the new value of a change. It may omit the last ones.
@@ -56,21 +63,45 @@ func (m *matcher) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-var loadRows = sync.OnceValue(func() (rows []row) {
-	if err := yaml.UnmarshalStrict(knownYAML, &rows); err != nil {
-		panic(fmt.Sprintf("known.yaml: %v", err)) // the file is embedded, and a test loads it
+// loadRows returns the table of each component.
+var loadRows = sync.OnceValue(func() map[string][]row {
+	out := map[string][]row{}
+	for component, repository := range repositories {
+		var rows []row
+		text, err := tableFiles.ReadFile(component + ".yaml")
+		if err = cmp.Or(err, yaml.UnmarshalStrict(text, &rows)); err != nil {
+			panic(fmt.Sprintf("%s.yaml: %v", component, err)) // the file is embedded, and a test loads it
+		}
+		for i := range rows {
+			rows[i].repository = repository
+		}
+		out[component] = rows
 	}
-	return rows
+	return out
 })
 
-// rowsBetween returns the changes that only one of two releases has.
-func rowsBetween(old, new string) (out []*row) {
-	if !semver.IsValid(old) || !semver.IsValid(new) {
+func (o Options) rows() []row {
+	if !semver.IsValid(o.OldRelease) || !semver.IsValid(o.NewRelease) {
 		return nil
 	}
-	for _, r := range loadRows() {
-		r.isUndone = r.isIn(old)
-		if r.isUndone != r.isIn(new) {
+	return loadRows()[o.Component]
+}
+
+// changeRows returns the changes that only one of the two releases has.
+func (o Options) changeRows() (out []*row) {
+	for _, r := range o.rows() {
+		r.isUndone = r.isIn(o.OldRelease)
+		if r.Effect != Existing && r.isUndone != r.isIn(o.NewRelease) {
+			out = append(out, &r)
+		}
+	}
+	return out
+}
+
+// problemRows returns the problems that the new release may have.
+func (o Options) problemRows() (out []*row) {
+	for _, r := range o.rows() {
+		if r.Effect == Existing && r.isIn(o.NewRelease) {
 			out = append(out, &r)
 		}
 	}
@@ -82,11 +113,12 @@ func (r *row) isIn(version string) bool {
 	return backports.Contain(r.Releases, strings.TrimSuffix(version, semver.Prerelease(version)))
 }
 
+func (r *row) features() []feature {
+	return lists.Map(r.Needs, func(need string) feature { return strings.Split(need, " or ") })
+}
+
 func (r *row) isPossibleWith(fields []string) bool {
-	isSet := func(field string) bool { return slices.Contains(fields, field) }
-	return !slices.ContainsFunc(r.Needs, func(need string) bool {
-		return !slices.ContainsFunc(strings.Split(need, " or "), isSet)
-	})
+	return !slices.ContainsFunc(r.features(), func(f feature) bool { return !f.isIn(fields) })
 }
 
 func (r *row) isShownBy(d states.Difference) bool {
@@ -125,7 +157,7 @@ func (r *row) summary() string {
 func (r *row) known() *Known {
 	out := &Known{Release: strings.Join(r.Releases, ", "), IsUndone: r.isUndone}
 	if r.Pull != 0 {
-		out.Reference = fmt.Sprint("https://github.com/argoproj/argo-rollouts/pull/", r.Pull)
+		out.Reference = fmt.Sprintf("https://github.com/%s/pull/%d", r.repository, r.Pull)
 	}
 	return out
 }

@@ -15,7 +15,7 @@ import (
 func TestRowsAreComplete(t *testing.T) {
 	t.Parallel()
 	var ids []string
-	for _, r := range loadRows() {
+	for _, r := range slices.Concat(loadRows()["argo-rollouts"], loadRows()["kubernetes"]) {
 		hasBadPattern := slices.ContainsFunc(slices.Concat(r.Changes, r.Also), func(p pattern) bool {
 			return len(p) == 0 || len(p) > 4
 		})
@@ -30,19 +30,19 @@ func TestRowsAreComplete(t *testing.T) {
 
 func TestUpgradePages(t *testing.T) {
 	t.Parallel()
-	for _, step := range [][2]string{{"v1.8.3", "v1.9.2"}, {"v1.9.2", "v1.10.1"}} {
+	for _, step := range [][2]string{{"v1.7.2", "v1.8.3"}, {"v1.8.3", "v1.9.2"}, {"v1.9.2", "v1.10.1"}} {
 		name := fmt.Sprintf("../../../../results/upgrades/argo-rollouts-%s-%s.md", step[0], step[1])
 		golden.Check(t, name, []byte(pageOf(step[0], step[1])))
 	}
 }
 
 func pageOf(old, new string) string {
-	rows := rowsBetween(old, new)
+	rows := Options{Component: "argo-rollouts", OldRelease: old, NewRelease: new}.changeRows()
 	slices.SortStableFunc(rows, func(a, b *row) int { return a.Effect.rank() - b.Effect.rank() })
 	page := fmt.Sprintf(`# What Argo Rollouts %[2]s changes from %[1]s
 
 The [gate](../../docs/versions.md#gate) observed these changes on the real controllers. Other cases can show
-more. This page is generated from [the table of known changes](../../harness/judge/changes/known.yaml).
+more. This page is generated from [the table of known changes](../../harness/judge/changes/argo-rollouts.yaml).
 
 | Effect | Change | Needs | Upstream | In the release notes |
 |---|---|---|---|---|
@@ -56,7 +56,7 @@ more. This page is generated from [the table of known changes](../../harness/jud
 			isMentioned = "**no**"
 		}
 		needs := lists.Map(r.Needs, func(need string) string {
-			return "`" + strings.ReplaceAll(need, " or ", "` or `") + "`"
+			return "`" + strings.ReplaceAll(strings.TrimSuffix(need, "."), " or ", "` or `") + "`"
 		})
 		page += fmt.Sprintf("| %s | %s | %s | %s, %s | %s |\n", r.Effect, r.Summary, strings.Join(needs, "; "),
 			upstream, r.known().Release, isMentioned)

@@ -52,6 +52,10 @@ type Decision struct {
 	Cells   []CellResult  `json:"cells"`
 	// Changes groups the differences of the cases whose states were compared.
 	Changes []changes.Entry `json:"changes,omitempty"`
+	// Problems groups the harm that both versions do in those cases. It does not affect the outcome.
+	Problems []changes.Entry `json:"problems,omitempty"`
+	// Workloads says what those cases found for each of the user's workloads.
+	Workloads []WorkloadResult `json:"workloads,omitempty"`
 	// Exercised is set if the gate has generated cases.
 	Exercised *Exercised `json:"exercised,omitempty"`
 	// Notes name the versions that the models do not cover.

@@ -29,7 +29,8 @@ func Analyze(records []*Record, skipped ...Skipped) *History {
 		}
 		h.Changes = append(h.Changes, changes...)
 	}
-	h.Changes = lists.Unique(append(h.Changes, h.missingDrills()...))
+	newEntries := h.followEntries()
+	h.Changes = lists.Unique(slices.Concat(h.Changes, newEntries, h.missingDrills()))
 	slices.SortStableFunc(h.Changes, func(a, b Change) int {
 		return slices.Index(ChangeKinds, a.Kind) - slices.Index(ChangeKinds, b.Kind)
 	})

@@ -21,6 +21,8 @@ type History struct {
 	Changes []Change `json:"changes"`
 	// Cells is ordered by drill, and then by first appearance.
 	Cells []Cell `json:"cells"`
+	// Entries holds what gates have found, in order of first appearance.
+	Entries []Entry `json:"entries,omitempty"`
 	// Skipped lists the input that could not be used, in the order in which it was read.
 	Skipped []Skipped `json:"skipped"`
 }
@@ -175,6 +177,7 @@ type ChangeKind string
 // The kinds of changes.
 const (
 	ChangeFailure     ChangeKind = "new failure"
+	ChangeEntry       ChangeKind = "new entry"
 	ChangeNoResult    ChangeKind = "no result"
 	ChangeIncomplete  ChangeKind = "incomplete"
 	ChangeMissing     ChangeKind = "missing"
@@ -189,8 +192,8 @@ const (
 )
 
 // ChangeKinds lists all kinds, most important first.
-var ChangeKinds = []ChangeKind{ChangeFailure, ChangeNoResult, ChangeIncomplete, ChangeMissing, ChangeFixed, ChangeFlaky,
-	ChangeGuard, ChangeVersion, ChangeAdded, ChangeResultAgain, ChangeDuration, ChangeInput}
+var ChangeKinds = []ChangeKind{ChangeFailure, ChangeEntry, ChangeNoResult, ChangeIncomplete, ChangeMissing, ChangeFixed,
+	ChangeFlaky, ChangeGuard, ChangeVersion, ChangeAdded, ChangeResultAgain, ChangeDuration, ChangeInput}
 
 // Change is something that is new in the last night.
 type Change struct {

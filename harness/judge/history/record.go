@@ -29,6 +29,8 @@ type Record struct {
 	Setups   []Setup      `json:"setups"`
 	Measures []Measure    `json:"measures,omitempty"`
 	Cells    []CellRecord `json:"cells"`
+	// Entries holds the changes and problems that the generated cases of a gate have found.
+	Entries []EntryRecord `json:"entries,omitempty"`
 
 	// Dir is the campaign's directory. It is empty if the record came only from a summary file.
 	Dir string `json:"-"`

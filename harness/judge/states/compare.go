@@ -43,6 +43,8 @@ type Comparison struct {
 	IsComplete bool
 	// SharedEnding says how both versions ended the script early, if they did.
 	SharedEnding string
+	// Problems holds the harm that all runs of both versions show. Each has one change, whose old value is Unset.
+	Problems []Difference
 }
 
 // Differences returns all differences in the order of their moves.
@@ -71,6 +73,7 @@ func Compare(old, new []Run, moves int) (out Comparison) {
 		if out.Race == nil {
 			out.Race = cmp.Or(raceOf(i, before), raceOf(i, after))
 		}
+		out.Problems = append(out.Problems, problemsOf(i, before, after)...)
 		hadDiverged := out.Difference != nil && slices.ContainsFunc(lasting, Change.Diverges)
 		all := after[0].State.ChangesFrom(before[0].State)
 		caused := lists.Filter(all, func(c Change) bool { return !slices.Contains(lasting, c) })

@@ -32,7 +32,8 @@ type Exception struct {
 var Exceptions = []Exception{
 	{
 		Paths: []string{"apiVersion", "metadata.namespace", "metadata.uid", "metadata.resourceVersion",
-			"metadata.creationTimestamp", "spec.clusterIP", "spec.clusterIPs"},
+			"metadata.creationTimestamp", "spec.clusterIP", "spec.clusterIPs", "spec.ports[].nodePort",
+			"spec.healthCheckNodePort"},
 		Reason: "the API server assigns them",
 	},
 	{

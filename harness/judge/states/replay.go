@@ -42,25 +42,30 @@ type Replay struct {
 	// namespace is the run's. If isNamespaceInName is set, it is replaced only where it qualifies a name.
 	namespace         string
 	isNamespaceInName bool
+	// hasRollouts is set if the run has Argo Rollouts.
+	hasRollouts bool
 }
 
 // NewReplay returns an empty replay of the recording with the given header.
 func NewReplay(h recording.Header, scope Scope) *Replay {
-	return &Replay{scope: scope, start: h.StartTime, current: Snapshot{}, names: map[string]string{}}
+	isController := func(c recording.Component) bool { return c.Name == controllerComponent }
+	return &Replay{scope: scope, start: h.StartTime, current: Snapshot{}, names: map[string]string{},
+		hasRollouts: slices.ContainsFunc(h.Components, isController)}
 }
 
 // unrelatedResources hold no state of a workload. Kubernetes derives them, or uses them for itself.
 var unrelatedResources = []string{recording.ResourceEvents, recording.ResourceNodes, "leases.coordination.k8s.io",
-	"endpointslices.discovery.k8s.io", "controllerrevisions.apps", "poddisruptionbudgets.policy",
+	"endpointslices.discovery.k8s.io", resourceRevisions, "poddisruptionbudgets.policy",
 	"horizontalpodautoscalers.autoscaling", recording.ResourceScaledObjects}
 
-// IsCompared reports whether the objects of a resource are part of a state.
+// IsCompared reports whether the objects of a resource are part of the state of a disturbed run. A repeatable
+// run records only what is compared.
 func IsCompared(resource string) bool { return !slices.Contains(unrelatedResources, resource) }
 
 // Add applies a record that has an object. It returns nil if the object is not compared.
 func (r *Replay) Add(record recording.Record) *Object {
 	recorded := record.Object
-	if !IsCompared(recorded.Resource) {
+	if r.scope == Disturbed && !IsCompared(recorded.Resource) {
 		return nil
 	}
 	id := recorded.Resource + "/" + recorded.Namespace + "/" + recorded.Name
@@ -86,7 +91,11 @@ var builtInKinds = map[string]string{
 	recording.ResourceDeployments: "Deployment", recording.ResourceStatefulSets: "StatefulSet",
 	recording.ResourceReplicaSets: "ReplicaSet", recording.ResourcePods: "Pod",
 	recording.ResourceServices: "Service", recording.ResourceIngresses: "Ingress", "jobs.batch": "Job",
+	resourceRevisions: "ControllerRevision", "persistentvolumeclaims": "PersistentVolumeClaim",
+	"poddisruptionbudgets.policy": "PodDisruptionBudget",
 }
+
+const resourceRevisions = "controllerrevisions.apps"
 
 // Snapshot returns the objects that exist now.
 func (r *Replay) Snapshot() Snapshot { return maps.Clone(r.current) }
@@ -103,8 +112,20 @@ func (o *Object) isStatefulPod() bool {
 // isRepeated reports whether a version of a workload can have several such objects, one after another.
 func (o *Object) isRepeated() bool { return o.kind == "AnalysisRun" || o.kind == "Experiment" }
 
-// learnNames names the hash of a ReplicaSet or of a StatefulSet's pod after its version label. Further
-// hashes with the same label are numbered in order of appearance.
+// versionOf returns the pod template hash that an object introduces, if any, and its version label.
+func (r *Replay) versionOf(o *Object) (hash, version string) {
+	switch {
+	case o.Resource == recording.ResourceReplicaSets, o.isStatefulPod() && r.scope == Disturbed:
+		return o.templateHash(), cmp.Or(o.view.Spec.Template.Metadata.Labels[recording.VersionLabel],
+			o.view.Metadata.Labels[recording.VersionLabel])
+	case o.Resource == resourceRevisions: // it has the labels of its template
+		return o.view.Metadata.Labels["controller.kubernetes.io/hash"], o.view.Metadata.Labels[recording.VersionLabel]
+	}
+	return "", ""
+}
+
+// learnNames names a pod template hash after its version label. Further hashes with the same label are
+// numbered in order of appearance.
 func (r *Replay) learnNames(o *Object) {
 	r.namespace = cmp.Or(o.Namespace, r.namespace)
 	r.isNamespaceInName = r.isNamespaceInName || o.Namespace != "" && strings.HasPrefix(o.Name, o.Namespace)
@@ -116,17 +137,16 @@ func (r *Replay) learnNames(o *Object) {
 			r.names[rollout.Status.CurrentStepHash] = "HASH" // it covers the port of the run's endpoint
 		}
 	}
-	hash := o.templateHash()
-	if hash == "" || r.names[hash] != "" || o.Resource != recording.ResourceReplicaSets && !o.isStatefulPod() {
+	hash, base := r.versionOf(o)
+	if hash == "" || r.names[hash] != "" {
 		return
 	}
-	base := cmp.Or(o.view.Spec.Template.Metadata.Labels[recording.VersionLabel],
-		o.view.Metadata.Labels[recording.VersionLabel], "unlabeled")
+	base = cmp.Or(base, "unlabeled")
 	template := o.view.Metadata.Annotations["experiment.argoproj.io/template-name"]
 	if template != "" && r.scope == Disturbed {
 		base += "/" + template
 	}
-	if o.view.Controller().Kind == "Deployment" && r.scope == Repeatable { // a Rollout can use the same template
+	if o.view.Controller().Kind == "Deployment" && r.hasRollouts && r.scope == Repeatable { // they can share a template
 		base += "/deployment"
 	}
 	name := base

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -52,8 +53,9 @@ const (
 	EventPrefix = "event "
 )
 
-// controllerComponent is the component of the controller's log, and the failed part if it exits.
-const controllerComponent = "argo-rollouts"
+// controllerComponent is the component of the controller's log, and the failed part if it exits. In a run
+// without Argo Rollouts, that part is managerComponent.
+const controllerComponent, managerComponent = "argo-rollouts", "kube-controller-manager"
 
 // runReader holds what is known after some records of a repeatable run.
 type runReader struct {
@@ -115,9 +117,9 @@ func (p *runReader) addRecord(record recording.Record) {
 		p.run.Requests[record.Sample.Labels[recording.RequestLabel]] += int(record.Sample.Value)
 	case record.Gap != nil && len(p.moves) <= 2 && record.Gap.Resource != recording.ResourcePods:
 		// The watch of a CRD that another run has just installed can expire at once. It lists the objects again.
-	case record.Gap != nil && !record.Gap.Lossless && IsCompared(record.Gap.Resource):
+	case record.Gap != nil && !record.Gap.Lossless:
 		p.run.Failure, p.isLost = "the recording lost changes of "+record.Gap.Resource, true
-	case record.Fault != nil && record.Fault.FailedPart == controllerComponent:
+	case record.Fault != nil && slices.Contains([]string{controllerComponent, managerComponent}, record.Fault.FailedPart):
 		move.activity[FieldOutcome] = recording.ControllerExited
 		move.objects, move.isFinal, p.isLost = Snapshot{}, true, true
 	case record.Fault != nil:

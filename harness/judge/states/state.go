@@ -56,6 +56,8 @@ func (c Change) EndsScript() bool {
 
 // progressFields lists, by kind, the starts of the fields that decide what the next moves do.
 var progressFields = map[string][]string{
+	"Deployment":  {"status.updatedReplicas"},
+	"StatefulSet": {"status.currentRevision", "status.updateRevision", "status.updatedReplicas"},
 	"Pod":         {FieldCount, "status.conditions[Ready].status"},
 	"AnalysisRun": {"status.phase"},
 	"Experiment":  {"status.phase"},

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"maps"
@@ -20,7 +21,6 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
-	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/tools/gatepower/mutate/switches"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaignrun"
@@ -32,15 +32,19 @@ import (
 
 // A bench runs the test cases of a gate on the instrumented controller.
 type bench struct {
-	gate     *upgradegate.Gate
-	engine   *engine.Engine
-	parts    engine.Artifacts
-	cases    []*testCase
-	parallel int
+	gate   *upgradegate.Gate
+	target target
+	// engine runs the unchanged controller, and mutated the others. They differ if the target is shared.
+	engine, mutated *engine.Engine
+	// newEngine returns an engine that has no cluster yet.
+	newEngine func() *engine.Engine
+	parts     engine.Artifacts
+	cases     []*testCase
+	parallel  int
 	// confirmingRuns replaces states.ConfirmingRuns.
 	confirmingRuns int
 	// watchers maps the name of a cell to a function that is called before each of its moves.
-	watchers sync.Map
+	watchers *sync.Map
 }
 
 // A testCase is a cell of the gate, with its run on the unchanged controller.
@@ -65,7 +69,8 @@ func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, erro
 	if err != nil {
 		return nil, err
 	}
-	b := &bench{gate: g, parallel: o.parallel, confirmingRuns: o.runs}
+	b := &bench{gate: g, target: targets[o.component], parallel: o.parallel, confirmingRuns: o.runs,
+		watchers: &sync.Map{}}
 	joined, sides := p.Combined(g)
 	for _, c := range g.CasesOf(joined.Cells, plan.CellNames(joined.Cells)) {
 		b.cases = append(b.cases, &testCase{cell: c.Old.Cell, generated: c})
@@ -81,9 +86,14 @@ func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, erro
 	}
 	printer := progress.NewPrinter(os.Stderr, clock.RealClock{}, false)
 	builder := &toolchain.Builder{CacheDir: cache, Progress: printer}
-	b.engine = campaignrun.NewEngine(filepath.Join(o.dir, "results"), filepath.Join(cache, "clusters"),
-		builder, clock.RealClock{}, printer)
-	b.engine.OnProgress = b.onProgress
+	b.newEngine = func() *engine.Engine {
+		e := campaignrun.NewEngine(filepath.Join(o.dir, "results"), filepath.Join(cache, "clusters"), builder,
+			clock.RealClock{}, printer)
+		e.OnProgress = b.onProgress
+		return e
+	}
+	b.engine = b.newEngine()
+	b.mutated = b.engine
 	if b.parts, err = b.engine.BuildComponents(ctx, b.cases[0].cell); err != nil {
 		return nil, err
 	}
@@ -120,7 +130,15 @@ func (b *bench) runUnchanged(ctx context.Context) error {
 	log.Printf("running %d cases on the unchanged controller", len(b.cases))
 	return each(ctx, b, b.cases, func(ctx context.Context, c *testCase) error {
 		marksFile := filepath.Join(b.engine.ResultsDir, c.cell.Slug()+".marks")
-		if err := os.WriteFile(marksFile, make([]byte, switches.MaxPoints), 0o600); err != nil {
+		if b.target.isShared {
+			marksFile = filepath.Join(b.engine.ResultsDir, "shared.marks")
+		}
+		// Another run may have mapped the file already, so it must keep its content.
+		f, err := os.OpenFile(marksFile, os.O_CREATE|os.O_WRONLY, 0o600)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(f.Truncate(switches.MaxPoints), f.Close()); err != nil {
 			return err
 		}
 		c.reachedAt = make([]int, switches.MaxPoints)
@@ -170,7 +188,11 @@ func (b *bench) run(ctx context.Context, cell plan.Cell, marksFile string, mutat
 	}
 	limited, cancel := context.WithTimeout(ctx, runLimit)
 	defer cancel()
-	result, err := b.engine.Run(limited, cell, parts, 1)
+	e := b.engine
+	if len(mutations) > 0 {
+		e = b.mutated
+	}
+	result, err := e.Run(limited, cell, parts, 1)
 	if result != nil && len(mutations) > 0 {
 		defer os.RemoveAll(string(result.Dir))
 	}
@@ -184,14 +206,14 @@ func (b *bench) run(ctx context.Context, cell plan.Cell, marksFile string, mutat
 
 // withSwitches returns the components with a controller that has the mutations, and marks points in a file.
 func (b *bench) withSwitches(dir, marksFile string, mutations []int) (engine.Artifacts, error) {
-	controller := b.parts[scenario.ArgoRollouts]
+	controller := b.parts[b.target.component]
 	launcher := controller.Binaries[0]
 	script := fmt.Sprintf("#!/bin/sh\n%s=%q %s=%s exec %q \"$@\"\n", switches.MarksVariable, marksFile,
 		switches.MutationsVariable, strings.Join(lists.Map(mutations, strconv.Itoa), ","), launcher.Path)
 	launcher.Path = filepath.Join(dir, launcher.Name)
 	controller.Binaries = []toolchain.Binary{launcher}
 	parts := maps.Clone(b.parts)
-	parts[scenario.ArgoRollouts] = controller
+	parts[b.target.component] = controller
 	// A child that is forked while the script is open for writing would make it impossible to execute.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

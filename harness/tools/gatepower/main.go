@@ -1,4 +1,4 @@
-// Command gatepower measures what the Argo Rollouts gate can find. It compiles the controller with marks
+// Command gatepower measures what an upgrade gate can find. It compiles the controller with marks
 // on its statements and with small mutations behind switches. It prints the share of the statements that
 // the gate's cases execute, and the share of a random sample of the mutations that fail the gate.
 package main
@@ -6,14 +6,12 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"log"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"slices"
@@ -25,7 +23,6 @@ import (
 	"github.com/go-logr/logr"
 	"k8s.io/klog/v2"
 
-	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/tools/gatepower/mutate"
 	"reckon.dev/reckon/harness/util/lists"
@@ -34,23 +31,26 @@ import (
 )
 
 type options struct {
+	component                   string
 	version, source, drill, dir string
 	budget                      time.Duration
 	caseSeed                    int64
 	seed                        uint64
 	mutations, parallel, runs   int
+	shrunk                      int
 	only                        string
 	cases                       []int
 }
 
 func main() {
 	var o options
-	flag.StringVar(&o.version, "version", "v1.10.1", "release of Argo Rollouts")
+	flag.StringVar(&o.component, "component", scenario.ArgoRollouts, "argo-rollouts or kubernetes")
+	flag.StringVar(&o.version, "version", "", "release of the component (default: v1.10.1, and v1.34.3 for kubernetes)")
 	flag.StringVar(&o.source, "source", "",
 		`a copy of that release whose bugs are behind planted("NAME"), to test instead of mutations`)
 	flag.StringVar(&o.drill, "drill", "", "drill of the gate (default: the generated cases)")
 	flag.StringVar(&o.dir, "dir", "bin/gate-power", "directory for the sources, the unchanged runs and uncovered.txt")
-	flag.DurationVar(&o.budget, "budget", upgradegate.DefaultBudget, "the gate's --budget")
+	flag.DurationVar(&o.budget, "budget", 0, "the gate's --budget")
 	flag.Int64Var(&o.caseSeed, "case-seed", 1, "the gate's --seed")
 	flag.Func("case", "the gate's --case (repeatable)", func(text string) error {
 		n, err := strconv.Atoi(text)
@@ -61,6 +61,8 @@ func main() {
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of the sample of mutations")
 	flag.IntVar(&o.mutations, "mutations", 100, "size of the sample")
 	flag.IntVar(&o.runs, "runs", 2, "runs of each version that must show a difference; the gate itself makes 5")
+	flag.IntVar(&o.shrunk, "shrink", 0,
+		"print the entries of this many caught mutations of argo-rollouts, instead of the catch rate")
 	flag.IntVar(&o.parallel, "parallel", 14, "number of concurrent runs")
 	flag.Parse()
 	klog.SetLogger(logr.Discard())
@@ -76,18 +78,28 @@ func run(ctx context.Context, o options) (err error) {
 	if o.dir, err = filepath.Abs(o.dir); err != nil {
 		return err
 	}
-	sources := filepath.Join(o.dir, "argo-rollouts")
-	if err := copySources(ctx, o, sources); err != nil {
+	t, isKnown := targets[o.component]
+	if !isKnown {
+		return fmt.Errorf("-component: got %q, expected argo-rollouts or kubernetes", o.component)
+	}
+	o.version = cmp.Or(o.version, t.version)
+	sources := filepath.Join(o.dir, o.component)
+	if err := t.copySources(ctx, o, sources); err != nil {
 		return err
 	}
-	points, err := mutate.Instrument(sources)
+	points, err := mutate.Instrument(sources, t.module(), t.dirs)
 	if err != nil {
 		return err
 	}
 	version := sources + "@" + o.version
-	g := &upgradegate.Gate{Component: scenario.ArgoRollouts, OldVersion: version, NewVersion: version, Drill: o.drill}
+	g := &upgradegate.Gate{Component: o.component, OldVersion: version, NewVersion: version, Drill: o.drill}
+	if t.component != o.component {
+		g.OldVersion, g.NewVersion = o.version, o.version
+		g.Versions = []string{t.component + "=" + version}
+	}
 	if o.drill == "" {
-		g.Cases = &campaign.CaseOptions{Seed: o.caseSeed, Count: upgradegate.CasesWithin(o.budget), Only: o.cases}
+		g.Cases = &campaign.CaseOptions{Seed: o.caseSeed, Count: upgradegate.CasesWithin(o.component, o.budget),
+			Only: o.cases}
 	}
 	b, err := newBench(ctx, g, o)
 	if err != nil {
@@ -102,29 +114,20 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	mutations := sample(points, o)
-	results, err := b.search(ctx, mutations)
+	if o.shrunk > 0 && !t.isShared && o.drill == "" {
+		return b.printEntries(ctx, os.Stdout, points, mutations, o.shrunk)
+	}
+	var results map[int]trial
+	if t.isShared {
+		results, err = b.searchOnOwnClusters(ctx, points, mutations)
+	} else {
+		results, err = b.search(ctx, mutations)
+	}
 	if err != nil {
 		fmt.Println("The search is incomplete, so more mutations may be caught than listed.")
 	}
 	printMutations(os.Stdout, points, mutations, results, b.isReached)
 	return err
-}
-
-// copySources replaces dir with the controller's sources.
-func copySources(ctx context.Context, o options, dir string) error {
-	from := o.source
-	if from == "" {
-		module := toolchain.ComponentByName(scenario.ArgoRollouts).Module + "@" + o.version
-		download := exec.CommandContext(ctx, "go", "mod", "download", "-json", module)
-		download.Dir = os.TempDir() // outside of this module, whose go.sum must not change
-		text, err := download.Output()
-		var found struct{ Dir string }
-		if err := cmp.Or(err, json.Unmarshal(text, &found)); err != nil {
-			return fmt.Errorf("downloading %s: %w: %s", module, err, text)
-		}
-		from = found.Dir
-	}
-	return cmp.Or(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(from)))
 }
 
 // sample returns the numbers of the mutations to test. Every mutation is equally likely, whether or not a

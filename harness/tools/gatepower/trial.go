@@ -19,6 +19,8 @@ type trial struct {
 	reason  string
 	// move is the first move after which a generated case differs, or 0.
 	move int
+	// generated holds the runs of such a case.
+	generated *upgradegate.Case
 }
 
 func trialOf(result report.GateResult) trial {
@@ -67,6 +69,7 @@ func (b *bench) try(ctx context.Context, c *testCase, moves int, mutations []int
 	}
 	result, err := b.gate.Decide(upgradegate.GateRuns{}, cases, nil)
 	out := trialOf(result)
+	out.generated = shortened
 	if d := shortened.Compare().Difference; d != nil && d.Runs >= b.confirmingRuns {
 		out.outcome = judge.Fail
 	}

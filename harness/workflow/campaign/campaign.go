@@ -16,6 +16,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/util/filelock"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -105,9 +106,13 @@ type CaseOptions struct {
 	// numbers, the gate runs no others.
 	Count int   `json:"count"`
 	Only  []int `json:"only,omitempty"`
+	// Workloads are the user's, as planning has found them. Their cases follow the generated ones. Unread
+	// describes the sources that may hold more.
+	Workloads []changes.Workload `json:"workloads,omitempty"`
+	Unread    []string           `json:"unread,omitempty"`
 }
 
-// Numbers returns the numbers of the selected cases, in ascending order.
+// Numbers returns the numbers of the selected generated cases, in ascending order.
 func (o CaseOptions) Numbers() []int {
 	if len(o.Only) > 0 {
 		return slices.Compact(slices.Sorted(slices.Values(o.Only)))

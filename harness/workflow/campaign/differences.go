@@ -105,11 +105,11 @@ func plansDiffer(then, now []plan.Cell) []string {
 // cellsDiffer lists the differences between two cells, ignoring their estimated durations.
 func cellsDiffer(then, now plan.Cell) []string {
 	of := func(what string) string { return fmt.Sprintf("cell %s: %s", then.Name, what) }
-	out := changes(of(""), formatValues(then.Versions), formatValues(now.Versions))
+	out := describeChanges(of(""), formatValues(then.Versions), formatValues(now.Versions))
 	was := withNewerDefaults(fieldsOf(then.Params), then)
-	out = append(out, changes(of("parameter "), was, withoutNewerFields(fieldsOf(now.Params), was))...)
-	out = append(out, changes(of("guard "), formatValues(then.GuardLimits), formatValues(now.GuardLimits))...)
-	return append(out, changes(of(""), settings(then), settings(now))...)
+	out = append(out, describeChanges(of("parameter "), was, withoutNewerFields(fieldsOf(now.Params), was))...)
+	out = append(out, describeChanges(of("guard "), formatValues(then.GuardLimits), formatValues(now.GuardLimits))...)
+	return append(out, describeChanges(of(""), settings(then), settings(now))...)
 }
 
 // settings returns the cell's scenario, cluster, gate and repetition settings as text, keyed by the
@@ -164,7 +164,7 @@ func compact(raw json.RawMessage) string {
 
 func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 	of := "cell " + cell + ": "
-	out := changes(of+"the ", map[string]string{"model": then.Model}, map[string]string{"model": now.Model})
+	out := describeChanges(of+"the ", map[string]string{"model": then.Model}, map[string]string{"model": now.Model})
 	was, is := maps.Clone(then.PredictedByClaimID), maps.Clone(now.PredictedByClaimID)
 	for id, text := range then.PredictedByClaimID {
 		if _, ok := then.Digests[id]; !ok && digestOfText(text) == now.Digests[id] {
@@ -181,16 +181,16 @@ func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 			is[id] += " with other values"
 		}
 	}
-	out = append(out, changes(of+"the prediction of claim ", was, is)...)
+	out = append(out, describeChanges(of+"the prediction of claim ", was, is)...)
 	// A guard that a later release adds is also evaluated on the finished runs, which are judged again.
 	guards := maps.Clone(now.PredictedByGuardID)
 	maps.DeleteFunc(guards, func(id, _ string) bool { return then.PredictedByGuardID[id] == "" })
-	return append(out, changes(of+"the prediction of guard ", then.PredictedByGuardID, guards)...)
+	return append(out, describeChanges(of+"the prediction of guard ", then.PredictedByGuardID, guards)...)
 }
 
-// changes returns one message, prefixed with of, for each key that was added, removed or changed
+// describeChanges returns one message, prefixed with of, for each key that was added, removed or changed
 // between the maps then and now.
-func changes(of string, then, now map[string]string) []string {
+func describeChanges(of string, then, now map[string]string) []string {
 	var out []string
 	for _, name := range sets.List(sets.KeySet(then).Union(sets.KeySet(now))) {
 		was, had := then[name]

@@ -5,9 +5,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/judge/history"
 	"reckon.dev/reckon/harness/workflow/campaign"
@@ -17,10 +19,11 @@ import (
 
 // storedDecision is the part of a gate's JSON result that the history needs.
 type storedDecision struct {
-	Outcome      judge.Outcome
-	NothingNewer bool
-	Cells        []gate.CellResult
-	Comparison   struct {
+	Outcome           judge.Outcome
+	NothingNewer      bool
+	Cells             []gate.CellResult
+	Changes, Problems []changes.Entry
+	Comparison        struct {
 		Cells []struct{ B struct{ RunIDs []string } }
 	}
 }
@@ -63,6 +66,10 @@ func (b *recordBuilder) addGate() error {
 			decision.Reason = c.Cell + ": " + cmp.Or(cmp.Or(c.Reasons...), c.Class.Title())
 		}
 	}
+	b.addEntries(slices.Concat(d.Changes, d.Problems))
+	if spec.Cases != nil {
+		overall.Settings["seed"] = strconv.FormatInt(spec.Cases.Seed, 10)
+	}
 	var params, manifests []string
 	for _, side := range newSide(spec, b.manifest.Cells()) {
 		out, verdicts := b.recordCell(side.Cell)
@@ -95,6 +102,14 @@ func (b *recordBuilder) addGate() error {
 	return nil
 }
 
+// addEntries adds the entries of a gate, apart from those that may be races.
+func (b *recordBuilder) addEntries(entries []changes.Entry) {
+	for _, e := range slices.DeleteFunc(entries, changes.Entry.IsUndecided) {
+		b.Entries = append(b.Entries, history.EntryRecord{ID: e.ID, Effect: string(e.Effect),
+			Summary: shortReason(e.Summary), NeedsAttention: e.Fails() || e.Effect == changes.Existing && e.Known == nil})
+	}
+}
+
 // gateCell is a cell that uses a gate's new version, with its name in the history.
 type gateCell struct {
 	plan.Cell
@@ -106,7 +121,7 @@ func newSide(spec *campaign.GateSpec, cells []plan.Cell) []gateCell {
 	var out []gateCell
 	hasTwin := map[string]bool{}
 	for _, c := range cells {
-		if c.IsRepeatable() { // another seed gives other cases, so only the decision is followed
+		if c.IsRepeatable() { // another seed gives other cases, so only their entries are followed
 			continue
 		}
 		name, _ := splitName(c)

@@ -90,6 +90,18 @@ func (x *Executor) RunMoreCells(ctx context.Context, cells []plan.Cell) ([]sched
 	return results, codes, err
 }
 
+// KeepClusters makes the following batches share their clusters. The function that it returns removes those, and
+// returns an exit code if that fails.
+func (x *Executor) KeepClusters(ctx context.Context) (remove func() []int) {
+	x.keepsClusters = true
+	x.engine.ExpectMoreCells(true)
+	return func() []int {
+		x.keepsClusters = false
+		x.engine.ExpectMoreCells(false)
+		return x.close(ctx)
+	}
+}
+
 // RunBatch runs a batch on this machine or in the campaign's Job, and removes its clusters. A run that
 // the deadline left out or stopped has the error exit.ErrRunMissing. Besides the results, it returns
 // exit codes for an interruption or an incomplete cleanup.

@@ -89,6 +89,8 @@ type Executor struct {
 	campaign *campaign.Campaign
 	// done holds the runs that were completed before the campaign was resumed or merged.
 	done []campaign.CompletedRun
+	// keepsClusters is set while KeepClusters applies.
+	keepsClusters bool
 }
 
 // New returns an Executor that runs cells with e and reports their progress to tracker.
@@ -418,7 +420,10 @@ func selectShard(shard plan.Shard, part *campaign.ShardInfo) func([]plan.Cell) (
 // codes for an interruption or an incomplete cleanup.
 func (x *Executor) runSuite(ctx context.Context, s *scheduler.Suite) ([]scheduler.Result, []int, error) {
 	out, err := ignoringSIGPIPE(func() ([]scheduler.Result, error) { return s.RunWithoutGinkgo(ctx) })
-	codes := x.close(ctx)
+	var codes []int
+	if !x.keepsClusters {
+		codes = x.close(ctx)
+	}
 	if err != nil {
 		return nil, codes, err
 	}

@@ -20,6 +20,8 @@ type clusterPool struct {
 	// pending lists the cells that have unfinished runs. Repetitions counts those runs.
 	pending   []plan.Cell
 	announced bool
+	// expectsMore is set while further cells may follow the pending ones.
+	expectsMore bool
 }
 
 // sharedCluster is a running or starting cluster that several runs can use.
@@ -40,6 +42,12 @@ func (c *clusterPool) expect(cells []plan.Cell) {
 	defer c.mu.Unlock()
 	c.announced = true
 	c.pending = append(c.pending, cells...)
+}
+
+func (c *clusterPool) setExpectsMore(expectsMore bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.expectsMore = expectsMore
 }
 
 // running returns the cluster of s, and starts it if it does not exist or has failed. If the run
@@ -114,7 +122,7 @@ func (c *clusterPool) retireIfLastUsers(s *sharedCluster) bool {
 			unfinished += cell.Repetitions
 		}
 	}
-	isLast := c.announced && unfinished <= s.users
+	isLast := c.announced && !c.expectsMore && unfinished <= s.users
 	s.retired = s.retired || isLast
 	return isLast
 }
@@ -143,10 +151,10 @@ func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, announceR
 			c.pending = slices.Delete(c.pending, i, i+1)
 		}
 	}
-	announced := c.announced
+	knowsAllRuns := c.announced && !c.expectsMore
 	c.mu.Unlock()
 	return c.sweep(ctx, func(s *sharedCluster) bool {
-		gone := s.retired || announced && !c.needed(s)
+		gone := s.retired || knowsAllRuns && !c.needed(s)
 		if gone && s.cluster != nil {
 			announceRemoval()
 		}

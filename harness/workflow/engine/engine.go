@@ -61,6 +61,9 @@ type Engine struct {
 // last run that can use it.
 func (e *Engine) RegisterUpcomingCells(cells []plan.Cell) { e.clusters.expect(cells) }
 
+// ExpectMoreCells sets whether shared clusters outlast the registered cells, because others may follow.
+func (e *Engine) ExpectMoreCells(expectsMore bool) { e.clusters.setExpectsMore(expectsMore) }
+
 // Close removes the shared clusters. Call it once, after all runs have finished. The error is a
 // *cluster.CleanupError.
 func (e *Engine) Close(ctx context.Context) error { return e.clusters.close(ctx) }

@@ -21,6 +21,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario"
@@ -202,6 +203,10 @@ func (r *run) faultOf(err error) (what, detail string) {
 	what, detail = "run", err.Error()
 	if p, ok := errors.AsType[*componentFault](err); ok {
 		what, detail = p.part, p.err.Error()
+	}
+	exited, hasExited := errors.AsType[*process.ExitError](err)
+	if hasExited && exited.Name == cluster.ControllerManager && r.repeatable() != nil && len(r.controllers()) == 0 {
+		what = exited.Name // it is the controller under test
 	}
 	if host, ok := r.cluster.(cluster.ProcessHost); ok {
 		detail = strings.ReplaceAll(detail, host.LogDir(), LogDir)

@@ -13,15 +13,15 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutcases"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
+	"reckon.dev/reckon/scenarios/repeatable/casegen"
+	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
 // A Case is a test case whose states are compared, with its runs on both versions.
 type Case struct {
 	// Number is the case's position among those of its seed, from 1.
 	Number   int
-	Params   rolloutstates.Params
+	Params   statescript.Params
 	Old, New Side
 	// rounds counts how often Reruns has chosen the case.
 	rounds int
@@ -88,7 +88,12 @@ func (c *Case) Compare() states.Comparison {
 }
 
 func (c *Case) forGrouping() changes.Case {
-	return changes.Case{Number: c.Number, Fields: rolloutcases.FieldsOf(c.Params), Comparison: c.Compare()}
+	out := changes.Case{Number: c.Number, Fields: casegen.FieldsOf(c.Params), Comparison: c.Compare()}
+	out.Problems = lists.Filter(out.Problems, func(d states.Difference) bool {
+		harm := d.Changes[0]
+		return harm.Object != states.GuardsObject || c.Params.ShouldKeep(harm.Field, d.Move)
+	})
+	return out
 }
 
 func caseNumbered(cases []*Case, number int) *Case {
@@ -97,7 +102,7 @@ func caseNumbered(cases []*Case, number int) *Case {
 }
 
 // rerun returns a new cell that is like the side's, with other parameters.
-func (s *Side) rerun(own, params rolloutstates.Params) plan.Cell {
+func (s *Side) rerun(own, params statescript.Params) plan.Cell {
 	s.reruns++
 	cell := withParams(s.Cell, own, params)
 	cell.Rerun = plan.Rerun{Of: cell.Name, Number: s.reruns}
@@ -106,14 +111,14 @@ func (s *Side) rerun(own, params rolloutstates.Params) plan.Cell {
 	return cell
 }
 
-func withParams(cell plan.Cell, own, params rolloutstates.Params) plan.Cell {
+func withParams(cell plan.Cell, own, params statescript.Params) plan.Cell {
 	cell.ExpectedDurationSec *= float64(len(params.Script)) / float64(len(own.Script))
 	cell.Params, _ = json.Marshal(params) // they were planned from JSON
 	return cell
 }
 
 // firstMoves returns the case's parameters with the start of its script, which has at least one move.
-func (c *Case) firstMoves(moves int) rolloutstates.Params {
+func (c *Case) firstMoves(moves int) statescript.Params {
 	out := c.Params
 	out.Script = out.Script[:min(max(moves, 1), len(out.Script))]
 	return out
@@ -129,7 +134,7 @@ func (c *Case) Shortened(moves int) *Case {
 
 func caseResults(cases []*Case) (out []gate.CaseResult) {
 	for _, c := range cases {
-		result := gate.CaseResult{Number: c.Number, Scenario: rolloutstates.Name, Provider: c.New.Cell.Provider,
+		result := gate.CaseResult{Number: c.Number, Scenario: c.New.Cell.Scenario, Provider: c.New.Cell.Provider,
 			Features: c.Params.Features, Comparison: c.Compare()}
 		for _, r := range slices.Concat(c.Old.Runs, c.New.Runs) {
 			result.Failure = cmp.Or(result.Failure, r.Failure)

@@ -137,3 +137,24 @@ func TestAResumedGateKeepsTheCellsThatNameTheirVersions(t *testing.T) {
 		t.Errorf("got %d of %d cells, %v", len(p.old.Cells), len(all.Cells), err)
 	}
 }
+
+func TestTheKubernetesGateKeepsItsDrillAndAMergeFindsEachSide(t *testing.T) {
+	t.Parallel()
+	for _, versions := range [][2]string{{"v1.33.4", "v1.34.3"}, {"v1.34.3", "v1.34.3"}} {
+		f := &Gate{Component: scenario.Kubernetes, OldVersion: versions[0], NewVersion: versions[1],
+			Cases: &campaign.CaseOptions{Seed: 1, Count: 3}}
+		p, err := f.Plan(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		joined, sides := p.Combined(f)
+		if cases := f.CasesOf(joined.Cells, plan.CellNames(joined.Cells)); len(cases) != 3 || len(p.new.Cells) < 40 {
+			t.Errorf("%s: got %d cases among %d cells", versions, len(cases), len(p.new.Cells))
+		}
+		for i, c := range joined.Cells {
+			if got := sideInPlan(joined, c); got != sides[i] {
+				t.Errorf("%s: %s is on side %d, want %d", versions, c.Name, got, sides[i])
+			}
+		}
+	}
+}

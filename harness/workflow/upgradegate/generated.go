@@ -12,6 +12,8 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/changes"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/plural"
@@ -21,32 +23,34 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/scheduler"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutcases"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
+	"reckon.dev/reckon/scenarios/repeatable/casegen"
+	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
-// GeneratedDrill is the name of the drill that a gate generates.
-const GeneratedDrill = "rollouts-generated"
+// generatedDrills maps a component to the name of the drill that its gate generates.
+var generatedDrills = map[string]string{
+	scenario.ArgoRollouts: "rollouts-generated",
+	scenario.Kubernetes:   "workloads-generated",
+}
 
-const (
-	// DefaultBudget is the time that the generated cases take by default.
-	DefaultBudget = 8 * time.Minute
-	// timePerCase is what a case adds to a gate on two idle cores, with both versions but without reruns.
-	timePerCase = 18 * time.Second
-	// MaxCases keeps a campaign's plan small enough to be stored.
-	MaxCases = 5000
-)
+// MaxCases keeps a campaign's plan small enough to be stored.
+const MaxCases = 5000
 
-// CasesWithin returns the number of cases that a budget allows. 0 means DefaultBudget. The budget sets no
-// deadline, so that a gate tests the same on a slow machine and in every shard.
-func CasesWithin(budget time.Duration) int {
-	return min(max(1, int(cmp.Or(budget, DefaultBudget)/timePerCase)), MaxCases)
+// HasCases reports whether the gate of a component can generate cases.
+func HasCases(component string) bool { return generatedDrills[component] != "" }
+
+// CasesWithin returns the number of cases that a budget allows. 0 means the component's default. The budget sets
+// no deadline, so that a gate tests the same on a slow machine and in every shard.
+func CasesWithin(component string, budget time.Duration) int {
+	table := casegen.TableOf(component)
+	budget = cmp.Or(budget, table.DefaultBudget.AsTimeDuration())
+	return min(max(1, int(budget/table.CaseDuration.AsTimeDuration())), MaxCases)
 }
 
 type drillEntry struct {
-	Name   string               `json:"name"`
-	Label  string               `json:"label,omitempty"`
-	Params rolloutstates.Params `json:"params"`
+	Name   string             `json:"name"`
+	Label  string             `json:"label,omitempty"`
+	Params statescript.Params `json:"params"`
 }
 
 // drillOf returns a drill as YAML. Each entry is on its own line, so that the drill can have any number.
@@ -61,13 +65,21 @@ func drillOf(name string, entries []drillEntry) []byte {
 	return text
 }
 
-// generate returns a drill of generated cases.
-func generate(o campaign.CaseOptions) (*drills.Drill, error) {
-	numbers := o.Numbers()
-	all := rolloutcases.Generate(o.Seed, slices.Max(numbers))
-	return drills.Load(GeneratedDrill, drillOf(GeneratedDrill, lists.Map(numbers, func(n int) drillEntry {
-		return drillEntry{rolloutstates.Name, fmt.Sprint("case ", n), all[n-1]}
-	})))
+func entryOf(number int, params statescript.Params) drillEntry {
+	return drillEntry{params.ScenarioName(), fmt.Sprint("case ", number), params}
+}
+
+// generate returns a drill of the generated cases, and of those for the user's Rollouts.
+func (f *Gate) generate() (*drills.Drill, error) {
+	numbers := f.Cases.Numbers()
+	all := casegen.TableOf(f.Component).Generate(f.Cases.Seed, slices.Max(numbers))
+	own, err := f.userEntries(len(all) + 1)
+	if err != nil {
+		return nil, err
+	}
+	name := generatedDrills[f.Component]
+	entries := lists.Map(numbers, func(n int) drillEntry { return entryOf(n, all[n-1]) })
+	return drills.Load(name, drillOf(name, append(entries, own...)))
 }
 
 // CasesOf returns the cases among a gate's cells, without runs. It leaves out those whose cells are not
@@ -76,7 +88,7 @@ func (f *Gate) CasesOf(cells []plan.Cell, selected []string) (out []*Case) {
 	pairs := lists.Filter(cells, func(c plan.Cell) bool { return isCase(c) && !c.IsRerun() })
 	numbers := campaign.CaseOptions{Count: len(pairs) / 2}.Numbers()
 	if f.Cases != nil {
-		numbers = f.Cases.Numbers()[:len(pairs)/2]
+		numbers = append(f.Cases.Numbers(), userCaseNumbers(f.Cases.Workloads)...)[:len(pairs)/2]
 	}
 	isSelected := sets.New(selected...)
 	for i, number := range numbers {
@@ -87,13 +99,15 @@ func (f *Gate) CasesOf(cells []plan.Cell, selected []string) (out []*Case) {
 	return out
 }
 
-func paramsOf(c plan.Cell) (out rolloutstates.Params) {
+func paramsOf(c plan.Cell) (out statescript.Params) {
 	_ = json.Unmarshal(c.Params, &out) // planning has validated them
 	return out
 }
 
 // isCase reports whether the gate compares the states of a cell's runs.
-func isCase(c plan.Cell) bool { return c.Scenario == rolloutstates.Name }
+func isCase(c plan.Cell) bool {
+	return c.Scenario == statescript.RolloutName || c.Scenario == statescript.WorkloadName
+}
 
 // addRuns adds the runs of cases to them, and returns the other results.
 func addRuns(cases []*Case, results []scheduler.Result) (others []scheduler.Result, err error) {
@@ -115,16 +129,24 @@ func unusableRecording(dir engine.RunDir, err error) error {
 	return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot use the recording in %s: %w", dir, err)}
 }
 
+// MoreRuns returns the cells to run next, if any, and what for. budget is the number of cases that limits shrinking.
+func MoreRuns(cases []*Case, o changes.Options, budget int) (cells []plan.Cell, purpose string) {
+	if cells := Reruns(cases, o); len(cells) > 0 {
+		return cells, "tell differences from races"
+	}
+	return nextVariants(cases, o, budget), "shrink the cases"
+}
+
 // rerunCases repeats the cases that differ until they are decided, and then shrinks them. It returns those
 // runs, and exit codes for an interruption or an incomplete cleanup.
 func (f *Gate) rerunCases(ctx context.Context, x *campaignrun.Executor,
 	cases []*Case) (all []scheduler.Result, codes []int, err error) {
+	removeClusters := x.KeepClusters(ctx)
+	defer func() { codes = append(codes, removeClusters()...) }()
 	o, err := f.changeOptions()
+	budget := cmp.Or(f.Cases, &campaign.CaseOptions{}).Count
 	for err == nil && len(codes) == 0 {
-		cells, purpose := Reruns(cases, o), "tell differences from races"
-		if len(cells) == 0 && f.Cases != nil {
-			cells, purpose = nextVariants(cases, o, f.Cases.Count), "shrink the cases that fail"
-		}
+		cells, purpose := MoreRuns(cases, o, budget)
 		if len(cells) == 0 {
 			break
 		}

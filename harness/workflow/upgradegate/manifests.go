@@ -29,6 +29,12 @@ func (f *Gate) UserManifests(p *plan.Plan) map[string]string {
 			out[c.Name] = path
 		}
 	}
+	for _, c := range f.CasesOf(p.Cells, plan.CellNames(p.Cells)) {
+		if f.isUserCase(c.Number) {
+			reference, _ := f.userRollouts()
+			out[c.Old.Cell.Name], out[c.New.Cell.Name] = reference, reference
+		}
+	}
 	return out
 }
 
@@ -44,7 +50,7 @@ func (f *Gate) DescribeManifests(p *plan.Plan) string {
 		out = "No cell uses your manifests; all use Reckon's samples."
 	}
 	switch {
-	case f.Component == scenario.ArgoRollouts:
+	case f.Component == scenario.ArgoRollouts && f.Cases == nil:
 		path := "."
 		if f.ManifestsPath != "" && !strings.ContainsAny(f.ManifestsPath, "?#") {
 			path = f.ManifestsPath

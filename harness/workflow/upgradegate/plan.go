@@ -20,7 +20,6 @@ import (
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/search"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
 )
 
 // GatePlan holds a gate's three plans: the old version, the new version, and the upgrade itself.
@@ -113,7 +112,9 @@ func (f *Gate) makePlan() (GatePlan, error) {
 	}
 	out := GatePlan{upgrades: &plan.Plan{}}
 	planOne := planVersion
-	if f.Drill == "" && f.RolloutPath != "" && f.Component == scenario.ArgoRollouts {
+	if f.Cases != nil {
+		planOne = f.planGenerated
+	} else if f.Drill == "" && f.RolloutPath != "" && f.Component == scenario.ArgoRollouts {
 		planOne = f.planForUserRollout
 	}
 	if out.old, err = planOne(d, f.Overrides, f.Component, cmp.Or(f.oldQuery, f.OldVersion)); err != nil || f.HasNothingNewer() {
@@ -137,7 +138,7 @@ func (f *Gate) checkCaseOptions(p GatePlan) error {
 	switch hasCases := slices.ContainsFunc(p.new.Cells, isCase); {
 	case hasCases && f.BaselinesDir != "":
 		return fmt.Errorf("--baselines cannot be combined with the scenario %s, whose cases the gate must be "+
-			"able to repeat on both versions", rolloutstates.Name)
+			"able to repeat on both versions", lists.Filter(p.new.Cells, isCase)[0].Scenario)
 	case !hasCases && (len(f.Istio.Accept) > 0 || f.Istio.AcceptPath != ""):
 		return errors.New("--accept and --accept-file work only with generated cases, with the drills that " +
 			"they save, and with `reckon gate istio` without --drill")
@@ -167,13 +168,33 @@ func (f *Gate) dropFixedVersions(p GatePlan) {
 // loadDrill returns the drill that runs on both versions.
 func (f *Gate) loadDrill() (*drills.Drill, error) {
 	if f.Cases != nil {
-		return generate(*f.Cases)
+		return f.generate()
 	}
 	name := cmp.Or(f.Drill, defaultDrills[f.Component])
 	if name == "" {
 		return nil, fmt.Errorf("there is no default drill for %s; choose one with --drill", f.Component)
 	}
 	return drills.Find(name)
+}
+
+// planGenerated is like planVersion for the generated drill. The gate of Kubernetes also runs its default drill,
+// whose cells have terminating pods, drains and predictions.
+func (f *Gate) planGenerated(d *drills.Drill, o plan.Overrides, component, version string) (*plan.Plan, error) {
+	o.RolloutPath = "" // the drill holds the Rollout
+	p, err := planVersion(d, o, component, version)
+	if err != nil || component != scenario.Kubernetes || len(f.Cases.Only) > 0 {
+		return p, err
+	}
+	fixed, err := drills.Find(defaultDrills[component])
+	if err != nil {
+		return nil, err
+	}
+	more, err := planVersion(fixed, o, component, version)
+	if err != nil {
+		return nil, err
+	}
+	p.Cells, p.Parallel = append(p.Cells, more.Cells...), more.Parallel
+	return p, nil
 }
 
 // planForUserRollout is like planVersion for the default drill, whose entries set parameters that not

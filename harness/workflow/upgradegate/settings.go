@@ -38,7 +38,7 @@ func (f *Gate) ApplySettings(ctx context.Context, file string) error {
 		applied = f.applyToManifests(ctx, ref, settings)
 	}
 	for _, guard := range slices.Sorted(maps.Keys(settings.Limits)) {
-		if workload != "" && f.hasGuard(guard) {
+		if workload != "" && f.Cases == nil && f.hasGuard(guard) {
 			f.GuardLimits = slices.Insert(f.GuardLimits, 0, fmt.Sprintf("%s=%g", guard, settings.Limits[guard])) // the last one counts
 			applied = append(applied, fmt.Sprintf("limit of %s is %g, unless --guard sets it", guard, settings.Limits[guard]))
 		}

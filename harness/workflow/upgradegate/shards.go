@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
@@ -15,7 +16,7 @@ import (
 )
 
 // selectShard returns the cells of m that this machine runs, and marks m as a shard unless shard is empty.
-// Both versions of a case are in one shard, so that it can rerun them. The first shard has the upgrade.
+// Both versions of a case are in one shard, so that it can rerun them. The first shard has all other cells.
 func (f *Gate) selectShard(m *campaign.Manifest, shard string) ([]plan.Cell, error) {
 	if shard == "" {
 		return m.Plan.Cells, nil
@@ -25,7 +26,7 @@ func (f *Gate) selectShard(m *campaign.Manifest, shard string) ([]plan.Cell, err
 		return nil, err
 	}
 	if f.Cases == nil || f.Chaos != nil || f.MaxSearchedScripts != 0 {
-		return nil, errors.New("only the generated cases of argo-rollouts can be split, without --chaos and --search")
+		return nil, errors.New("only a gate with generated cases can be split, without --chaos and --search")
 	}
 	m.ShardInfo = &campaign.ShardInfo{Shard: own, AllCellNames: plan.CellNames(m.Plan.Cells)}
 	cases := f.CasesOf(m.Plan.Cells, m.ShardInfo.AllCellNames)
@@ -53,24 +54,38 @@ func Merge(ctx context.Context, x *campaignrun.Executor, pieces []campaign.Merge
 		f := gateOf(m)
 		f.campaignDir = x.CampaignDir()
 		cases := f.CasesOf(m.Plan.Cells, m.SelectedCells)
-		upgrades, err := addRuns(cases, all)
+		others, err := addRuns(cases, all)
 		if err != nil {
 			return err
 		}
 		var sides GateRuns
-		sides[2], _ = campaignrun.JudgedRuns(upgrades)
-		result, err := f.Decide(sides, cases, codes, missingUpgrades(upgrades)...)
+		for _, r := range others {
+			runs, _ := campaignrun.JudgedRuns([]scheduler.Result{r})
+			side := sideInPlan(m.Plan, r.Cell)
+			sides[side] = append(sides[side], runs...)
+		}
+		result, err := f.Decide(sides, cases, codes, missingRuns(others)...)
 		if err != nil {
 			return err
 		}
-		x.WriteGatePage(all, &result, nil, nil)
+		x.WriteGatePage(all, &result, sides[0], sides[1])
 		return printResult(result, sides)
 	})
 }
 
-// missingUpgrades returns an inconclusive result for each run of the upgrade that no shard has.
-func missingUpgrades(upgrades []scheduler.Result) (out []gate.CellResult) {
-	for _, r := range upgrades {
+// sideInPlan returns the index into GateRuns of a cell of a combined plan, in which the versions alternate.
+func sideInPlan(p *plan.Plan, cell plan.Cell) int {
+	isUpgrade := func(c plan.Cell) bool { return !isCase(c) && len(c.UpgradeVersions) > 0 }
+	if isUpgrade(cell) {
+		return 2
+	}
+	compared := slices.DeleteFunc(slices.Clone(p.Cells), isUpgrade)
+	return slices.Index(plan.CellNames(compared), cell.Name) % 2
+}
+
+// missingRuns returns an inconclusive result for each run that no shard has.
+func missingRuns(results []scheduler.Result) (out []gate.CellResult) {
+	for _, r := range results {
 		if r.Outcome == nil {
 			id := compare.CellID{Scenario: r.Cell.Scenario, Cell: r.Cell.Name, Provider: r.Cell.Provider}
 			out = append(out, gate.CellResult{CellID: id, Class: gate.Inconclusive, PairIndex: -1,

@@ -7,21 +7,21 @@ import (
 	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutcases"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutstates"
+	"reckon.dev/reckon/scenarios/repeatable/casegen"
+	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
 // variantsPerCase limits the variants that a gate runs. One takes about a fifth of the time of a case, and a
 // change needs 20 to 40.
 const variantsPerCase = 4
 
-func variantKey(params rolloutstates.Params) string {
+func variantKey(params statescript.Params) string {
 	text, _ := json.Marshal(params) // they were planned from JSON
 	return string(text)
 }
 
 // addVariant returns the variant with the given parameters, and adds it if it is new.
-func (c *Case) addVariant(params rolloutstates.Params) *Case {
+func (c *Case) addVariant(params statescript.Params) *Case {
 	key := variantKey(params)
 	if c.variants == nil {
 		c.variants = map[string]*Case{}
@@ -34,7 +34,7 @@ func (c *Case) addVariant(params rolloutstates.Params) *Case {
 }
 
 // madeMoves returns the case with the moves that its runs made up to an occurrence.
-func (c *Case) madeMoves(o changes.Occurrence) rolloutstates.Params {
+func (c *Case) madeMoves(o changes.Occurrence) statescript.Params {
 	out := c.firstMoves(o.Move)
 	planned := out.Script
 	out.Script = planned[:1:1]
@@ -57,16 +57,16 @@ type shrinking struct {
 	options changes.Options
 	source  *Case
 	// origin is the source up to the change, and parts are its parts.
-	origin rolloutstates.Params
-	parts  []rolloutcases.Part
+	origin statescript.Params
+	parts  []casegen.Part
 
 	// smallest is the smallest case so far, and example is where it shows the change.
-	smallest rolloutstates.Params
+	smallest statescript.Params
 	example  changes.Occurrence
 	// needs is set once no part of smallest can be removed.
 	needs []string
 	// pending holds the variants that must run before the shrinking can go on.
-	pending []rolloutstates.Params
+	pending []statescript.Params
 }
 
 // shrink returns how far the variants so far shrink an entry.
@@ -75,7 +75,7 @@ func shrink(e changes.Entry, cases []*Case, o changes.Options) *shrinking {
 	for _, occurrence := range e.Evidence {
 		c := caseNumbered(cases, occurrence.Case)
 		origin := c.madeMoves(occurrence)
-		s := &shrinking{entry: e, options: o, source: c, origin: origin, parts: rolloutcases.PartsOf(origin),
+		s := &shrinking{entry: e, options: o, source: c, origin: origin, parts: casegen.PartsOf(origin),
 			smallest: origin, example: occurrence}
 		s.run()
 		if best == nil || s.cost() < best.cost() {
@@ -88,7 +88,7 @@ func shrink(e changes.Entry, cases []*Case, o changes.Options) *shrinking {
 // cost estimates the work that is left. A case with a cluster of its own is the last choice.
 func (s *shrinking) cost() int {
 	const ownCluster = 1000
-	cost := len(rolloutcases.PartsOf(s.smallest)) * len(s.smallest.Script)
+	cost := len(casegen.PartsOf(s.smallest)) * len(s.smallest.Script)
 	if !s.source.Old.Cell.SharesCluster && len(s.pending) > 0 {
 		cost += ownCluster
 	}
@@ -96,10 +96,15 @@ func (s *shrinking) cost() int {
 }
 
 func (s *shrinking) run() {
-	var removed []int
-	kept := make([]int, len(s.parts))
-	for i := range kept {
-		kept[i] = i
+	removed := s.guess()
+	if len(s.pending) > 0 {
+		return
+	}
+	var kept []int
+	for i := range s.parts {
+		if !slices.Contains(removed, i) {
+			kept = append(kept, i)
+		}
 	}
 	const firstGroups = 4
 	for size := (len(kept) + firstGroups - 1) / firstGroups; len(kept) > 0; {
@@ -125,15 +130,26 @@ func (s *shrinking) run() {
 	}
 	fields := lists.Map(kept, func(i int) string { return s.parts[i].Field })
 	s.needs = lists.Unique(lists.Filter(fields, func(field string) bool { return field != "" }))
-	if slices.Contains(rolloutcases.FieldsOf(s.smallest), "blueGreen") { // a case keeps its strategy
-		s.needs = slices.Insert(s.needs, 0, "blueGreen")
+	if !s.origin.HasRollout() { // a case keeps its kind
+		s.needs = slices.Insert(s.needs, 0, s.origin.Workload().Kind())
 	}
+}
+
+// guess returns the largest of the usual groups of parts without which the change shows.
+func (s *shrinking) guess() []int {
+	spare := lists.Filter(casegen.Guesses(s.parts), func(group []int) bool {
+		return len(group) > 0 && s.showsWithout(group)
+	})
+	if len(spare) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(spare, func(a, b []int) int { return len(a) - len(b) })
 }
 
 // showsWithout reports whether the change shows without some parts. It adds a variant that has not run to
 // s.pending.
 func (s *shrinking) showsWithout(removed []int) bool {
-	params := rolloutcases.Without(s.origin, lists.Map(removed, func(i int) rolloutcases.Part { return s.parts[i] }))
+	params := casegen.Without(s.origin, lists.Map(removed, func(i int) casegen.Part { return s.parts[i] }))
 	variant := s.source.variants[variantKey(params)]
 	if variant == nil {
 		s.pending = append(s.pending, params)
@@ -146,10 +162,10 @@ func (s *shrinking) showsWithout(removed []int) bool {
 	return ok
 }
 
-func sizeOf(p rolloutstates.Params) int { return len(rolloutcases.PartsOf(p)) }
+func sizeOf(p statescript.Params) int { return len(casegen.PartsOf(p)) }
 
-// nextVariants returns the cells that shrink the failing changes that are not known, the worst first. budget is
-// a number of cases.
+// nextVariants returns the cells that shrink the failing changes that are not known, the worst first, and then
+// the problems of both versions that are not known. budget is a number of cases.
 func nextVariants(cases []*Case, o changes.Options, budget int) (out []plan.Cell) {
 	// reserve keeps variants for the changes that come first, so that the budget finishes some.
 	const reserve = 25
@@ -157,8 +173,10 @@ func nextVariants(cases []*Case, o changes.Options, budget int) (out []plan.Cell
 	for _, c := range cases {
 		left -= len(c.variants)
 	}
-	entries, _ := changes.Group(lists.Map(cases, (*Case).forGrouping), o)
-	for _, e := range lists.Filter(entries, func(e changes.Entry) bool { return e.Fails() && e.Known == nil }) {
+	compared := lists.Map(cases, (*Case).forGrouping)
+	entries, _ := changes.Group(compared, o)
+	entries = append(lists.Filter(entries, changes.Entry.Fails), changes.GroupProblems(compared, o)...)
+	for _, e := range lists.Filter(entries, func(e changes.Entry) bool { return e.Known == nil }) {
 		s := shrink(e, cases, o)
 		if len(s.pending) > left {
 			break
@@ -174,7 +192,7 @@ func nextVariants(cases []*Case, o changes.Options, budget int) (out []plan.Cell
 }
 
 // variantCells returns the cells of a variant on both versions, unless it has been requested before.
-func (c *Case) variantCells(params rolloutstates.Params) (out []plan.Cell) {
+func (c *Case) variantCells(params statescript.Params) (out []plan.Cell) {
 	if c.variants[variantKey(params)] != nil {
 		return nil
 	}

@@ -7,11 +7,10 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutcases"
+	"reckon.dev/reckon/scenarios/repeatable/casegen"
 )
 
 // runWithFault returns a run in which the new version loses a label at the first "wait" after an "update" of a
@@ -22,7 +21,7 @@ func runWithFault(cell plan.Cell, isNew bool) states.Run {
 	label, isUpdated := "set", false
 	for i, m := range params.Script {
 		isUpdated = isUpdated || m.Keyword == "update"
-		if isNew && isUpdated && m.Wait != nil && slices.Contains(rolloutcases.FieldsOf(params), "rollbackWindow") {
+		if isNew && isUpdated && m.Wait != nil && slices.Contains(casegen.FieldsOf(params), "rollbackWindow") {
 			label = states.Unset
 		}
 		state := states.State{"Rollout app": {"metadata.labels.a": label}}
@@ -31,13 +30,14 @@ func runWithFault(cell plan.Cell, isNew bool) states.Run {
 	return r
 }
 
-func TestAChangeIsShrunkToItsCause(t *testing.T) {
-	t.Parallel()
-	f, p := planCases(t, campaign.CaseOptions{Seed: 1, Count: 26})
-	f.campaignDir = t.TempDir()
-	cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
-	runs := 0
-	for cells := p.Cells; len(cells) > 0; runs += len(cells) {
+// runWithFaultUntilDone runs cells and all that follow from them. It counts the latter.
+func runWithFaultUntilDone(t *testing.T, f *Gate, cases []*Case, cells []plan.Cell) (runs int) {
+	t.Helper()
+	o, err := f.changeOptions()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for ; len(cells) > 0; runs += len(cells) {
 		for _, c := range cases {
 			for _, cell := range slices.DeleteFunc(slices.Clone(cells), func(cell plan.Cell) bool {
 				return c.sideOf(cell) == nil
@@ -50,11 +50,17 @@ func TestAChangeIsShrunkToItsCause(t *testing.T) {
 				side.Runs = append(side.Runs, runWithFault(cell, side == &target.New))
 			}
 		}
-		cells = Reruns(cases, changes.Options{})
-		if len(cells) == 0 {
-			cells = nextVariants(cases, changes.Options{}, f.Cases.Count)
-		}
+		cells, _ = MoreRuns(cases, o, f.Cases.Count)
 	}
+	return runs
+}
+
+func TestAChangeIsShrunkToItsCause(t *testing.T) {
+	t.Parallel()
+	f, p := planCases(t, campaign.CaseOptions{Seed: 1, Count: 26})
+	f.campaignDir = t.TempDir()
+	cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+	runs := runWithFaultUntilDone(t, f, cases, p.Cells)
 	result, err := f.Decide(GateRuns{}, cases, nil)
 	if err != nil || len(result.Changes) != 1 {
 		t.Fatalf("got %+v, %v; want one change", result.Changes, err)

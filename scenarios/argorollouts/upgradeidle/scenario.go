@@ -144,7 +144,7 @@ func (p *Params) loadFiles(dir func(string) string) error {
 	}
 	p.Inventory = p.inventory(f)
 	if p.selectsOneRollout() {
-		p.Inventory.Stored = store(redacted(f))
+		p.Inventory.Stored = store(adapted(f))
 	}
 	return nil
 }

@@ -64,13 +64,10 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if err != nil {
 		return err
 	}
-	if p.ManifestPath != "" {
-		f = redacted(f)
-	}
 	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
-	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Rollouts, states: objectCache{},
+	s := &upgradeScript{Params: p, st: st, manifests: adapted(f), members: p.Inventory.Rollouts, states: objectCache{},
 		commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}
-	return upgrades.WithPodBinding(ctx, st, s.run)
+	return s.run(ctx)
 }
 
 func (s *upgradeScript) run(ctx context.Context) error {

@@ -7,6 +7,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/upgrades"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // StoredObjects holds what a run creates, so that it can be resumed after the files have changed, or run
@@ -33,9 +34,9 @@ func store(f *manifest.Set) *StoredObjects {
 	return &StoredObjects{Dependencies: lists.Map(f.Dependencies, convert), Rollouts: lists.Map(f.Rollouts, convert)}
 }
 
-// redacted returns a set with the Dependencies and Rollouts of f, without their values.
-func redacted(f *manifest.Set) *manifest.Set {
-	return &manifest.Set{Dependencies: upgrades.Redacted(f.Dependencies), Rollouts: upgrades.Redacted(f.Rollouts)}
+// adapted returns a set with the Dependencies and Rollouts of f, as a run creates them.
+func adapted(f *manifest.Set) *manifest.Set {
+	return &manifest.Set{Dependencies: userobjects.AdaptAll(f.Dependencies), Rollouts: userobjects.AdaptAll(f.Rollouts)}
 }
 
 // plannedManifests returns a set whose Dependencies and Rollouts are those of the plan. It fails if they

@@ -38,6 +38,7 @@ spec:
 		if err != nil {
 			t.Fatal(err)
 		}
+		want = adapted(want)
 		raw, _ := json.Marshal(planned)
 		if err := json.Unmarshal(raw, resumed); err != nil {
 			t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/upgrades"
+	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
 // Names of the script's steps. stepStart and stepWatch are prefixes, as in "start kube-apiserver
@@ -59,7 +60,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		return upgrades.ManifestsChangedError(p.ManifestsPath)
 	}
 	if p.ManifestsPath != "" {
-		f.Objects = upgrades.Redacted(f.Objects)
+		f.Objects = userobjects.AdaptAll(f.Objects)
 	}
 	w := &workload.Script{Driver: st}
 	waitIdle := func(ctx context.Context) error { return p.waitIdle(ctx, st) }
@@ -69,7 +70,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		w.AddStep(c.step(stepStart), func(ctx context.Context) error { return st.Kubernetes.Replace(ctx, c.component, c.to) })
 		w.AddStep(c.step(stepWatch), w.WaitWhileAlive(p.WatchDuration.AsTimeDuration()), waitIdle)
 	}
-	return upgrades.WithPodBinding(ctx, st, w.Run)
+	return w.Run(ctx)
 }
 
 // waitIdle waits until no workload or pod has changed for SettleTime.

@@ -18,11 +18,13 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// Placeholders for values that are known only when a run starts.
+// NamespacePlaceholder stands for the namespace of a run.
+const NamespacePlaceholder = "RUN-NAMESPACE"
+
+// Placeholders for other values that are known only when a run starts.
 const (
-	namespacePlaceholder = "RUN-NAMESPACE"
-	nodePlaceholder      = "RUN-NODE"
-	imagePlaceholder     = "RUN-TEST-APP"
+	nodePlaceholder  = "RUN-NODE"
+	imagePlaceholder = "RUN-TEST-APP"
 )
 
 // Collect returns a workload of any kind and the objects that are deployed with it, adapted to a test
@@ -54,7 +56,7 @@ func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set
 		}
 	}
 	for _, ns := range namespaces {
-		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: "Namespace " + ns, Applied: namespacePlaceholder,
+		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: "Namespace " + ns, Applied: NamespacePlaceholder,
 			Reason: judge.ReasonOwnNamespace})
 	}
 	for _, o := range slices.Clone(s.Objects) {
@@ -80,7 +82,7 @@ var reasonUnknownRoute = scenario.Deciding(judge.AspectTraffic, "the test cluste
 
 // UseRunNamespace sets a field of o to the name of the run's namespace.
 func (s *Set) UseRunNamespace(o *unstructured.Unstructured, field string, reason judge.Reason) {
-	s.Replace(o, field, namespacePlaceholder, reason)
+	s.Replace(o, field, NamespacePlaceholder, reason)
 }
 
 func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []string) {
@@ -115,7 +117,7 @@ func (s *Set) adapt(o *unstructured.Unstructured, namespace string, keptArgs []s
 		for _, field := range hostFields(o) {
 			host, _ := Get(o, field).(string)
 			if parts := strings.Split(host, "."); len(parts) > 1 && parts[1] == namespace && (len(parts) == 2 || parts[2] == "svc") {
-				parts[1] = namespacePlaceholder
+				parts[1] = NamespacePlaceholder
 				s.Replace(o, field, strings.Join(parts, "."), judge.ReasonNamespaceReference)
 			}
 		}

@@ -1,4 +1,4 @@
-// Package mutate rewrites the sources of Argo Rollouts, so that its statements mark when they run, and small
+// Package mutate rewrites the sources of a controller, so that its statements mark when they run, and small
 // mutations can be switched on.
 package mutate
 
@@ -22,15 +22,6 @@ import (
 
 //go:embed switches/switches.go
 var switchesSource []byte
-
-const switchesImport = "github.com/argoproj/argo-rollouts/switches"
-
-// measuredDirs are the controller's main packages, with those below them. They leave out the metric
-// providers, the kubectl plugin, generated code, and what only starts the process.
-var measuredDirs = []string{"analysis", "experiments", "ingress", "rollout", "service", "pkg/apis/rollouts/validation",
-	"utils/analysis", "utils/annotations", "utils/conditions", "utils/controller", "utils/defaults", "utils/evaluate",
-	"utils/experiment", "utils/ingress", "utils/istio", "utils/replicaset", "utils/rollout", "utils/service",
-	"utils/template"}
 
 // A Kind is a statement, or a kind of mutation.
 type Kind string
@@ -64,14 +55,14 @@ func (p Point) String() string { return fmt.Sprintf("%s:%d: %s: %s", p.File, p.L
 // Dir returns the directory of the point's package.
 func (p Point) Dir() string { return path.Dir(p.File) }
 
-// Instrument rewrites the measured packages of the module in root, and returns their points.
-func Instrument(root string) (points []Point, err error) {
-	for _, dir := range measuredDirs {
+// Instrument rewrites some packages of the module in root, with those below them, and returns their points.
+func Instrument(root, module string, dirs []string) (points []Point, err error) {
+	for _, dir := range dirs {
 		err := fs.WalkDir(os.DirFS(root), dir, func(name string, entry fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
 				return err
-			case entry.IsDir() && slices.Contains([]string{"mocks", "testdata"}, entry.Name()):
+			case entry.IsDir() && slices.Contains([]string{"mocks", "testdata", "config"}, entry.Name()):
 				return fs.SkipDir
 			case !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go"):
 				return nil
@@ -80,7 +71,7 @@ func Instrument(root string) (points []Point, err error) {
 			if err != nil {
 				return err
 			}
-			rewritten, err := rewrite(name, source, &points)
+			rewritten, err := rewrite(module, name, source, &points)
 			return cmp.Or(err, os.WriteFile(filepath.Join(root, name), rewritten, 0o644))
 		})
 		if err != nil {
@@ -112,7 +103,7 @@ type textEdit struct {
 	order int
 }
 
-func rewrite(name string, source []byte, points *[]Point) ([]byte, error) {
+func rewrite(module, name string, source []byte, points *[]Point) ([]byte, error) {
 	files := token.NewFileSet()
 	parsed, err := parser.ParseFile(files, name, source, parser.SkipObjectResolution)
 	if err != nil {
@@ -129,7 +120,7 @@ func rewrite(name string, source []byte, points *[]Point) ([]byte, error) {
 	if len(r.edits) == 0 {
 		return source, nil
 	}
-	r.open(parsed.Name.End(), fmt.Sprintf("; import %q", switchesImport))
+	r.open(parsed.Name.End(), fmt.Sprintf("; import %q", module+"/switches"))
 	slices.SortFunc(r.edits, func(a, b textEdit) int { return cmp.Or(a.start-b.start, a.order-b.order) })
 	var out []byte
 	done := 0

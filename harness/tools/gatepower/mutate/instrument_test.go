@@ -28,7 +28,7 @@ func main() { fmt.Print(clamp(2), clamp(5)) }
 func TestEachMutationChangesTheProgramOnlyWhenItIsOn(t *testing.T) {
 	t.Parallel()
 	var points []Point
-	rewritten, err := rewrite("main.go", []byte(sampleProgram), &points)
+	rewritten, err := rewrite("example.com/m", "main.go", []byte(sampleProgram), &points)
 	if err != nil {
 		t.Fatal(err)
 	}

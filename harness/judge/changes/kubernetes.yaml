@@ -1,0 +1,56 @@
+# What releases of Kubernetes change in the generated cases. argo-rollouts.yaml describes the format. The rows up to
+# v1.34 were observed. The later ones are written from the release notes and the feature gates.
+
+- id: statefulset-scale-down-order
+  summary: >-
+    A StatefulSet now scales down past a pod that is ready, but has yet to reach minReadySeconds. Before, it waited
+    until that pod was available.
+  releases: [v1.34.0]
+  pull: 130909
+  effect: changed
+  needs: [StatefulSet, minReadySeconds]
+  changes:
+  - [Pod .*, "", present, absent]
+  diverges: true
+
+- id: terminating-replicas
+  summary: The status of a Deployment and of a ReplicaSet now counts the terminating pods.
+  releases: [v1.35.0]
+  pull: 133087
+  effect: changed
+  needs: [Deployment]
+  changes:
+  - [(Deployment|ReplicaSet) .*, status.terminatingReplicas, unset]
+
+- id: statefulset-max-unavailable
+  summary: A StatefulSet now keeps rollingUpdate.maxUnavailable, and replaces that many pods at once.
+  releases: [v1.37.0]
+  pull: 139466
+  effect: changed
+  needs: [StatefulSet, updateStrategy.rollingUpdate.maxUnavailable]
+  changes:
+  - [StatefulSet .*, spec.updateStrategy.rollingUpdate.maxUnavailable, unset, "[2-9]"]
+  newField: true
+  also: [[.*]]
+
+- id: statefulset-max-unavailable-default
+  summary: The rollingUpdate.maxUnavailable of a StatefulSet now defaults to 1.
+  releases: [v1.37.0]
+  pull: 139466
+  effect: changed
+  needs: [StatefulSet]
+  changes:
+  - [StatefulSet .*, spec.updateStrategy.rollingUpdate.maxUnavailable, unset, "1"]
+
+- id: on-delete-revision
+  summary: With OnDelete, the currentRevision of a StatefulSet now follows once all pods have been replaced.
+  releases: [v1.37.0]
+  pull: 136833
+  effect: changed
+  needs: [StatefulSet, updateStrategy.type]
+  changes:
+  - [StatefulSet .*, status.currentRevision]
+  diverges: true
+  also:
+  - [StatefulSet .*, status.currentReplicas]
+  - [ControllerRevision .*]

@@ -1,0 +1,61 @@
+package gate
+
+import (
+	"cmp"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/changes"
+	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// A WorkloadResult is what an upgrade changes for one of the user's workloads.
+type WorkloadResult struct {
+	Name string `json:"name"`
+	// Case is the number of the case that ran the workload, or one like it.
+	Case int `json:"case,omitempty"`
+	// Changes lists the IDs of the changes that this case shows. MayAffect lists those that only other cases
+	// show, with fields that the workload has.
+	Changes   []string `json:"changes,omitempty"`
+	MayAffect []string `json:"mayAffect,omitempty"`
+	// Gap says why the script was not compared to its end, if it was not.
+	Gap string `json:"gap,omitempty"`
+	// Replaced lists the workload's fields that could not run.
+	Replaced []string `json:"replaced,omitempty"`
+}
+
+// AddWorkloads adds the result of each of the user's workloads. Call it after AddCases. A workload that cannot
+// run leaves the gate undecided, and so does each of the unread sources.
+func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, cases []CaseResult) {
+	missing := slices.Clone(unread)
+	for _, w := range workloads {
+		out := WorkloadResult{Name: w.Name, Case: w.Case, Gap: gapOf(w, cases), Replaced: w.Replaced}
+		for _, e := range d.Changes {
+			if slices.Contains(e.Workloads, w.Name) {
+				out.Changes = append(out.Changes, e.ID)
+			} else if slices.Contains(e.MayAffect, w.Name) {
+				out.MayAffect = append(out.MayAffect, e.ID)
+			}
+		}
+		d.Workloads = append(d.Workloads, out)
+		if w.NotRun != "" {
+			missing = append(missing, w.Name+" cannot run: "+w.NotRun)
+		}
+	}
+	if len(missing) > 0 {
+		d.Add(CellResult{CellID: compare.CellID{Cell: "your manifests"}, Class: Inconclusive, Reasons: missing,
+			PairIndex: -1})
+	}
+}
+
+func gapOf(w changes.Workload, cases []CaseResult) string {
+	switch c, exists := lists.Find(cases, func(c CaseResult) bool { return c.Number == w.Case }); {
+	case !exists:
+		return cmp.Or(w.NotRun, "another shard runs it")
+	case c.SharedEnding != "":
+		return "on both versions, " + c.SharedEnding
+	case !c.IsComplete:
+		return cmp.Or(c.Failure, "it has no complete run on each version")
+	}
+	return ""
+}

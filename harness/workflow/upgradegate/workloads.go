@@ -1,0 +1,64 @@
+package upgradegate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"reckon.dev/reckon/harness/judge/changes"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/scenarios/repeatable/casegen"
+	"reckon.dev/reckon/scenarios/repeatable/usercases"
+)
+
+// userRollouts returns the reference to the user's Rollouts that get generated scripts, and its flag.
+func (f *Gate) userRollouts() (reference, flag string) {
+	switch {
+	case f.Cases == nil || f.Component != scenario.ArgoRollouts:
+		return "", ""
+	case f.ManifestsPath != "":
+		return f.manifestsReference(), f.manifestsFlag()
+	}
+	return f.RolloutPath, "--rollout"
+}
+
+// userEntries returns a case for each distinct Rollout of the user's, numbered from first. It lists the Rollouts
+// in f.Cases.
+func (f *Gate) userEntries(first int) (out []drillEntry, err error) {
+	reference, flag := f.userRollouts()
+	if reference == "" {
+		return nil, nil
+	}
+	found, err := usercases.Load(reference, f.Cases.Seed)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", flag, err)
+	}
+	for i, params := range found.Cases {
+		out = append(out, entryOf(first+i, params))
+	}
+	f.Cases.Unread = found.Unread
+	f.Cases.Workloads = lists.Map(found.Rollouts, func(ro usercases.Rollout) changes.Workload {
+		w := changes.Workload{Name: ro.Name, Fields: ro.Fields}
+		if ro.Err != nil {
+			w.NotRun = ro.Err.Error()
+			return w
+		}
+		running := casegen.FieldsOf(found.Cases[ro.Case])
+		w.Case = first + ro.Case
+		w.Replaced = lists.Filter(ro.Fields, func(field string) bool { return !slices.Contains(running, field) })
+		return w
+	})
+	return out, nil
+}
+
+func userCaseNumbers(workloads []changes.Workload) []int {
+	numbers := lists.Map(workloads, func(w changes.Workload) int { return w.Case })
+	return lists.Filter(lists.Unique(numbers), func(n int) bool { return n > 0 })
+}
+
+// isUserCase reports whether a case runs one of the user's Rollouts.
+func (f *Gate) isUserCase(number int) bool {
+	return slices.Contains(userCaseNumbers(cmp.Or(f.Cases, &campaign.CaseOptions{}).Workloads), number)
+}

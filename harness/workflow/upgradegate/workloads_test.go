@@ -1,0 +1,125 @@
+package upgradegate
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/changes"
+	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/campaign"
+	"reckon.dev/reckon/harness/workflow/plan"
+)
+
+func rolloutText(name, spec string) string {
+	return fmt.Sprintf(`---
+apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata: {name: %[1]s, namespace: shop, annotations: null}
+spec:
+  selector: {matchLabels: {app: %[1]s}}
+  template:
+    metadata: {labels: {app: %[1]s}}
+    spec: {containers: [{name: app, image: %[1]s, env: [{name: DB_PASSWORD, value: hunter2-secret}]}]}
+  %[2]s
+`, name, spec)
+}
+
+const (
+	paused   = "replicas: 20\n  strategy: {canary: {steps: [{setWeight: 10}, {pause: {duration: 30s}}]}}"
+	windowed = "rollbackWindow: {revisions: 1}\n  strategy: {canary: {}}"
+	analyzed = `strategy: {canary: {analysis: {templates: [{templateName: errors}]}}}
+---
+apiVersion: argoproj.io/v1alpha1
+kind: AnalysisTemplate
+metadata: {name: errors, namespace: shop}
+spec:
+  metrics:
+  - name: rate
+    count: 50
+    failureLimit: 9
+    interval: 5m
+    failureCondition: result[0] > 0.01
+    provider: {prometheus: {address: "http://prometheus.example:9090", query: errors}}
+  - {name: other, provider: {datadog: {query: errors}}}`
+)
+
+// planManifests plans a gate with the first generated case, which has a rollbackWindow.
+func planManifests(t *testing.T, text string) (*Gate, *plan.Plan) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "rollouts.yaml")
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	f := &Gate{Component: scenario.ArgoRollouts, OldVersion: "v1.10.1", NewVersion: "v1.10.1", ManifestsPath: file,
+		Cases: &campaign.CaseOptions{Seed: 1, Count: 26, Only: []int{1}}}
+	p, err := f.Plan(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	joined, _ := p.Combined(f)
+	return f, joined
+}
+
+func TestRolloutsThatDifferOnlyInNamesShareACase(t *testing.T) {
+	t.Parallel()
+	f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", windowed)+rolloutText("c", paused)+
+		rolloutText("d", strings.Replace(paused, "setWeight: 10", "setWeight: 20", 1)))
+	got := lists.Map(f.Cases.Workloads, func(w changes.Workload) string { return fmt.Sprint(w.Name, "=", w.Case) })
+	if want := "shop/a=2 shop/b=3 shop/c=2 shop/d=4"; strings.Join(got, " ") != want || len(f.UserManifests(p)) != 6 {
+		t.Errorf("got %q in the cells %v, want %s", got, f.UserManifests(p), want)
+	}
+}
+
+func TestAUsersCaseIsSmallAndHasNoValueOrAddress(t *testing.T) {
+	t.Parallel()
+	f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", analyzed))
+	whole, _ := json.Marshal([]any{p, f.Cases})
+	for _, private := range []string{"hunter2", "prometheus.example"} {
+		if strings.Contains(string(whole), private) {
+			t.Errorf("the plan has %q", private)
+		}
+	}
+	for _, part := range []string{`"replicas":3`, `"duration":"1h"`, `"count":2`, `"failureLimit":1`, "analysis fails",
+		"Substituted Rollout a spec.replicas: 3"} {
+		if !strings.Contains(string(p.Cells[2].Params)+string(p.Cells[4].Params), part) {
+			t.Errorf("no case of the user's has %s", part)
+		}
+	}
+}
+
+// runWithFault has a change that needs a rollbackWindow.
+func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
+	t.Parallel()
+	for spec, want := range map[string]string{paused: "pass []", windowed: "fail [shop/b]"} {
+		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", spec))
+		cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+		runWithFaultUntilDone(t, f, cases, p.Cells)
+		result, err := f.Decide(GateRuns{}, cases, nil)
+		if err != nil || len(result.Changes) != 1 {
+			t.Fatalf("got %+v, %v; want one change", result.Changes, err)
+		}
+		if got := fmt.Sprint(result.Outcome, " ", result.Changes[0].Workloads); got != want {
+			t.Errorf("%s: got %s, want %s", spec, got, want)
+		}
+	}
+}
+
+func TestAnUnreadableManifestLeavesTheGateUndecided(t *testing.T) {
+	t.Parallel()
+	f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", "strategy: {canary: ["))
+	cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+	for _, c := range cases {
+		c.Old.Runs = []states.Run{fakeRun(c.Old.Cell, 'a')}
+		c.New.Runs = c.Old.Runs
+	}
+	if result, err := f.Decide(GateRuns{}, cases, nil); err != nil || result.Outcome != judge.OutcomeInconclusive {
+		t.Errorf("got %s, %v", result.Outcome, err)
+	}
+}

@@ -1,0 +1,24 @@
+package statescript
+
+import (
+	"slices"
+
+	"reckon.dev/reckon/scenarios/shared/moves"
+	"reckon.dev/reckon/scenarios/shared/routing"
+)
+
+// ShouldKeep reports whether a controller is at fault if a guard is exceeded during the move with a number, which
+// counts from 1. With so few pods, rounding exceeds the guards on load. No guard can hold before the first
+// deployment is ready, or after the script itself has taken pods away or edited an object.
+// Kubernetes takes all pods down wherever a strategy such as Recreate allows it.
+func (p *Params) ShouldKeep(guard string, number int) bool {
+	made := p.Script[:min(number, len(p.Script))]
+	isDeployed := len(made) > 2 && made[1].Keyword == moveReady && made[1].Operand == "all"
+	return p.HasRollout() && guard == routing.GuardNoReadyPodTraffic && isDeployed &&
+		!slices.ContainsFunc(made, Move.doesHarm)
+}
+
+func (m Move) doesHarm() bool {
+	return m.MakeUnready != nil || m.Evict != nil || m.Patch != nil || m.ScaleTo != nil && *m.ScaleTo == 0 ||
+		slices.Contains([]string{moveDelete, moveOrphan, moves.RestartPods}, m.Keyword)
+}
