@@ -68,7 +68,7 @@ func (f *gateFlags) selectCases(cmd *cobra.Command) error {
 		return errors.New("--skip-upgrade cannot be combined with istio, or with --manifests that only the upgrade " +
 			"uses, because it would leave them untested")
 	}
-	if given("case") && f.ManifestsPath != "" && !runsManifests {
+	if why == "" && given("case") && f.ManifestsPath != "" && !runsManifests {
 		return errors.New("--case leaves out the upgrade, so for this gate it cannot be combined with --manifests")
 	}
 	if why == "" {

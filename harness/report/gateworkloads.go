@@ -15,7 +15,7 @@ import (
 // briefWorkloadGroups limits the sentences about the user's workloads at the start of a result.
 const briefWorkloadGroups = 8
 
-// A workloadFinding is what a result says about a workload. Those with a lower rank need more attention.
+// A workloadFinding describes the result for a workload. Those with a lower rank need more attention.
 type workloadFinding struct {
 	rank int
 	text string
@@ -30,7 +30,7 @@ func (g GateResult) findingFor(w gate.WorkloadResult) workloadFinding {
 	case open(w.Changes) != "":
 		return workloadFinding{0, "affected by " + open(w.Changes)}
 	case w.Gap != "":
-		return workloadFinding{1, "not tested to the end of the script: " + w.Gap}
+		return workloadFinding{1, "some moves were not compared: " + w.Gap}
 	case open(w.MayAffect) != "":
 		return workloadFinding{2, "may be affected by " + open(w.MayAffect) + ", which other cases show"}
 	case len(w.Changes) > 0:
@@ -39,7 +39,7 @@ func (g GateResult) findingFor(w gate.WorkloadResult) workloadFinding {
 	return workloadFinding{4, "no change in the script"}
 }
 
-// workloadSentences says what affects which of the user's workloads, the worst first.
+// workloadSentences describes what affects which of the user's workloads, the worst first.
 func (g GateResult) workloadSentences() (out []string) {
 	groups := lists.GroupBy(g.Workloads, g.findingFor)
 	slices.SortStableFunc(groups, func(a, b []gate.WorkloadResult) int {

@@ -77,7 +77,8 @@ var sharedCode = []feature{
 	{"canary.steps.experiment", "Experiment"},
 	{"canary.canaryMetadata", "canary.stableMetadata", "blueGreen.previewMetadata", "blueGreen.activeMetadata"},
 	{"canary.antiAffinity", "blueGreen.antiAffinity"},
-	{"canary.stableService", "canary.pingPong", "blueGreen"},
+	{"canary.stableService", "canary.pingPong", "blueGreen", "canary.trafficRouting."},
+	{"canary.steps.pause", "canary.steps.setWeight", "canary.steps."}, // they often only hold an update midway
 }
 
 var (

@@ -20,6 +20,13 @@ type CaseResult struct {
 	Failure string
 }
 
+// endsAtOnce reports whether both versions end the script with its first move.
+func (c CaseResult) endsAtOnce() bool { return c.SharedEnding != "" && c.Moves <= 1 }
+
+func (c CaseResult) isEndedByOneVersion() bool {
+	return slices.ContainsFunc(c.Differences(), func(d states.Difference) bool { return d.Changes[0].EndsScript() })
+}
+
 // Exercised states what the generated cases of a gate have compared.
 type Exercised struct {
 	Seed  int64 `json:"seed"`
@@ -48,10 +55,7 @@ func ExercisedBy(seed int64, cases []CaseResult, allFeatures, never []string) *E
 		if c.Race != nil {
 			out.Races++
 		}
-		endsEarly := c.SharedEnding != "" || slices.ContainsFunc(c.Differences(), func(d states.Difference) bool {
-			return d.Changes[0].EndsScript()
-		})
-		if c.IsComplete && !endsEarly && c.DivergedMoves == 0 {
+		if c.gap() == "" {
 			features = append(features, c.Features...)
 		}
 	}
@@ -64,11 +68,11 @@ func ExercisedBy(seed int64, cases []CaseResult, allFeatures, never []string) *E
 // AddCases adds the results of cases, and the changes that they show.
 func (d *Decision) AddCases(cases []CaseResult, entries []changes.Entry) {
 	d.Changes = entries
-	isTested := slices.ContainsFunc(cases, func(c CaseResult) bool { return c.SharedEnding == "" || c.Moves > 1 })
+	isTested := slices.ContainsFunc(cases, func(c CaseResult) bool { return !c.endsAtOnce() })
 	for _, c := range cases {
 		isShown := func(e changes.Entry) bool { return slices.Contains(e.Cases, c.Number) }
 		cell := classifyCase(c, lists.Filter(entries, isShown))
-		if !isTested && cell.Class == Unchanged { // every script ends with its first move
+		if !isTested && cell.Class == Unchanged {
 			cell.Class, cell.IsUnfinished = Inconclusive, true
 		}
 		d.Add(cell)

@@ -54,7 +54,7 @@ type Decision struct {
 	Changes []changes.Entry `json:"changes,omitempty"`
 	// Problems groups the harm that both versions do in those cases. It does not affect the outcome.
 	Problems []changes.Entry `json:"problems,omitempty"`
-	// Workloads says what those cases found for each of the user's workloads.
+	// Workloads holds what those cases found for each of the user's workloads.
 	Workloads []WorkloadResult `json:"workloads,omitempty"`
 	// Exercised is set if the gate has generated cases.
 	Exercised *Exercised `json:"exercised,omitempty"`

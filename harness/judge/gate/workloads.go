@@ -18,7 +18,7 @@ type WorkloadResult struct {
 	// show, with fields that the workload has.
 	Changes   []string `json:"changes,omitempty"`
 	MayAffect []string `json:"mayAffect,omitempty"`
-	// Gap says why the script was not compared to its end, if it was not.
+	// Gap gives the reason if some moves of the script were not compared.
 	Gap string `json:"gap,omitempty"`
 	// Replaced lists the workload's fields that could not run.
 	Replaced []string `json:"replaced,omitempty"`
@@ -29,7 +29,11 @@ type WorkloadResult struct {
 func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, cases []CaseResult) {
 	missing := slices.Clone(unread)
 	for _, w := range workloads {
-		out := WorkloadResult{Name: w.Name, Case: w.Case, Gap: gapOf(w, cases), Replaced: w.Replaced}
+		c, hasCase := lists.Find(cases, func(c CaseResult) bool { return c.Number == w.Case })
+		out := WorkloadResult{Name: w.Name, Case: w.Case, Gap: c.gap(), Replaced: w.Replaced}
+		if !hasCase {
+			out.Gap = cmp.Or(w.NotRun, "another shard runs it")
+		}
 		for _, e := range d.Changes {
 			if slices.Contains(e.Workloads, w.Name) {
 				out.Changes = append(out.Changes, e.ID)
@@ -38,8 +42,8 @@ func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, c
 			}
 		}
 		d.Workloads = append(d.Workloads, out)
-		if w.NotRun != "" {
-			missing = append(missing, w.Name+" cannot run: "+w.NotRun)
+		if w.NotRun != "" || c.endsAtOnce() {
+			missing = append(missing, w.Name+" cannot run: "+out.Gap)
 		}
 	}
 	if len(missing) > 0 {
@@ -48,14 +52,17 @@ func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, c
 	}
 }
 
-func gapOf(w changes.Workload, cases []CaseResult) string {
-	switch c, exists := lists.Find(cases, func(c CaseResult) bool { return c.Number == w.Case }); {
-	case !exists:
-		return cmp.Or(w.NotRun, "another shard runs it")
+// gap returns why some moves of a case were not compared, or "".
+func (c CaseResult) gap() string {
+	switch {
 	case c.SharedEnding != "":
 		return "on both versions, " + c.SharedEnding
 	case !c.IsComplete:
 		return cmp.Or(c.Failure, "it has no complete run on each version")
+	case c.isEndedByOneVersion():
+		return "one version ends the script early"
+	case c.DivergedMoves > 0:
+		return "a change leads the versions apart"
 	}
 	return ""
 }

@@ -5,11 +5,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -90,6 +92,12 @@ func keyOf(item any) string {
 		tree.StringAt(members, "destination", "subset"), tree.StringAt(members, "destination", "host"))
 }
 
+// Whether a Deployment goes on to report the progress of its new ReplicaSet depends on the order of two writes.
+var (
+	newReplicaSet       = regexp.MustCompile(`^(Created|Found) new replica set (.*)`)
+	newReplicaSetReason = regexp.MustCompile(`^(NewReplicaSetCreated|FoundNewReplicaSet)$`)
+)
+
 // format returns the compared form of a value.
 func (f flattener) format(pattern, value string) string {
 	switch pattern {
@@ -100,6 +108,10 @@ func (f flattener) format(pattern, value string) string {
 		return "outdated"
 	case "status.workloadObservedGeneration", "metadata.annotations.rollout.argoproj.io/workload-generation":
 		return "set" // they count the writes to another object
+	}
+	if f.object.Resource == recording.ResourceDeployments && strings.HasPrefix(pattern, "status.conditions") {
+		value = newReplicaSet.ReplaceAllString(value, "ReplicaSet $2 is progressing.")
+		value = newReplicaSetReason.ReplaceAllString(value, "ReplicaSetUpdated")
 	}
 	if at, err := time.Parse(time.RFC3339, value); err == nil {
 		if left := at.Sub(f.object.receivedAt).Round(time.Hour); left > 0 {

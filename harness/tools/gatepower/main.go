@@ -14,9 +14,9 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -38,7 +38,7 @@ type options struct {
 	seed                        uint64
 	mutations, parallel, runs   int
 	shrunk                      int
-	only                        string
+	only                        regexp.Regexp
 	cases                       []int
 }
 
@@ -57,7 +57,8 @@ func main() {
 		o.cases = append(o.cases, n)
 		return err
 	})
-	flag.StringVar(&o.only, "only", "", "test only the mutations of the sample whose description contains this")
+	flag.TextVar(&o.only, "only", regexp.MustCompile(""),
+		"test only the mutations of the sample whose description matches this regular expression")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of the sample of mutations")
 	flag.IntVar(&o.mutations, "mutations", 100, "size of the sample")
 	flag.IntVar(&o.runs, "runs", 2, "runs of each version that must show a difference; the gate itself makes 5")
@@ -141,5 +142,5 @@ func sample(points []mutate.Point, o options) (out []int) {
 	out = lists.Map(rand.New(rand.NewPCG(o.seed, 0)).Perm(len(out)), func(i int) int { return out[i] })
 	out = out[:min(len(out), o.mutations)]
 	slices.Sort(out)
-	return lists.Filter(out, func(number int) bool { return strings.Contains(points[number].String(), o.only) })
+	return lists.Filter(out, func(number int) bool { return o.only.MatchString(points[number].String()) })
 }

@@ -102,9 +102,9 @@ func (x *Executor) KeepClusters(ctx context.Context) (remove func() []int) {
 	}
 }
 
-// RunBatch runs a batch on this machine or in the campaign's Job, and removes its clusters. A run that
-// the deadline left out or stopped has the error exit.ErrRunMissing. Besides the results, it returns
-// exit codes for an interruption or an incomplete cleanup.
+// RunBatch runs a batch on this machine or in the campaign's Job. It removes its clusters, unless KeepClusters
+// applies. A run that the deadline left out or stopped has the error exit.ErrRunMissing. Besides the results, it
+// returns exit codes for an interruption or an incomplete cleanup.
 func (x *Executor) RunBatch(ctx context.Context, b Batch) ([]scheduler.Result, []int, error) {
 	own := *x // x may be running a gate, whose campaign it must keep
 	own.done = b.Done

@@ -91,7 +91,7 @@ func (c *Case) forGrouping() changes.Case {
 	out := changes.Case{Number: c.Number, Fields: casegen.FieldsOf(c.Params), Comparison: c.Compare()}
 	out.Problems = lists.Filter(out.Problems, func(d states.Difference) bool {
 		harm := d.Changes[0]
-		return harm.Object != states.GuardsObject || c.Params.ShouldKeep(harm.Field, d.Move)
+		return harm.Object != states.GuardsObject || c.Params.IsControllerAtFault(harm.Field, d.Move)
 	})
 	return out
 }

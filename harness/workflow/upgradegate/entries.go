@@ -46,8 +46,7 @@ func (f *Gate) addCases(d *gate.Decision, cases []*Case) (notes []string, err er
 	d.AddCases(results, entries)
 	if f.Cases != nil {
 		table := casegen.TableOf(f.Component)
-		generated := lists.Filter(results, func(c gate.CaseResult) bool { return !f.isUserCase(c.Number) })
-		d.Exercised = gate.ExercisedBy(f.Cases.Seed, generated, table.AllFeatures(), table.NeverExercised)
+		d.Exercised = gate.ExercisedBy(f.Cases.Seed, results, table.AllFeatures(), table.NeverExercised)
 		d.AddWorkloads(f.Cases.Workloads, f.Cases.Unread, results)
 	}
 	return notes, nil
@@ -78,7 +77,8 @@ func (f *Gate) repeatCommand(id string, s *shrinking) ([]string, error) {
 	switch {
 	case f.Cases == nil:
 		return append(command, "--drill", f.Drill, "--skip-upgrade"), nil
-	case f.campaignDir == "" && f.isUserCase(s.source.Number):
+	case f.isUserCase(s.source.Number) && (f.campaignDir == "" || s.entry.Known != nil):
+		// Whether a known change fails can depend on the user's Rollouts.
 		reference, flag := f.userRollouts()
 		return append(command, "--seed", fmt.Sprint(f.Cases.Seed), flag, reference), nil
 	case f.campaignDir == "":

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -49,7 +51,11 @@ func (f *Gate) DescribeManifests(p *plan.Plan) string {
 	if own == 0 {
 		out = "No cell uses your manifests; all use Reckon's samples."
 	}
-	switch {
+	switch reference, _ := f.userRollouts(); {
+	case reference != "":
+		for _, w := range lists.Filter(f.Cases.Workloads, func(w changes.Workload) bool { return w.NotRun != "" }) {
+			out += fmt.Sprintf(" %s cannot run: %s.", w.Name, w.NotRun)
+		}
 	case f.Component == scenario.ArgoRollouts && f.Cases == nil:
 		path := "."
 		if f.ManifestsPath != "" && !strings.ContainsAny(f.ManifestsPath, "?#") {

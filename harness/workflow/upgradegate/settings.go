@@ -18,6 +18,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/scenarios"
+	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
 // ApplySettings reads the settings of the repository that holds the user's manifests, if the gate has any.
@@ -38,7 +39,7 @@ func (f *Gate) ApplySettings(ctx context.Context, file string) error {
 		applied = f.applyToManifests(ctx, ref, settings)
 	}
 	for _, guard := range slices.Sorted(maps.Keys(settings.Limits)) {
-		if workload != "" && f.Cases == nil && f.hasGuard(guard) {
+		if workload != "" && f.hasGuard(guard) {
 			f.GuardLimits = slices.Insert(f.GuardLimits, 0, fmt.Sprintf("%s=%g", guard, settings.Limits[guard])) // the last one counts
 			applied = append(applied, fmt.Sprintf("limit of %s is %g, unless --guard sets it", guard, settings.Limits[guard]))
 		}
@@ -75,6 +76,9 @@ func hasChartFor(ctx context.Context, ref render.WorkloadReference, settings *se
 
 // hasGuard reports whether a scenario of the gate's drill has a guard. Planning reports an invalid drill.
 func (f *Gate) hasGuard(guard string) bool {
+	if f.Cases != nil {
+		return statescript.RolloutScenario.AsScenario().HasGuard(guard)
+	}
 	d, err := drills.Find(cmp.Or(f.Drill, defaultDrills[f.Component]))
 	return err == nil && slices.ContainsFunc(d.Spec.Scenarios, func(entry drills.Scenario) bool {
 		s, err := scenarios.Get(entry.Name)

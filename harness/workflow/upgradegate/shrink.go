@@ -128,8 +128,8 @@ func (s *shrinking) run() {
 		}
 		size = (size + 1) / 2
 	}
-	fields := lists.Map(kept, func(i int) string { return s.parts[i].Field })
-	s.needs = lists.Unique(lists.Filter(fields, func(field string) bool { return field != "" }))
+	proven := lists.Filter(kept, func(i int) bool { return s.isProvenNeed(i, removed) })
+	s.needs = lists.Unique(lists.Map(proven, func(i int) string { return s.parts[i].Field }))
 	if !s.origin.HasRollout() { // a case keeps its kind
 		s.needs = slices.Insert(s.needs, 0, s.origin.Workload().Kind())
 	}
@@ -146,10 +146,21 @@ func (s *shrinking) guess() []int {
 	return slices.MaxFunc(spare, func(a, b []int) int { return len(a) - len(b) })
 }
 
+// isProvenNeed reports whether a part that cannot be removed is a field that the change needs. That is not shown
+// by a variant that has no valid run, or whose Rollout is invalid without the field.
+func (s *shrinking) isProvenNeed(part int, removed []int) bool {
+	result := s.source.variants[variantKey(s.without(slices.Concat(removed, []int{part})))].Compare()
+	return s.parts[part].Field != "" && result.IsComplete && result.SharedEnding == ""
+}
+
+func (s *shrinking) without(removed []int) statescript.Params {
+	return casegen.Without(s.origin, lists.Map(removed, func(i int) casegen.Part { return s.parts[i] }))
+}
+
 // showsWithout reports whether the change shows without some parts. It adds a variant that has not run to
 // s.pending.
 func (s *shrinking) showsWithout(removed []int) bool {
-	params := casegen.Without(s.origin, lists.Map(removed, func(i int) casegen.Part { return s.parts[i] }))
+	params := s.without(removed)
 	variant := s.source.variants[variantKey(params)]
 	if variant == nil {
 		s.pending = append(s.pending, params)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/changes"
+	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
@@ -31,7 +32,7 @@ func (f *Gate) userEntries(first int) (out []drillEntry, err error) {
 	if reference == "" {
 		return nil, nil
 	}
-	found, err := usercases.Load(reference, f.Cases.Seed)
+	found, err := usercases.Load(reference, f.Cases.Seed, rolloutvalidation.Validator)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/repeatable/casegen"
 )
 
 func rolloutText(name, spec string) string {
@@ -40,13 +42,14 @@ apiVersion: argoproj.io/v1alpha1
 kind: AnalysisTemplate
 metadata: {name: errors, namespace: shop}
 spec:
+  args: [{name: token, value: hunter2-argument}]
   metrics:
   - name: rate
     count: 50
     failureLimit: 9
     interval: 5m
     failureCondition: result[0] > 0.01
-    provider: {prometheus: {address: "http://prometheus.example:9090", query: errors}}
+    provider: {prometheus: {address: "http://prometheus.example:9090", query: "errors{{args.token}}"}}
   - {name: other, provider: {datadog: {query: errors}}}`
 )
 
@@ -69,10 +72,15 @@ func planManifests(t *testing.T, text string) (*Gate, *plan.Plan) {
 
 func TestRolloutsThatDifferOnlyInNamesShareACase(t *testing.T) {
 	t.Parallel()
-	f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", windowed)+rolloutText("c", paused)+
-		rolloutText("d", strings.Replace(paused, "setWeight: 10", "setWeight: 20", 1)))
+	otherSelector := strings.Replace(rolloutText("a", paused), "matchLabels: {app: a}", "matchLabels: {app: x}", 1)
+	f, p := planManifests(t, otherSelector+rolloutText("b", paused)+rolloutText("c", paused)+
+		rolloutText("d", strings.Replace(paused, "setWeight: 10", "setWeight: 20", 1))+
+		rolloutText("e", strings.Replace(paused, "30s", "0s", 1))+
+		rolloutText("f", strings.Replace(paused, "replicas: 20", "replicas: 50.0", 1))+
+		rolloutText("g", "strategy: {canary: {steps: [null]}}"))
 	got := lists.Map(f.Cases.Workloads, func(w changes.Workload) string { return fmt.Sprint(w.Name, "=", w.Case) })
-	if want := "shop/a=2 shop/b=3 shop/c=2 shop/d=4"; strings.Join(got, " ") != want || len(f.UserManifests(p)) != 6 {
+	want := "shop/a=2 shop/b=3 shop/c=3 shop/d=4 shop/e=5 shop/f=3 shop/g=6"
+	if strings.Join(got, " ") != want || len(f.UserManifests(p)) != 10 {
 		t.Errorf("got %q in the cells %v, want %s", got, f.UserManifests(p), want)
 	}
 }
@@ -108,6 +116,21 @@ func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 		if got := fmt.Sprint(result.Outcome, " ", result.Changes[0].Workloads); got != want {
 			t.Errorf("%s: got %s, want %s", spec, got, want)
 		}
+	}
+}
+
+func TestAFailedVariantProvesNoNeed(t *testing.T) {
+	t.Parallel()
+	f, p := planManifests(t, rolloutText("a", paused))
+	cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+	runWithFaultUntilDone(t, f, cases, p.Cells)
+	for _, variant := range cases[0].variants {
+		if !slices.Contains(casegen.FieldsOf(variant.Params), "rollbackWindow") {
+			variant.New.Runs = nil
+		}
+	}
+	if result, err := f.Decide(GateRuns{}, cases, nil); err != nil || result.Outcome != judge.Fail {
+		t.Errorf("got %s with %+v, %v", result.Outcome, result.Changes, err)
 	}
 }
 

@@ -54,6 +54,12 @@ func CollectMeasuredObjects(f *manifest.Set, ro manifest.Object, plugins ...Plug
 	return adaptObjects(userobjects.Collect(f, ro, used...), plugins, redirectProviders)
 }
 
+// CollectScriptedObjects is like CollectMeasuredObjects without the literal arguments. The caller must also
+// replace the queries and conditions.
+func CollectScriptedObjects(f *manifest.Set, ro manifest.Object) *userobjects.Set {
+	return adaptObjects(userobjects.Collect(f, ro), nil, redirectProviders)
+}
+
 var (
 	reasonNoProvider = scenario.Deciding(judge.AspectAnalysis, "the metric does not have exactly one provider; it always passes",
 		"a metric of {object} always passed, because it does not have exactly one provider")()

@@ -5,7 +5,7 @@ caseDuration: 4s
 defaultBudget: 2m
 neverExercised:
 - controllers other than those of Deployments, ReplicaSets, StatefulSets and PodDisruptionBudgets
-- pods that fail or take time to terminate
+- pods that fail
 - events
 - API faults (see --chaos)
 
@@ -85,6 +85,12 @@ features:
   unset: 4
   options:
   - {name: 1 h, gives: [minReady], spec: {minReadySeconds: 3600}}
+  - {name: 1 s, needs: [stateful], spec: {minReadySeconds: 1}} # the controller must wake up for it
+- name: termination
+  needs: ["!rolling"] # a rolling update does not wait for it
+  unset: 2
+  options:
+  - {name: 1 s, spec: {template: {metadata: {annotations: {reckon.dev/linger: 1s}}}}}
 - name: progressDeadline
   needs: [deployment, "!minReady"]
   unset: 1
@@ -120,15 +126,21 @@ features:
   - {name: no pods, temporary: {objects: [{<<: *budget, spec: {selector: {matchLabels: {app: other}}}}]}}
   - {name: new budget, moves: [delete PodDisruptionBudget/app, evict 1, revert]}
 - name: neighbor
-  unset: 5
+  unset: 3
   options:
   - {name: pod without an owner, needs: [budget], objects: [{kind: Pod, metadata: {name: bare, labels: {app: app}}, spec: *podSpec}]}
+  - name: ReplicaSet without an owner
+    needs: [budget]
+    objects:
+    - kind: ReplicaSet
+      metadata: {name: bare, labels: {app: bare}}
+      spec: &earlier {replicas: 1, selector: {matchLabels: {app: app, reckon.dev/version: v0}}, template: *pod}
   - name: ReplicaSet to adopt
     needs: [deployment]
     objects:
     - kind: ReplicaSet
       metadata: {name: earlier, labels: {app: app}}
-      spec: {replicas: 1, selector: {matchLabels: {app: app, reckon.dev/version: v0}}, template: *pod}
+      spec: *earlier
 - name: move
   pick: 3
   options:
@@ -145,6 +157,7 @@ features:
   - {name: annotate, edit: {metadata: {annotations: {example.com/note: later}}}}
   - {name: edit minReadySeconds, weight: 3, needs: [minReady], edit: {spec: {minReadySeconds: 0}}}
   - {name: switch to Recreate, needs: [rolling], temporary: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}, moves: [proceed]}
+  - {name: drop the ReplicaSet, needs: [deployment], moves: [drop replicaset]}
   - {name: orphan and adopt, moves: [orphan, revert]}
 - name: afterwards
   options:

@@ -7,11 +7,11 @@ import (
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
-// ShouldKeep reports whether a controller is at fault if a guard is exceeded during the move with a number, which
-// counts from 1. With so few pods, rounding exceeds the guards on load. No guard can hold before the first
-// deployment is ready, or after the script itself has taken pods away or edited an object.
-// Kubernetes takes all pods down wherever a strategy such as Recreate allows it.
-func (p *Params) ShouldKeep(guard string, number int) bool {
+// IsControllerAtFault reports whether a guard that is exceeded during a move shows a problem of the controller.
+// Moves count from 1. A case has so few pods that rounding alone exceeds the guards on load. No guard can hold
+// before the first deployment is ready, or after the script has taken pods away or edited an object. Kubernetes
+// takes all pods down wherever a strategy such as Recreate allows it.
+func (p *Params) IsControllerAtFault(guard string, number int) bool {
 	made := p.Script[:min(number, len(p.Script))]
 	isDeployed := len(made) > 2 && made[1].Keyword == moveReady && made[1].Operand == "all"
 	return p.HasRollout() && guard == routing.GuardNoReadyPodTraffic && isDeployed &&
@@ -20,5 +20,5 @@ func (p *Params) ShouldKeep(guard string, number int) bool {
 
 func (m Move) doesHarm() bool {
 	return m.MakeUnready != nil || m.Evict != nil || m.Patch != nil || m.ScaleTo != nil && *m.ScaleTo == 0 ||
-		slices.Contains([]string{moveDelete, moveOrphan, moves.RestartPods}, m.Keyword)
+		slices.Contains([]string{moveDelete, moveOrphan, moveDropReplicaSet, moves.RestartPods}, m.Keyword)
 }

@@ -53,9 +53,9 @@ func (s *session) pendingStatus() string {
 			return "StatefulSet " + set.Name
 		}
 	}
-	for _, budget := range recordedObjects[policyv1.PodDisruptionBudget](s, resourceBudgets) {
-		if !isSettledBudget(budget, pods) {
-			return "PodDisruptionBudget " + budget.Name
+	for _, pdb := range recordedObjects[policyv1.PodDisruptionBudget](s, resourcePDBs) {
+		if !isSettledPDB(pdb, pods) {
+			return "PodDisruptionBudget " + pdb.Name
 		}
 	}
 	for _, job := range recordedObjects[batchv1.Job](s, resourceJobs) {
@@ -81,9 +81,10 @@ func isSettledPod(pod *corev1.Pod) bool {
 		(!hasGate(pod) || isReady(pod) == (gateOf(pod) == corev1.ConditionTrue))
 }
 
+// isAvailable counts a pod that has only a second to wait, so that its owner is not settled before that has passed.
 func isAvailable(pod *corev1.Pod, minReadySeconds int32, now time.Time) bool {
 	readyFor := now.Sub(conditionOf(pod, corev1.PodReady).LastTransitionTime.Time)
-	return isReady(pod) && readyFor >= time.Duration(minReadySeconds)*time.Second
+	return isReady(pod) && (minReadySeconds <= 1 || readyFor >= time.Duration(minReadySeconds)*time.Second)
 }
 
 func countAvailable(pods []*corev1.Pod, minReadySeconds int32, now time.Time) int {
@@ -96,13 +97,13 @@ func isSettledStatefulSet(set *appsv1.StatefulSet, pods []*corev1.Pod, now time.
 		int(set.Status.AvailableReplicas) == countAvailable(pods, set.Spec.MinReadySeconds, now)
 }
 
-func isSettledBudget(budget *policyv1.PodDisruptionBudget, pods []*corev1.Pod) bool {
-	selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
+func isSettledPDB(pdb *policyv1.PodDisruptionBudget, pods []*corev1.Pod) bool {
+	selector, err := metav1.LabelSelectorAsSelector(pdb.Spec.Selector)
 	isHealthy := func(pod *corev1.Pod) bool {
 		return err == nil && isReady(pod) && selector.Matches(labels.Set(pod.Labels))
 	}
-	return budget.Status.ObservedGeneration == budget.Generation && len(budget.Status.DisruptedPods) == 0 &&
-		int(budget.Status.CurrentHealthy) == lists.Count(pods, isHealthy)
+	return pdb.Status.ObservedGeneration == pdb.Generation && len(pdb.Status.DisruptedPods) == 0 &&
+		int(pdb.Status.CurrentHealthy) == lists.Count(pods, isHealthy)
 }
 
 func isSettledReplicaSet(rs *appsv1.ReplicaSet, pods []*corev1.Pod, now time.Time) bool {

@@ -10,7 +10,7 @@ import (
 
 // maxManagerProbes is how many probes kube-controller-manager must answer, without any change, before a status
 // that does not match its pods counts as the final one. The comparison then shows what is wrong with it.
-const maxManagerProbes = 8
+const maxManagerProbes = 12
 
 // awaitManager is awaitIdle for a run without a Rollout. Runs share the work queues of kube-controller-manager,
 // so it decides from the objects, and from a probe that takes longer on a slow machine.

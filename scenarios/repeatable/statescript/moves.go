@@ -28,6 +28,7 @@ const (
 	moveReady             = "ready"
 	movePromote           = "promote"
 	moveDelete            = "delete"
+	moveDropReplicaSet    = "drop replicaset"
 	moveOrphan            = "orphan"
 	moveAnalysis          = "analysis"
 	moveRestartController = "restart controller"
@@ -102,6 +103,8 @@ func init() {
 			withOperand("Service/stable", `[A-Za-z.]+/[a-z0-9.-]+`),
 		keyword(moveOrphan, moves.GroupRelease, "deletes the workload, but not the objects that it owns",
 			(*session).orphan),
+		keyword(moveDropReplicaSet, moves.GroupRelease, "deletes the ReplicaSet of the current version",
+			(*session).dropReplicaSet),
 		keyword("revert", moves.GroupRelease, "undoes the latest `patch`, `delete` or `orphan`", (*session).revert),
 		keyword(moveAnalysis, moves.GroupAnalysis,
 			"sets the result of later measurements: passes, fails, inconclusive or errors",

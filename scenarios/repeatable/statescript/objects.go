@@ -46,7 +46,7 @@ const (
 
 // Other kinds that the scenarios treat specially.
 const (
-	kindBudget          = "PodDisruptionBudget"
+	kindPDB             = "PodDisruptionBudget"
 	kindReplicaSet      = "ReplicaSet"
 	kindPod             = "Pod"
 	kindAnalysisRun     = "AnalysisRun"
@@ -56,7 +56,7 @@ const (
 )
 
 // Resources that package recording does not name.
-const resourceJobs, resourceBudgets = "jobs.batch", "poddisruptionbudgets.policy"
+const resourceJobs, resourcePDBs = "jobs.batch", "poddisruptionbudgets.policy"
 
 // A use says what a run with a Rollout does about a kind.
 type use int
@@ -87,7 +87,7 @@ var kinds = map[string]kindInfo{
 	kindReplicaSet:          {"apps/v1", "replicasets", recorded},
 	KindDeployment:          {"apps/v1", "deployments", recorded},
 	"Job":                   {"batch/v1", "jobs", recorded},
-	kindBudget:              {"policy/v1", "poddisruptionbudgets", input},
+	kindPDB:                 {"policy/v1", "poddisruptionbudgets", input},
 	"ServiceAccount":        {"v1", "serviceaccounts", input},
 	KindStatefulSet:         {"apps/v1", "statefulsets", input},
 	"ControllerRevision":    {"apps/v1", "controllerrevisions", input},
@@ -106,7 +106,7 @@ var kinds = map[string]kindInfo{
 
 // builtInRecords lists the kinds that a run without a Rollout records.
 var builtInRecords = []string{KindDeployment, kindReplicaSet, KindStatefulSet, "ControllerRevision",
-	"PersistentVolumeClaim", kindBudget, kindPod}
+	"PersistentVolumeClaim", kindPDB, kindPod}
 
 // isCustom reports whether the object needs a CRD.
 func (m Manifest) isCustom() bool {

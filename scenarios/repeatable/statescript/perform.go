@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -272,6 +273,16 @@ func (s *session) deleteDeclared(ctx context.Context, declared Manifest, options
 		return err
 	}
 	return s.Recorder.Sync(ctx)
+}
+
+func (s *session) dropReplicaSet(ctx context.Context, _ Move) error {
+	version := fmt.Sprint("v", s.deployed[len(s.deployed)-1])
+	for _, rs := range slices.Backward(inStableOrder[appsv1.ReplicaSet](s, recording.ResourceReplicaSets)) {
+		if rs.Spec.Template.Labels[recording.VersionLabel] == version {
+			return cmp.Or(s.Client.Delete(ctx, s.reference(kindReplicaSet, rs.Name)), s.Recorder.Sync(ctx))
+		}
+	}
+	return errSkipped
 }
 
 func (s *session) revert(ctx context.Context, _ Move) error {

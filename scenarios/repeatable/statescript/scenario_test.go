@@ -78,7 +78,7 @@ func TestWhenAGuardShouldHold(t *testing.T) {
 	} {
 		p := defaultParams()
 		p.Script, _ = ParseScript(strings.Split(script, ", ")...)
-		if got := p.ShouldKeep(routing.GuardNoReadyPodTraffic, len(p.Script)); got != want {
+		if got := p.IsControllerAtFault(routing.GuardNoReadyPodTraffic, len(p.Script)); got != want {
 			t.Errorf("%s: got %t", script, got)
 		}
 	}

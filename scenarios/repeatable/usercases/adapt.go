@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -36,7 +37,7 @@ var keptKinds = []string{"Rollout", "Deployment", "Service", "Ingress", "Virtual
 // adapt returns a Rollout with its objects, in the form that a repeatable run needs. It lists each difference
 // from the manifests.
 func adapt(files *manifest.Set, ro manifest.Object) statescript.Params {
-	s := rolloutspec.CollectMeasuredObjects(files, ro)
+	s := rolloutspec.CollectScriptedObjects(files, ro)
 	for _, o := range slices.Clone(s.Objects) {
 		if !slices.Contains(keptKinds, o.GetKind()) || o.GetKind() == "ServiceAccount" && o.GetName() == "default" {
 			s.Remove(o, reasonUnread)
@@ -47,7 +48,7 @@ func adapt(files *manifest.Set, ro manifest.Object) statescript.Params {
 		s.Replace(template, "spec.template.spec.readinessGates",
 			[]map[string]string{{"conditionType": cluster.ReadinessGate}}, judge.ReasonReadinessGate)
 	}
-	if replicas := userobjects.Get(s.Workload(), "spec.replicas"); files.AutoscalerFor(ro) != nil || replicas == int64(0) {
+	if n, isSet := numberAt(s.Workload(), "spec.replicas"); files.AutoscalerFor(ro) != nil || isSet && n == 0 {
 		s.Replace(s.Workload(), "spec.replicas", MaxReplicas, reasonFewPods)
 	}
 	for _, o := range s.OfKind("Rollout", "Deployment", "AnalysisTemplate") {
@@ -74,11 +75,12 @@ var (
 	podCounts = []string{"replicas", "strategy.blueGreen.previewReplicaCount", "strategy.canary.minPodsPerReplicaSet",
 		"strategy.canary.steps.*.setCanaryScale.replicas", "strategy.canary.steps.*.experiment.templates.*.replicas"}
 	seconds = []string{"minReadySeconds", "strategy.*.scaleDownDelaySeconds", "strategy.*.abortScaleDownDelaySeconds",
-		"strategy.blueGreen.autoPromotionSeconds", "strategy.canary.steps.*.experiment.scaleDownDelaySeconds"}
+		"strategy.blueGreen.autoPromotionSeconds", "strategy.canary.steps.*.experiment.scaleDownDelaySeconds",
+		"ttlStrategy.*"}
 	durations = []string{"strategy.canary.steps.*.pause.duration", "strategy.canary.steps.*.experiment.duration",
 		"metrics.*.interval", "metrics.*.initialDelay"}
 	// measurementLimits keep their order: no limit exceeds the count.
-	measurementLimits = map[string]int64{"count": 2, "consecutiveSuccessLimit": 2, "failureLimit": 1,
+	measurementLimits = map[string]float64{"count": 2, "consecutiveSuccessLimit": 2, "failureLimit": 1,
 		"inconclusiveLimit": 1, "consecutiveErrorLimit": 1}
 )
 
@@ -87,12 +89,12 @@ var (
 func adaptNumbers(s *userobjects.Set, o *unstructured.Unstructured) {
 	const deadline = 8 * hour
 	for _, field := range selectFields(o, podCounts) {
-		if n, _ := userobjects.Get(o, field).(int64); n > MaxReplicas {
+		if n, _ := numberAt(o, field); n > MaxReplicas {
 			s.Replace(o, field, MaxReplicas, reasonFewPods)
 		}
 	}
 	for _, field := range selectFields(o, seconds) {
-		if n, _ := userobjects.Get(o, field).(int64); n > 0 {
+		if n, _ := numberAt(o, field); n > 0 {
 			s.Replace(o, field, hour, reasonHours)
 		}
 	}
@@ -106,6 +108,12 @@ func adaptNumbers(s *userobjects.Set, o *unstructured.Unstructured) {
 	}
 }
 
+// numberAt returns the value of a field that holds a number, also as text.
+func numberAt(o *unstructured.Unstructured, field string) (n float64, isNumber bool) {
+	n, err := strconv.ParseFloat(fmt.Sprint(userobjects.Get(o, field)), 64)
+	return n, err == nil
+}
+
 // selectFields returns the paths of the fields of o that match the patterns.
 func selectFields(o *unstructured.Unstructured, patterns []string) []string {
 	nodes := tree.Select(tree.MapAt(o.Object, "spec"), patterns...)
@@ -117,8 +125,7 @@ func selectFields(o *unstructured.Unstructured, patterns []string) []string {
 func scriptMetric(s *userobjects.Set, o *unstructured.Unstructured, metric string) {
 	for _, name := range slices.Sorted(maps.Keys(measurementLimits)) {
 		field := metric + "." + name
-		value := userobjects.Get(o, field)
-		if n, isNumber := value.(int64); value != nil && (!isNumber || n > measurementLimits[name]) {
+		if n, isNumber := numberAt(o, field); userobjects.Get(o, field) != nil && (!isNumber || n > measurementLimits[name]) {
 			s.Replace(o, field, measurementLimits[name], reasonScripted)
 		}
 	}
@@ -129,7 +136,8 @@ func scriptMetric(s *userobjects.Set, o *unstructured.Unstructured, metric strin
 		s.Replace(o, provider+".job.spec.template.spec.restartPolicy", "Never", reasonScripted)
 		return
 	case userobjects.Get(o, provider+".prometheus") != nil:
-		s.Replace(o, provider+".prometheus.address", statescript.EndpointURL, reasonScripted)
+		s.Redact(o, provider+".prometheus", map[string]string{"address": statescript.EndpointURL, "query": "up"},
+			reasonScripted)
 		result = "result[0]"
 	default:
 		s.Replace(o, provider+".web.url", statescript.EndpointURL+"web", reasonScripted)
@@ -137,7 +145,7 @@ func scriptMetric(s *userobjects.Set, o *unstructured.Unstructured, metric strin
 	}
 	for _, condition := range [][2]string{{".successCondition", " >= 1"}, {".failureCondition", " <= 0"}} {
 		if userobjects.Get(o, metric+condition[0]) != nil {
-			s.Replace(o, metric+condition[0], result+condition[1], reasonScripted)
+			s.Redact(o, metric+condition[0], result+condition[1], reasonScripted)
 		}
 	}
 }

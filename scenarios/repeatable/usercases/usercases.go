@@ -16,6 +16,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
@@ -31,7 +32,7 @@ type Rollout struct {
 	Fields []string
 	// Case is an index into Selection.Cases. It is only valid if Err is nil.
 	Case int
-	// Err says why the Rollout cannot run.
+	// Err is the reason if the Rollout cannot run.
 	Err error
 }
 
@@ -45,7 +46,7 @@ type Selection struct {
 
 // Load reads the Rollouts of a reference as in --rollout, which may also select all in a path. The seed
 // decides their scripts.
-func Load(reference string, seed int64) (Selection, error) {
+func Load(reference string, seed int64, validator rolloutproblem.Validator) (Selection, error) {
 	files, rollouts, unread, err := read(reference)
 	if err != nil {
 		return Selection{}, err
@@ -61,7 +62,10 @@ func Load(reference string, seed int64) (Selection, error) {
 			entry.Name += " (" + distinctSource(ro, others) + ")"
 		}
 		params := adapt(files, ro)
-		shape := shapeOf(params.Objects) + ro.InvalidReason
+		shape := shapeOf(params.Objects)
+		if problems := validator.Spec(files, ro); ro.InvalidReason != "" || len(problems.Rejections)+len(problems.Panics) > 0 {
+			shape += entry.Name // the fault may be in its pod template, so it cannot stand for others
+		}
 		params.Script = casegen.TableOf(scenario.ArgoRollouts).ScriptFor(params, randomFor(seed, shape))
 		entry.Err = params.Check()
 		if _, exists := caseByShape[shape]; !exists && entry.Err == nil {
@@ -126,12 +130,23 @@ func randomFor(seed int64, shape string) *rand.Rand {
 func toManifest(o *unstructured.Unstructured) (out statescript.Manifest) {
 	text, _ := json.Marshal(o.Object) // it was decoded from a manifest
 	_ = json.Unmarshal(text, &out)
-	for value := range tree.All(map[string]any(out)) { // the API server drops null, and a drill rejects it
-		members, _ := value.(map[string]any)
-		maps.DeleteFunc(members, func(_ string, member any) bool { return member == nil })
-	}
+	replaceNulls(out)
 	delete(out, "apiVersion")
 	delete(out, "status")
 	delete(tree.MapAt(out, "metadata"), "namespace")
 	return out
+}
+
+// replaceNulls treats null as the API server does, because a drill rejects it.
+func replaceNulls(o map[string]any) {
+	for value := range tree.All(o) {
+		members, _ := value.(map[string]any)
+		maps.DeleteFunc(members, func(_ string, member any) bool { return member == nil })
+		items, _ := value.([]any)
+		for i := range items {
+			if items[i] == nil {
+				items[i] = map[string]any{}
+			}
+		}
+	}
 }
