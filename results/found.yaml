@@ -104,23 +104,3 @@ spec:
           ingressClassName: alb
           rules:
           - http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: stable, port: {name: use-annotation}}}}]}
-  - name: rollout-states
-    label: threshold
-    params:
-      script: [create, ready all, update, ready 1]
-      objects:
-      - kind: Rollout
-        metadata: {name: app}
-        spec:
-          selector: {matchLabels: {app: app}}
-          template: *pod
-          replicas: 3
-          strategy:
-            canary:
-              stableService: stable
-              canaryService: canary
-              trafficRouting: {smi: {}}
-              replicaProgressThreshold: {type: Percent, value: 50}
-              steps: [{setWeight: 40}, {setWeight: 0}, {pause: {}}]
-      - *stable
-      - *canary

@@ -23,6 +23,7 @@ const root = "../.."
 // reckon command line or an existing Makefile target.
 func TestDocumentedCommandsAreValid(t *testing.T) {
 	t.Parallel()
+	nightlyScript := strings.NewReplacer("$seed", "1", "\\\n", "").Replace(readRepoFile(t, ".ci/nightly"))
 	for name, c := range map[string]struct {
 		lines []string
 		// least is the minimum number of commands, so that the test fails if the parser finds none.
@@ -30,7 +31,7 @@ func TestDocumentedCommandsAreValid(t *testing.T) {
 	}{
 		"the nightly workflow": {workflowCommands(t, ".github/workflows/nightly.yml"), 5},
 		"pull requests":        {workflowCommands(t, ".github/workflows/pull-request.yml"), 2},
-		"the nightly script":   {strings.Split(readRepoFile(t, ".ci/nightly"), "\n"), 3},
+		"the nightly script":   {strings.Split(nightlyScript, "\n"), 3},
 		"the README and pages": {codeBlockLines(allDocs(t), "```(?:sh|console)\n"), 60},
 		"what was promised":    {codeBlockLines(readRepoFile(t, "harness/cli/testdata/promised.md"), "```(?:sh|console)\n"), 40},
 		"the track record":     {codeBlockLines(readRepoFile(t, "results/track-record.md"), "```sh\n"), 10},

@@ -217,7 +217,7 @@ func (t *textWriter) printChange(c changeView) {
 		t.paragraph(indent+p.Name+": ", p.Value)
 	}
 	t.command(indent+"Repeat: ", c.command())
-	if t.o.Verbose {
+	if t.o.Verbose && c.Effect != changes.Existing {
 		for _, change := range c.Example.Changes[:min(len(c.Example.Changes), maxListedChanges)] {
 			t.paragraph(indent+"- ", changes.DescribeChange(change))
 		}

@@ -494,7 +494,7 @@
   releases: [v1.7.0]
   effect: in both versions
   needs: [canary.scaleDownDelaySeconds or blueGreen.scaleDownDelaySeconds]
-  move: '\d+: ready all'
+  move: '.*ready.*'
   changes: &loop
   - [controller, outcome of the move, unset, the controller keeps reconciling]
 
@@ -504,7 +504,7 @@
   pull: 4972
   effect: in both versions
   needs: [progressDeadlineSeconds, canary.scaleDownDelaySeconds]
-  move: '\d+: wait .*'
+  move: '.*wait.*'
   changes: *loop
 
 - id: loop-after-abort
@@ -513,16 +513,16 @@
   pull: 4442
   effect: in both versions
   needs: [canary.trafficRouting.]
-  move: '.*(abort|wait|promote|ready 1|terminate).*'
-  changes: *loop
+  changes:
+  - [controller, outcome of the move, unset, .* rewrites its Service]
 
 - id: loop-after-inconclusive-analysis
   summary: After an inconclusive blue-green analysis, the status can keep changing.
   releases: [v1.7.0]
   effect: in both versions
   needs: [blueGreen.prePromotionAnalysis or blueGreen.postPromotionAnalysis]
-  move: '.*wait.*'
-  changes: *loop
+  changes:
+  - [controller, outcome of the move, unset, .* rewrites its Rollout]
 
 - id: alb-without-annotations
   summary: With managedRoutes, the controller panics on an ALB Ingress that has no annotations.
@@ -531,11 +531,3 @@
   needs: [canary.trafficRouting.alb, canary.trafficRouting.managedRoutes]
   changes:
   - [controller, panic, unset, .*assignment to entry in nil map]
-
-- id: threshold-without-pods
-  summary: With replicaProgressThreshold, a step can send traffic to a canary that has no ready pod.
-  releases: [v1.9.0]
-  effect: in both versions
-  needs: [canary.replicaProgressThreshold]
-  changes:
-  - [guards, to-nobody]

@@ -15,10 +15,14 @@ func problemsOf(i int, before, after []Move) (out []Difference) {
 			value := m.State[object][field]
 			return value == "" || object == ControllerObject && value != c.New
 		}
-		if !slices.ContainsFunc(all, isMissing) {
-			out = append(out, Difference{Move: i, MoveName: after[0].Name, Changes: []Change{c},
-				Runs: min(len(before), len(after))})
+		if slices.ContainsFunc(all, isMissing) {
+			return
 		}
+		if c.New == recording.ControllerLoops && after[0].Rewritten != "" { // it tells the causes of loops apart
+			c.New += ", and rewrites its " + after[0].Rewritten
+		}
+		out = append(out, Difference{Move: i, MoveName: after[0].Name, Changes: []Change{c},
+			Runs: min(len(before), len(after))})
 	}
 	add(ControllerObject, FieldPanic)
 	outcome := after[0].State[ControllerObject][FieldOutcome]

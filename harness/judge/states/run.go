@@ -33,6 +33,8 @@ type Move struct {
 	State State
 	// IsSkipped is set if the move had nothing to act on.
 	IsSkipped bool
+	// Rewritten is the kind of object that a looping controller kept writing, if any.
+	Rewritten string
 }
 
 // These pseudo-objects of a State hold what is not an API object.
@@ -73,8 +75,10 @@ type recordedMove struct {
 	activity    Fields
 	calls       Fields
 	createdPods []*Object
-	isFinal     bool
-	isSkipped   bool
+	// writes counts the recorded versions of each kind of object.
+	writes    map[string]int
+	isFinal   bool
+	isSkipped bool
 }
 
 // ReadRun reads a recording of a repeatable run. set holds the series of the guards in its verdict.
@@ -103,9 +107,7 @@ func (p *runReader) addRecord(record recording.Record) {
 	move := p.moves[len(p.moves)-1]
 	switch {
 	case record.Object != nil:
-		if o := p.Add(record); o != nil && o.Resource == recording.ResourcePods && o.Change == recording.Added {
-			move.createdPods = append(move.createdPods, o)
-		}
+		move.addObject(p.Add(record))
 	case record.Step != nil:
 		p.addStep(record.Step)
 	case record.Log != nil && record.Log.Component == controllerComponent:
@@ -146,6 +148,28 @@ func (p *runReader) addStep(step *recording.StepEvent) {
 	}
 }
 
+func (m *recordedMove) addObject(o *Object) {
+	if o.Resource == recording.ResourcePods && o.Change == recording.Added {
+		m.createdPods = append(m.createdPods, o)
+	}
+	if m.writes == nil {
+		m.writes = map[string]int{}
+	}
+	m.writes[o.kind]++
+}
+
+// rewrittenKind returns a kind that was written far more often than any move needs, or "". The status of the
+// Rollout follows every other object, so that kind comes last.
+func (m *recordedMove) rewrittenKind() (out string) {
+	const maxWrites = 40
+	for _, kind := range KeysOf(m.writes) {
+		if m.writes[kind] > maxWrites && (out == "" || out == "Rollout") {
+			out = kind
+		}
+	}
+	return out
+}
+
 // addLogLine notes an event or a panic. Events are read from the log, because client-go drops all but
 // the first 25 of an object.
 func (m *recordedMove) addLogLine(line string) {
@@ -177,7 +201,7 @@ func (p *runReader) finish(v judge.Verdict, set *series.Set) Run {
 			maps.DeleteFunc(state[ControllerObject], func(field, _ string) bool {
 				return field != FieldPanic && (field != FieldOutcome || m.activity[FieldPanic] != "")
 			})
-			p.run.Moves = append(p.run.Moves, Move{Name: m.step, State: state})
+			p.run.Moves = append(p.run.Moves, Move{Name: m.step, State: state, Rewritten: m.rewrittenKind()})
 			p.run.IsCutShort, p.run.Failure = true, ""
 			break
 		}

@@ -3,9 +3,13 @@ package statescript
 import (
 	"slices"
 
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/moves"
 	"reckon.dev/reckon/scenarios/shared/routing"
 )
+
+// unreadRouters are those whose weights the guards take from the Rollout's status, which is written last.
+var unreadRouters = []string{"ambassador", "apisix", "appMesh", "plugins"}
 
 // IsControllerAtFault reports whether a guard that is exceeded during a move shows a problem of the controller.
 // Moves count from 1. A case has so few pods that rounding alone exceeds the guards on load. No guard can hold
@@ -14,7 +18,9 @@ import (
 func (p *Params) IsControllerAtFault(guard string, number int) bool {
 	made := p.Script[:min(number, len(p.Script))]
 	isDeployed := len(made) > 2 && made[1].Keyword == moveReady && made[1].Operand == "all"
-	return p.HasRollout() && guard == routing.GuardNoReadyPodTraffic && isDeployed &&
+	routers := tree.MapAt(p.Workload(), "spec", "strategy", "canary", "trafficRouting")
+	hasUnreadRouter := slices.ContainsFunc(unreadRouters, func(name string) bool { return routers[name] != nil })
+	return p.HasRollout() && guard == routing.GuardNoReadyPodTraffic && isDeployed && !hasUnreadRouter &&
 		!slices.ContainsFunc(made, Move.doesHarm)
 }
 

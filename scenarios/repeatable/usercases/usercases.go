@@ -108,15 +108,23 @@ func read(reference string) (files *manifest.Set, rollouts []manifest.Object, un
 	return files, rollouts, unread, nil
 }
 
-// distinctSource returns the source of a Rollout, without the directories that those of all its namesakes start with.
+// distinctSource returns the first words of a Rollout's source that tell it apart from its namesakes.
 func distinctSource(ro manifest.Object, namesakes []manifest.Object) string {
-	pathOf := func(o manifest.Object) []string { return strings.Split(cmp.Or(o.RenderingID, o.Location()), "/") }
-	own := pathOf(ro)
-	shared := len(own) - 1
-	for _, other := range namesakes {
-		shared = min(shared, lists.CommonPrefixLength(own, pathOf(other)))
+	wordsOf := func(o manifest.Object) []string {
+		return strings.FieldsFunc(cmp.Or(o.RenderingID, o.Location()), func(r rune) bool { return r == '/' || r == ' ' })
 	}
-	return strings.Join(own[shared:], "/")
+	own := wordsOf(ro)
+	first, last := len(own)-1, 0
+	for _, other := range namesakes {
+		if words := wordsOf(other); !slices.Equal(own, words) {
+			shared := min(lists.CommonPrefixLength(own, words), len(own)-1)
+			first, last = min(first, shared), max(last, shared)
+		}
+	}
+	if first > last { // one source has them all
+		return ro.Location()
+	}
+	return strings.Join(own[first:last+1], "/")
 }
 
 // randomFor gives each shape its own numbers, so that a new Rollout does not change the scripts of the others.
