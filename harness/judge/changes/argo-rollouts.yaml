@@ -187,13 +187,24 @@
   diverges: true
 
 - id: paused-condition
-  summary: After a short pause, a Rollout can now have the condition Paused where it had none.
+  summary: The condition Paused now follows a short pause, which it missed before.
   releases: [v1.10.0]
   pull: 4784
   unannounced: true
   effect: changed
   changes:
   - [Rollout .*, 'status\.conditions\[Paused\]\..*', unset]
+  - [Rollout .*, 'status\.conditions\[Paused\]\.status', "False", "True"]
+
+- id: unavailable-while-paused
+  summary: Scaling up a paused Rollout now sets its condition Available to False until the new pods are ready.
+  releases: [v1.10.0]
+  effect: changed
+  move: '\d+: scale .*'
+  changes:
+  - [Rollout .*, 'status\.conditions\[Available\]\.status', "True", "False"]
+  also:
+  - [Rollout .*, 'status\.conditions\[Available\]\..*']
 
 - id: pod-lists
   summary: Each reconcile now lists the pods of the Rollout, also without ephemeral metadata.
@@ -295,7 +306,7 @@
   unannounced: true
   effect: changed
   changes:
-  - [Rollout .*, status.*message, '.*Invalid value: (\[\]|&)?v1(alpha1)?\..*', '.*Invalid value: .*']
+  - [Rollout .*, status.*message, '.*Invalid value: (\[\]|&)?(v1|v1alpha1|intstr)\..*', '.*Invalid value: .*']
   - [Rollout .*, status.*message, '.*Invalid value: "null".*', '.*Invalid value: null.*']
 
 - id: istio-waits-for-pods
@@ -314,6 +325,17 @@
   also:
   - [Rollout .*, 'status\..*']
   - [controller, event .*]
+
+- id: abort-in-steps
+  summary: With dynamicStableScale, an abort now scales the stable version up in steps. Before, it did so at once.
+  releases: [v1.9.0]
+  pull: 4035
+  effect: changed
+  needs: [canary.dynamicStableScale]
+  move: '.*(abort|roll back|wait|ready).*'
+  changes:
+  - [ReplicaSet .*, spec.replicas]
+  diverges: true
 
 - id: promotes-with-extra-pods
   summary: An update now completes if the canary has more pods than the replicas. Before, it was stuck.
@@ -344,7 +366,7 @@
   effect: changed
   needs: [canary.steps.experiment or Experiment]
   changes:
-  - [Experiment .*, 'status\.templateStatuses\[.*\]\.(serviceName|podTemplateHash)', .*, unset]
+  - [Experiment .*, 'status\.templateStatuses\[.*\]\.(serviceName|podTemplateHash)']
   - [TrafficSplit .*, 'spec\.backends\[.*\]\.service', .*, unset]
   also:
   - [Service .*, ""]
@@ -489,15 +511,6 @@
   changes:
   - [controller, panic, .*nil pointer dereference, unset]
 
-- id: loop-without-scale-down-delay
-  summary: With scaleDownDelaySeconds of 0, the controller keeps reconciling after an update.
-  releases: [v1.7.0]
-  effect: in both versions
-  needs: [canary.scaleDownDelaySeconds or blueGreen.scaleDownDelaySeconds]
-  move: '.*ready.*'
-  changes: &loop
-  - [controller, outcome of the move, unset, the controller keeps reconciling]
-
 - id: loop-after-deadline
   summary: If the progress deadline passes during a scale-down delay, the controller keeps reconciling.
   releases: [v1.7.0]
@@ -505,6 +518,14 @@
   effect: in both versions
   needs: [progressDeadlineSeconds, canary.scaleDownDelaySeconds]
   move: '.*wait.*'
+  changes: &loop
+  - [controller, outcome of the move, unset, the controller keeps reconciling]
+
+- id: loop-without-scale-down-delay
+  summary: With scaleDownDelaySeconds of 0, the controller keeps reconciling after an update.
+  releases: [v1.7.0]
+  effect: in both versions
+  needs: [canary.scaleDownDelaySeconds or blueGreen.scaleDownDelaySeconds]
   changes: *loop
 
 - id: loop-after-abort

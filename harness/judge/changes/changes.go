@@ -5,6 +5,7 @@ package changes
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/states"
@@ -170,7 +171,8 @@ func (e *Entry) complete(o Options) {
 	e.IsConfirmed = e.Example.Runs >= states.ConfirmingRuns ||
 		lists.Count(e.Evidence, func(o Occurrence) bool { return o.Runs >= 2 }) >= ConfirmingCases
 	if e.row != nil {
-		e.Summary, e.Needs, e.Known = e.row.summary(), e.row.Needs, e.row.known()
+		e.Summary, e.Known = e.row.summary(), e.row.known()
+		e.Needs = lists.Map(e.row.Needs, func(need string) string { return strings.TrimSuffix(need, ".") })
 	} else {
 		e.Summary = e.describeExample()
 	}

@@ -1,11 +1,13 @@
 package upgradeidle
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
@@ -181,6 +183,29 @@ func TestLoadedClaimCountsUnreadableDocuments(t *testing.T) {
 		"all objects except 1": {manifestText("a", "", ""), "a: b: c"}} {
 		if got := predictDocs(t, docs...).Claims[0]; got.ID != "loaded" || got.Check.Predicted() != want {
 			t.Errorf("%s: %s, want %s", got.ID, got.Check.Predicted(), want)
+		}
+	}
+}
+
+func TestOneClusterHoldsOneRolloutOfAName(t *testing.T) {
+	t.Parallel()
+	const rollout = `{apiVersion: argoproj.io/v1alpha1, kind: Rollout, metadata: {name: web, namespace: shop},
+  spec: {replicas: %d, selector: {matchLabels: {app: web}}, strategy: {canary: {}},
+    template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: web}]}}}}`
+	for replicas, problems := range map[int]int{2: 0, 3: 1} {
+		dir := t.TempDir()
+		for environment, n := range map[string]int{"dev": 2, "prod": replicas} {
+			err := os.CopyFS(filepath.Join(dir, environment), fstest.MapFS{
+				"kustomization.yaml": {Data: []byte("resources: [web.yaml]\n")},
+				"web.yaml":           {Data: fmt.Appendf(nil, rollout, n)},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		got := plannedParams(t, func(p *Params) { p.ManifestPath = dir }).Inventory
+		if len(got.Rollouts) != 1 || len(got.Problems) != problems {
+			t.Errorf("with %d replicas in prod: got %d Rollouts and %v", replicas, len(got.Rollouts), got.Problems)
 		}
 	}
 }

@@ -6,6 +6,7 @@ package upgradeidle
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/outcome"
 )
 
@@ -123,11 +125,20 @@ func (p *Params) read() (*manifest.Set, error) {
 }
 
 // onlyRollouts returns the Rollouts of rendered manifests with the objects that they refer to. Sources
-// that were not rendered become problems, which the report lists.
+// that were not rendered become problems, which the report lists. So do further Rollouts with the same name.
 func onlyRollouts(all *manifest.Set) (*manifest.Set, error) {
-	out, err := all.Only(slices.Concat(all.Rollouts, all.DuplicateRollouts)...)
+	namesakes := lists.GroupBy(slices.Concat(all.Rollouts, all.DuplicateRollouts), manifest.Object.QualifiedName)
+	out, err := all.Only(lists.Map(namesakes, func(same []manifest.Object) manifest.Object { return same[0] })...)
 	if err != nil {
 		return nil, err
+	}
+	for _, same := range namesakes {
+		for _, ro := range same[1:] {
+			if !reflect.DeepEqual(ro.Object["spec"], same[0].Object["spec"]) { // one cluster cannot hold both
+				out.Problems = append(out.Problems, manifest.Problem{Remark: manifest.Remark{Location: ro.Location(),
+					Text: fmt.Sprintf("%s is also defined in %s; select one environment", ro, same[0].Location())}})
+			}
+		}
 	}
 	for _, u := range all.Unrendered {
 		out.Problems = append(out.Problems, manifest.Problem{Remark: manifest.Remark{Location: u.Location, Text: "not rendered: " + u.Cause}})

@@ -22,7 +22,7 @@ type Part struct {
 	Field string
 	// isCore is set for a move that most changes need.
 	isCore bool
-	// remove takes the part out. It leaves nil in a list, so that the other parts keep their positions.
+	// remove takes the part out. It leaves an empty item in a list, so that the other parts keep their positions.
 	remove func(*draft)
 }
 
@@ -116,10 +116,11 @@ func workloadParts(workload manifest, kind string, index int) (out []Part) {
 		}
 	}
 	for i, step := range tree.MapsAt(workload, stepsPath...) {
-		key := strings.Join(slices.Sorted(maps.Keys(step)), "+")
-		out = append(out, Part{Field: fieldName(kind, stepsPath, key), remove: func(d *draft) {
-			tree.ListAt(d.objects[index], stepsPath...)[i] = nil
-		}})
+		for _, key := range slices.Sorted(maps.Keys(step)) { // a user's step can have several
+			out = append(out, Part{Field: fieldName(kind, stepsPath, key), remove: func(d *draft) {
+				delete(tree.MapsAt(d.objects[index], stepsPath...)[i], key)
+			}})
+		}
 	}
 	if tree.MapAt(workload, blueGreenPath...) != nil {
 		out = append(out, Part{Field: "blueGreen", remove: func(d *draft) {
@@ -191,10 +192,13 @@ func (d *draft) finishScript() (out statescript.Script) {
 	return out
 }
 
-// dropEmpty closes the gaps in the steps of a Rollout, and removes the sections that have no member left.
+// dropEmpty removes the steps and sections of a Rollout that have no member left.
 func dropEmpty(o manifest) {
 	if steps := tree.ListAt(o, stepsPath...); steps != nil {
-		tree.MapAt(o, canaryPath...)["steps"] = slices.DeleteFunc(steps, func(step any) bool { return step == nil })
+		tree.MapAt(o, canaryPath...)["steps"] = slices.DeleteFunc(steps, func(step any) bool {
+			members, _ := step.(map[string]any)
+			return len(members) == 0
+		})
 	}
 	if len(tree.ListAt(o, stepsPath...)) == 0 {
 		unstructured.RemoveNestedField(o, stepsPath...)

@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
@@ -34,6 +35,16 @@ func TestACaseWithoutSomePartsIsValid(t *testing.T) {
 		if !reflect.DeepEqual(c, untouched[i]) {
 			t.Errorf("case %d was modified", i+1)
 		}
+	}
+}
+
+func TestEachKeyOfAStepIsAField(t *testing.T) {
+	t.Parallel()
+	rollout := statescript.SampleWorkload(statescript.KindRollout)
+	tree.MapAt(rollout, canaryPath...)["steps"] = []any{map[string]any{"setWeight": 5, "setHeaderRoute": "a"}}
+	want := []string{"Rollout", "canary.steps.setHeaderRoute", "canary.steps.setWeight"}
+	if got := FieldsOf(statescript.Params{Objects: []manifest{rollout}}); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -19,7 +19,8 @@ func (p *Params) IsControllerAtFault(guard string, number int) bool {
 	made := p.Script[:min(number, len(p.Script))]
 	isDeployed := len(made) > 2 && made[1].Keyword == moveReady && made[1].Operand == "all"
 	routers := tree.MapAt(p.Workload(), "spec", "strategy", "canary", "trafficRouting")
-	hasUnreadRouter := slices.ContainsFunc(unreadRouters, func(name string) bool { return routers[name] != nil })
+	hasUnreadRouter := slices.ContainsFunc(unreadRouters, func(name string) bool { return routers[name] != nil }) ||
+		tree.Field(routers, "istio", "destinationRule", "additionalSubsetNames") != nil // they are not a version
 	return p.HasRollout() && guard == routing.GuardNoReadyPodTraffic && isDeployed && !hasUnreadRouter &&
 		!slices.ContainsFunc(made, Move.doesHarm)
 }

@@ -35,7 +35,7 @@ func TestEachMutationChangesTheProgramOnlyWhenItIsOn(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{"main.go": string(rewritten),
 		"switches/switches.go": string(switchesSource),
-		"go.mod":               "module " + filepath.Dir(switchesImport) + "\ngo 1.24\n"} {
+		"go.mod":               "module example.com/m\ngo 1.24\n"} {
 		_ = os.MkdirAll(filepath.Join(dir, "switches"), 0o755) // writing reports the error
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
