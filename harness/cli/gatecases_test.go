@@ -28,20 +28,21 @@ func TestWhichCasesAGatePlans(t *testing.T) {
 		plan + "--set replicas=4":           "drill rollouts-upgrade",
 		plan + "--baselines":                "drill rollouts-upgrade",
 
-		plan + "--case 0":                                                  "--case: invalid number 0",
-		plan + "--manifests testdata/none":                                 "--manifests: ",
+		plan + "--case 0":                   "--case: invalid number 0",
+		plan + "--manifests testdata/none":  "--manifests: ",
+		run + "--baselines --accept a:b":    "--accept and --accept-file work only with generated cases",
+		run + "--accept-file missing.txt":   "--accept-file: ",
+		plan + "--case 1 --baselines":       "--case selects generated cases, but with --baselines",
+		plan + "--seed 2 --provider kind":   "--seed requires --chaos or generated cases",
+		plan + "--budget -1s":               "--budget: invalid value",
+		run + "--shard 1/2 --drill default": "--shard selects generated cases",
+		run + "--shard 1/9 --budget 1m":     "at most one for each of the 3 cases",
+		run + "--shard 3/2":                 "--shard: invalid shard",
+		"gate --resume --seed 2":            "--resume cannot be combined with --seed",
+
 		"plan gate kubernetes v1.34.2 v1.34.3 --case 1,2":                  "drill workloads-generated: 4 cells",
 		"plan gate kubernetes v1.34.2 v1.34.3 --case 1 --manifests .":      "cannot be combined with --manifests",
 		plan + "--case 1 --rollout ../../manifests/examples/checkout.yaml": "drill rollouts-generated: 4 cells",
-		run + "--baselines --accept a:b":                                   "--accept and --accept-file work only with generated cases",
-		run + "--accept-file missing.txt":                                  "--accept-file: ",
-		plan + "--case 1 --baselines":                                      "--case selects generated cases, but with --baselines",
-		plan + "--seed 2 --provider kind":                                  "--seed requires --chaos or generated cases",
-		plan + "--budget -1s":                                              "--budget: invalid value",
-		run + "--shard 1/2 --drill default":                                "--shard selects generated cases",
-		run + "--shard 1/9 --budget 1m":                                    "at most one for each of the 3 cases",
-		run + "--shard 3/2":                                                "--shard: invalid shard",
-		"gate --resume --seed 2":                                           "--resume cannot be combined with --seed",
 	} {
 		code, stdout, stderr := inProcess(t, strings.Fields(args)...)
 		if isPlan := strings.HasPrefix(want, "drill"); !strings.Contains(stdout+stderr, want) || isPlan != (code == 0) {

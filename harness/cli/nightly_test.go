@@ -209,7 +209,8 @@ func TestNightlyJobsNotifyOnlyOfChanges(t *testing.T) {
 		return string(text)
 	}
 	source := t.TempDir()
-	script := regexp.MustCompile(`base=v\S+`).ReplaceAllString(read(".ci/nightly"), "base=v1.8.3") // the proxy's latest release
+	// The base is the proxy's latest release, so that the gate has nothing to run.
+	script := regexp.MustCompile(`base=v\S+`).ReplaceAllString(read(".ci/nightly"), "base=v1.8.3")
 	if err := writeTree(source, map[string]string{"reckon.sh": replayingReckon, "Makefile": replayingMakefile,
 		"rollout.yaml": read("manifests/examples/checkout.yaml"), ".ci/nightly": script, "controller.yaml": pinnedController("v1.8.3")}); err != nil {
 		t.Fatal(err)

@@ -30,9 +30,10 @@ func (e *Entry) matchWorkloads(o Options) {
 	e.Workloads, e.MayAffect = nil, nil
 	features := e.neededFeatures()
 	for _, w := range o.Workloads {
+		isMissing := func(f feature) bool { return !f.isIn(w.Fields) }
 		if slices.Contains(e.Cases, w.Case) {
 			e.Workloads = append(e.Workloads, w.Name)
-		} else if e.Effect != Existing && !slices.ContainsFunc(features, func(f feature) bool { return !f.isIn(w.Fields) }) {
+		} else if e.Effect != Existing && !slices.ContainsFunc(features, isMissing) {
 			e.MayAffect = append(e.MayAffect, w.Name)
 		}
 	}

@@ -34,7 +34,8 @@ func TestWhichWorkloadsAChangeAffects(t *testing.T) {
 		{name: "any router", change: pods, needs: []string{nginx}, want: "[] [istio] fails"},
 		{name: "any analysis", change: pods, needs: []string{analysis}, want: "[] [istio] fails"},
 		{name: "two features", change: pods, needs: []string{analysis, "rollbackWindow"}, want: "[] [] passes"},
-		{name: "a field with a default", change: pods, needs: []string{"canary.maxSurge"}, want: "[] [istio plain] fails"},
+		{name: "a field with a default", change: pods, needs: []string{"canary.maxSurge"},
+			want: "[] [istio plain] fails"},
 		{name: "a case without the field", change: route, needs: []string{nginx}, second: 2,
 			want: "[] [istio plain] fails"},
 		{name: "a workload's own case", change: route, needs: []string{nginx}, second: 9,
@@ -78,7 +79,8 @@ func TestProblemsOfBothVersionsAreListedOnce(t *testing.T) {
 		cases[i].Problems = []states.Difference{differenceOf(3, 1, problem)}
 	}
 	cases[0].Fields = alb
-	got := summarize(GroupProblems(cases, Options{Component: "argo-rollouts", OldRelease: "v1.10.1", NewRelease: "v1.10.1"}))
+	o := Options{Component: "argo-rollouts", OldRelease: "v1.10.1", NewRelease: "v1.10.1"}
+	got := summarize(GroupProblems(cases, o))
 	want := []string{"unknown in both versions expected [2 3]", "unknown in both versions expected [4]",
 		"alb-without-annotations in both versions expected [1]"}
 	if got != strings.Join(want, ", ") {

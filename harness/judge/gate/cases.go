@@ -18,6 +18,8 @@ type CaseResult struct {
 	states.Comparison
 	// Failure says why a run of the case is incomplete, if one is.
 	Failure string
+	// HasNoPods is set if the case has run, but no version has created a pod.
+	HasNoPods bool
 }
 
 // endsAtOnce reports whether both versions end the script with its first move.

@@ -42,7 +42,7 @@ func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, c
 			}
 		}
 		d.Workloads = append(d.Workloads, out)
-		if w.NotRun != "" || c.endsAtOnce() {
+		if w.NotRun != "" || c.endsAtOnce() || c.HasNoPods {
 			missing = append(missing, w.Name+" cannot run: "+out.Gap)
 		}
 	}
@@ -59,6 +59,8 @@ func (c CaseResult) gap() string {
 		return "on both versions, " + c.SharedEnding
 	case !c.IsComplete:
 		return cmp.Or(c.Failure, "it has no complete run on each version")
+	case c.HasNoPods:
+		return "it gets no pod on either version, as when the API server rejects one of its objects"
 	case c.isEndedByOneVersion():
 		return "one version ends the script early"
 	case c.DivergedMoves > 0:

@@ -29,7 +29,9 @@ func TestAnEntryIsNewOnItsFirstNightOnly(t *testing.T) {
 			records = append(records, r)
 		}
 		h := Analyze(records)
-		news := lists.Map(h.Changes, func(c Change) string { return c.Cell + map[bool]string{true: " notifies"}[c.Notify] })
+		news := lists.Map(h.Changes, func(c Change) string {
+			return c.Cell + map[bool]string{true: " notifies"}[c.Notify]
+		})
 		counts := lists.Map(h.Entries, func(e Entry) string { return fmt.Sprint(e.ID, ":", len(e.Nights)) })
 		if got := fmt.Sprint(news, counts); got != want {
 			t.Errorf("%s: got %s, want %s", nights, got, want)

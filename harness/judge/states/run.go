@@ -27,6 +27,12 @@ type Run struct {
 	Failure string
 }
 
+// HasPods reports whether a pod exists after any move.
+func (r Run) HasPods() bool {
+	isPod := func(name string) bool { return Change{Object: name}.Kind() == "Pod" }
+	return slices.ContainsFunc(r.Moves, func(m Move) bool { return slices.ContainsFunc(KeysOf(m.State), isPod) })
+}
+
 // A Move is a move of the script with the state that it led to.
 type Move struct {
 	Name  string
@@ -55,9 +61,11 @@ const (
 	EventPrefix = "event "
 )
 
-// controllerComponent is the component of the controller's log, and the failed part if it exits. In a run
-// without Argo Rollouts, that part is managerComponent.
-const controllerComponent, managerComponent = "argo-rollouts", "kube-controller-manager"
+// controllerComponent is the component of the controller's log.
+const controllerComponent = "argo-rollouts"
+
+// testedComponents are the failed parts of a run whose controller has exited.
+var testedComponents = []string{controllerComponent, "kube-controller-manager"}
 
 // runReader holds what is known after some records of a repeatable run.
 type runReader struct {
@@ -121,7 +129,7 @@ func (p *runReader) addRecord(record recording.Record) {
 		// The watch of a CRD that another run has just installed can expire at once. It lists the objects again.
 	case record.Gap != nil && !record.Gap.Lossless:
 		p.run.Failure, p.isLost = "the recording lost changes of "+record.Gap.Resource, true
-	case record.Fault != nil && slices.Contains([]string{controllerComponent, managerComponent}, record.Fault.FailedPart):
+	case record.Fault != nil && slices.Contains(testedComponents, record.Fault.FailedPart):
 		move.activity[FieldOutcome] = recording.ControllerExited
 		move.objects, move.isFinal, p.isLost = Snapshot{}, true, true
 	case record.Fault != nil:

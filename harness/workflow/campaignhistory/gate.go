@@ -105,8 +105,9 @@ func (b *recordBuilder) addGate() error {
 // addEntries adds the entries of a gate, apart from those that may be races.
 func (b *recordBuilder) addEntries(entries []changes.Entry) {
 	for _, e := range slices.DeleteFunc(entries, changes.Entry.IsUndecided) {
+		isNewProblem := e.Effect == changes.Existing && e.Known == nil
 		b.Entries = append(b.Entries, history.EntryRecord{ID: e.ID, Effect: string(e.Effect),
-			Summary: shortReason(e.Summary), NeedsAttention: e.Fails() || e.Effect == changes.Existing && e.Known == nil})
+			Summary: shortReason(e.Summary), NeedsAttention: e.Fails() || isNewProblem})
 	}
 }
 

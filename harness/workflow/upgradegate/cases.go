@@ -136,7 +136,9 @@ func caseResults(cases []*Case) (out []gate.CaseResult) {
 	for _, c := range cases {
 		result := gate.CaseResult{Number: c.Number, Scenario: c.New.Cell.Scenario, Provider: c.New.Cell.Provider,
 			Features: c.Params.Features, Comparison: c.Compare()}
-		for _, r := range slices.Concat(c.Old.Runs, c.New.Runs) {
+		runs := slices.Concat(c.Old.Runs, c.New.Runs)
+		result.HasNoPods = result.IsComplete && !slices.ContainsFunc(runs, states.Run.HasPods)
+		for _, r := range runs {
 			result.Failure = cmp.Or(result.Failure, r.Failure)
 		}
 		out = append(out, result)

@@ -49,7 +49,7 @@ func HasGeneratedRuns(dir string) bool {
 	dirs, _ := resolve.FindRunDirs(dir) // loading the runs reports the error
 	return slices.ContainsFunc(dirs, func(d engine.RunDir) bool {
 		p, err := d.ReadPlan()
-		return err == nil && isCase(p.Cell) && slices.Contains(slices.Collect(maps.Values(generatedDrills)), p.Cell.Drill)
+		return err == nil && slices.Contains(slices.Collect(maps.Values(generatedDrills)), p.Cell.Drill)
 	})
 }
 

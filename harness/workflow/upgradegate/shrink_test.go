@@ -24,7 +24,7 @@ func runWithFault(cell plan.Cell, isNew bool) states.Run {
 		if isNew && isUpdated && m.Wait != nil && slices.Contains(casegen.FieldsOf(params), "rollbackWindow") {
 			label = states.Unset
 		}
-		state := states.State{"Rollout app": {"metadata.labels.a": label}}
+		state := states.State{"Rollout app": {"metadata.labels.a": label}, "Pod of app": {}}
 		r.Moves = append(r.Moves, states.Move{Name: fmt.Sprint(i+1, ": ", m), State: state})
 	}
 	return r

@@ -134,15 +134,28 @@ func TestAFailedVariantProvesNoNeed(t *testing.T) {
 	}
 }
 
-func TestAnUnreadableManifestLeavesTheGateUndecided(t *testing.T) {
+func TestWhatDidNotRunLeavesTheGateUndecided(t *testing.T) {
 	t.Parallel()
-	f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", "strategy: {canary: ["))
-	cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
-	for _, c := range cases {
-		c.Old.Runs = []states.Run{fakeRun(c.Old.Cell, 'a')}
-		c.New.Runs = c.Old.Runs
-	}
-	if result, err := f.Decide(GateRuns{}, cases, nil); err != nil || result.Outcome != judge.OutcomeInconclusive {
-		t.Errorf("got %s, %v", result.Outcome, err)
+	for _, c := range []struct {
+		name, strategy string
+		hasPods        bool
+		want           judge.Outcome
+	}{
+		{"everything runs", paused, true, judge.Pass},
+		{"an unreadable manifest", "strategy: {canary: [", true, judge.OutcomeInconclusive},
+		{"a Rollout without pods", paused, false, judge.OutcomeInconclusive},
+	} {
+		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", c.strategy))
+		cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+		for _, each := range cases {
+			run := fakeRun(each.Old.Cell, 'a')
+			if c.hasPods {
+				run = runWithFault(each.Old.Cell, false)
+			}
+			each.Old.Runs, each.New.Runs = []states.Run{run}, []states.Run{run}
+		}
+		if result, err := f.Decide(GateRuns{}, cases, nil); err != nil || result.Outcome != c.want {
+			t.Errorf("%s: got %s, %v; want %s", c.name, result.Outcome, err, c.want)
+		}
 	}
 }

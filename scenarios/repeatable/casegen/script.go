@@ -15,7 +15,8 @@ import (
 func (t *Table) ScriptFor(p statescript.Params, random *rand.Rand) statescript.Script {
 	length := updateLength(p.Workload())
 	interruptedUpdate := func(options []option) statescript.Script {
-		return slices.Concat(phrases("update"), proceed(1+random.IntN(length)), options[random.IntN(len(options))].Moves)
+		start := proceed(1 + random.IntN(length))
+		return slices.Concat(phrases("update"), start, options[random.IntN(len(options))].Moves)
 	}
 	byAbort := lists.IndexBy(t.movesForAnyWorkload(), func(o option) bool {
 		return slices.ContainsFunc(o.Moves, func(m statescript.Move) bool { return m.Keyword == statescript.MoveAbort })

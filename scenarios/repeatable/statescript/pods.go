@@ -64,8 +64,8 @@ func stableKey(o metav1.ObjectMeta) string {
 	if controller := metav1.GetControllerOf(&o); controller != nil {
 		owner = controller.Kind
 	}
-	return fmt.Sprint(owner, o.Annotations["rollout.argoproj.io/revision"], o.Annotations["deployment.kubernetes.io/revision"],
-		o.Annotations["experiment.argoproj.io/template-name"],
+	return fmt.Sprint(owner, o.Annotations["rollout.argoproj.io/revision"],
+		o.Annotations["deployment.kubernetes.io/revision"], o.Annotations["experiment.argoproj.io/template-name"],
 		o.Labels["rollout-type"], o.Labels["step-index"], o.Labels[recording.VersionLabel])
 }
 

@@ -15,7 +15,7 @@ import (
 
 // WorkloadParams are the parameters of workload-states.
 type WorkloadParams struct {
-	Objects  []Manifest `json:"objects" doc:"the objects that the move create applies, with one Deployment or StatefulSet"`
+	Objects  []Manifest `json:"objects" doc:"what the move create applies, with one Deployment or StatefulSet"`
 	Script   Script     `json:"script" doc:"the moves"`
 	Features []string   `json:"features,omitempty" doc:"what the objects and moves exercise, for reports"`
 }
@@ -33,7 +33,9 @@ var WorkloadScenario = scenario.Definition[*WorkloadParams]{
 	Predict: func(w *WorkloadParams, in scenario.PredictionInput) (judge.Prediction, error) {
 		return w.params().predict(in)
 	},
-	Script:           func(w *WorkloadParams, ctx context.Context, d *driver.Driver) error { return w.params().run(ctx, d) },
+	Script: func(w *WorkloadParams, ctx context.Context, d *driver.Driver) error {
+		return w.params().run(ctx, d)
+	},
 	ExpectedDuration: func(w *WorkloadParams) time.Duration { return w.params().expectedDuration() },
 	Repeatable:       func(w *WorkloadParams) *scenario.RepeatableRun { return w.params().needs() },
 }

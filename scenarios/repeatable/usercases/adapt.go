@@ -125,7 +125,8 @@ func selectFields(o *unstructured.Unstructured, patterns []string) []string {
 func scriptMetric(s *userobjects.Set, o *unstructured.Unstructured, metric string) {
 	for _, name := range slices.Sorted(maps.Keys(measurementLimits)) {
 		field := metric + "." + name
-		if n, isNumber := numberAt(o, field); userobjects.Get(o, field) != nil && (!isNumber || n > measurementLimits[name]) {
+		n, isNumber := numberAt(o, field)
+		if userobjects.Get(o, field) != nil && (!isNumber || n > measurementLimits[name]) {
 			s.Replace(o, field, measurementLimits[name], reasonScripted)
 		}
 	}

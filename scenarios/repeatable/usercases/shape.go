@@ -16,7 +16,8 @@ var (
 	unreadFields = []string{"metadata.labels", "spec.ports"}
 	// keywordFields hold text that selects a behavior, and not a name.
 	keywordFields = []string{"kind", "scaleDown", "specRef", "type", "maxSurge", "maxUnavailable", "minAvailable",
-		"duration", "interval", "initialDelay", "metricName", "podTemplateHashValue", "failureLimit", "inconclusiveLimit"}
+		"duration", "interval", "initialDelay", "metricName", "podTemplateHashValue", "failureLimit",
+		"inconclusiveLimit"}
 )
 
 // shapeOf returns a text that is equal for objects that differ only in names and pod templates. It numbers the

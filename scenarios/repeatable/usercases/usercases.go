@@ -63,7 +63,8 @@ func Load(reference string, seed int64, validator rolloutproblem.Validator) (Sel
 		}
 		params := adapt(files, ro)
 		shape := shapeOf(params.Objects)
-		if problems := validator.Spec(files, ro); ro.InvalidReason != "" || len(problems.Rejections)+len(problems.Panics) > 0 {
+		problems := validator.Spec(files, ro)
+		if ro.InvalidReason != "" || len(problems.Rejections)+len(problems.Panics) > 0 {
 			shape += entry.Name // the fault may be in its pod template, so it cannot stand for others
 		}
 		params.Script = casegen.TableOf(scenario.ArgoRollouts).ScriptFor(params, randomFor(seed, shape))
@@ -111,7 +112,7 @@ func read(reference string) (files *manifest.Set, rollouts []manifest.Object, un
 // distinctSource returns the first words of a Rollout's source that tell it apart from its namesakes.
 func distinctSource(ro manifest.Object, namesakes []manifest.Object) string {
 	wordsOf := func(o manifest.Object) []string {
-		return strings.FieldsFunc(cmp.Or(o.RenderingID, o.Location()), func(r rune) bool { return r == '/' || r == ' ' })
+		return strings.Fields(strings.ReplaceAll(cmp.Or(o.RenderingID, o.Location()), "/", " "))
 	}
 	own := wordsOf(ro)
 	first, last := len(own)-1, 0

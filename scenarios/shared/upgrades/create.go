@@ -20,7 +20,8 @@ import (
 
 // ErrNoInventory reports that a run's parameters lack the list of objects in the user's manifests,
 // which is filled in when the run is planned.
-var ErrNoInventory = errors.New("the run's parameters are missing the list of objects in the manifests; start a new run")
+var ErrNoInventory = errors.New(
+	"the run's parameters are missing the list of objects in the manifests; start a new run")
 
 // ManifestsChangedError reports that the manifests at path changed after the run was planned.
 func ManifestsChangedError(path string) error {

@@ -56,8 +56,8 @@ func (s *Set) resolve(ctx context.Context, st *driver.Driver, objects []*unstruc
 	if st.Prometheus != nil {
 		prometheus = st.Prometheus.URL()
 	}
-	values := strings.NewReplacer(NamespacePlaceholder, st.Namespace, nodePlaceholder, node, imagePlaceholder, st.TestAppImage,
-		prometheusPlaceholder, prometheus)
+	values := strings.NewReplacer(NamespacePlaceholder, st.Namespace, nodePlaceholder, node,
+		imagePlaceholder, st.TestAppImage, prometheusPlaceholder, prometheus)
 	out := make([]*unstructured.Unstructured, len(objects))
 	for i, o := range objects {
 		out[i] = &unstructured.Unstructured{}

@@ -56,8 +56,8 @@ func Collect(f *manifest.Set, workload manifest.Object, keptArgs ...string) *Set
 		}
 	}
 	for _, ns := range namespaces {
-		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: "Namespace " + ns, Applied: NamespacePlaceholder,
-			Reason: judge.ReasonOwnNamespace})
+		s.Substitutions = append(s.Substitutions, judge.Substitution{Object: "Namespace " + ns,
+			Applied: NamespacePlaceholder, Reason: judge.ReasonOwnNamespace})
 	}
 	for _, o := range slices.Clone(s.Objects) {
 		s.adapt(o, namespaces[0], keptArgs)
