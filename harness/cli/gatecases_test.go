@@ -29,7 +29,7 @@ func TestWhichCasesAGatePlans(t *testing.T) {
 		plan + "--baselines":                "drill rollouts-upgrade",
 
 		plan + "--case 0":                   "--case: invalid number 0",
-		plan + "--manifests testdata/none":  "--manifests: ",
+		plan + "--manifests testdata/none":  "--manifests testdata/none: ",
 		run + "--baselines --accept a:b":    "--accept and --accept-file work only with generated cases",
 		run + "--accept-file missing.txt":   "--accept-file: ",
 		plan + "--case 1 --baselines":       "--case selects generated cases, but with --baselines",

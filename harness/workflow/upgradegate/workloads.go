@@ -34,7 +34,7 @@ func (f *Gate) userEntries(first int) (out []drillEntry, err error) {
 	}
 	found, err := usercases.Load(reference, f.Cases.Seed, rolloutvalidation.Validator)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", flag, err)
+		return nil, fmt.Errorf("%s %s: %w", flag, cmp.Or(f.ManifestsPath, reference), err)
 	}
 	for i, params := range found.Cases {
 		out = append(out, entryOf(first+i, params))
