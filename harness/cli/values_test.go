@@ -63,6 +63,7 @@ var (
 		{command: "plan gate", args: "istio -v --manifests . --against HEAD"},
 		{command: "search", args: "-v --moves 2 --drill ../found.yaml" + markedRollout},
 		{command: "import", args: "../watch.json -v --version argo-rollouts=v1.8.2 --results ../results"},
+		{command: "plan gate", args: "argo-rollouts v1.8.2 v1.9.2 --case 1 --manifests ."},
 		{command: "import", args: "../controller.log -v --results ../results --rollout plain#shop/pay"},
 		{command: "check", args: "overlay -v --fix"},
 	}
