@@ -197,7 +197,7 @@
   - [Rollout .*, 'status\.conditions\[Paused\]\.status', "False", "True"]
 
 - id: unavailable-while-paused
-  summary: Scaling up a paused Rollout now sets its condition Available to False until the new pods are ready.
+  summary: Scaling up a paused Rollout now sets its condition Available to False.
   releases: [v1.10.0]
   effect: changed
   move: '\d+: scale .*'
@@ -504,7 +504,7 @@
   - [controller, panic, .*assignment to entry in nil map, unset]
 
 - id: traefik-abort-panic
-  summary: An abort no longer makes the controller panic if it has never found the TraefikService.
+  summary: With Traefik, an abort that made the controller panic no longer does.
   releases: [v1.8.0]
   effect: safer
   needs: [canary.trafficRouting.traefik]

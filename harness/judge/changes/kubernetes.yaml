@@ -1,15 +1,16 @@
 # What releases of Kubernetes change in the generated cases. argo-rollouts.yaml describes the format. The rows up to
 # v1.34 were observed. The later ones are written from the release notes and the feature gates.
 
-- id: statefulset-scale-down-order
+- id: statefulset-min-ready
   summary: >-
-    A StatefulSet now scales down past a pod that is ready, but has yet to reach minReadySeconds. Before, it waited
-    until that pod was available.
+    A StatefulSet now counts a pod as healthy only after minReadySeconds. An update waits for that before it
+    replaces the next pod, and a scale-down can remove such a pod first.
   releases: [v1.34.0]
   pull: 130909
-  effect: changed
+  effect: safer
   needs: [StatefulSet, minReadySeconds]
   changes:
+  - [Pod .*, metadata.labels.controller-revision-hash]
   - [Pod .*, "", present, absent]
   diverges: true
 

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
@@ -105,7 +106,10 @@ func TestAUsersCaseIsSmallAndHasNoValueOrAddress(t *testing.T) {
 // runWithFault has a change that needs a rollbackWindow.
 func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 	t.Parallel()
-	for spec, want := range map[string]string{paused: "pass []", windowed: "fail [shop/b]"} {
+	for spec, want := range map[string][]string{
+		paused:   {"PASSED", "shop/a, shop/b: no change in the script.", "none of your Rollouts uses", "rollbackWindow"},
+		windowed: {"FAILED", "shop/b: affected by rollout-a-", "shop/a: no change in the script.", "Affects: shop/b"},
+	} {
 		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", spec))
 		cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
 		runWithFaultUntilDone(t, f, cases, p.Cells)
@@ -113,8 +117,16 @@ func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 		if err != nil || len(result.Changes) != 1 {
 			t.Fatalf("got %+v, %v; want one change", result.Changes, err)
 		}
-		if got := fmt.Sprint(result.Outcome, " ", result.Changes[0].Workloads); got != want {
-			t.Errorf("%s: got %s, want %s", spec, got, want)
+		var text strings.Builder
+		if err := report.WriteGateText(&text, result, report.TextOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		rest := text.String()
+		for _, part := range want {
+			var isFound bool
+			if _, rest, isFound = strings.Cut(rest, part); !isFound {
+				t.Fatalf("%q is missing, or out of order:\n%s", part, text.String())
+			}
 		}
 	}
 }
