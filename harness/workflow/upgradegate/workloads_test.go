@@ -123,10 +123,11 @@ func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 		}
 		rest := text.String()
 		for _, part := range want {
-			var isFound bool
-			if _, rest, isFound = strings.Cut(rest, part); !isFound {
+			_, after, isFound := strings.Cut(rest, part)
+			if !isFound {
 				t.Fatalf("%q is missing, or out of order:\n%s", part, text.String())
 			}
+			rest = after
 		}
 	}
 }
