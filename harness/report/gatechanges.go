@@ -36,11 +36,14 @@ func isOnlyUnused(e changes.Entry) bool {
 // A changeView is a change between two versions in the words of a report.
 type changeView struct{ changes.Entry }
 
-func (g GateResult) changeViews(keep func(changes.Entry) bool) []changeView {
-	return lists.Map(lists.Filter(g.Changes, keep), func(e changes.Entry) changeView { return changeView{e} })
+func viewsOf(entries ...[]changes.Entry) []changeView {
+	return lists.Map(slices.Concat(entries...), func(e changes.Entry) changeView { return changeView{e} })
 }
 
-func isAnyChange(changes.Entry) bool    { return true }
+func (g GateResult) changeViews(keep func(changes.Entry) bool) []changeView {
+	return viewsOf(lists.Filter(g.Changes, keep))
+}
+
 func isUnexpected(e changes.Entry) bool { return !e.IsExpected() }
 
 func (c changeView) label() string {
@@ -126,7 +129,7 @@ func (g GateResult) countFailingChanges() string {
 func (t *textWriter) printChanges(g GateResult) {
 	open := g.changeViews(isUnexpected)
 	if t.o.Verbose {
-		open = g.changeViews(isAnyChange)
+		open = viewsOf(g.Changes)
 	}
 	for i, c := range open {
 		t.print("\n")
@@ -159,7 +162,7 @@ func (t *textWriter) printExpectedChanges(g GateResult) {
 // others, unless the output is verbose.
 func (t *textWriter) printExistingProblems(g GateResult) {
 	var known []string
-	for _, c := range g.problemViews() {
+	for _, c := range viewsOf(g.Problems) {
 		if c.Known == nil || len(c.Workloads) > 0 || t.o.Verbose {
 			t.print("\n")
 			t.printChange(c)
@@ -170,10 +173,6 @@ func (t *textWriter) printExistingProblems(g GateResult) {
 	if len(known) > 0 {
 		t.separateParagraph("", "Known problems of both versions: "+briefList(known)+"; -v describes them.")
 	}
-}
-
-func (g GateResult) problemViews() []changeView {
-	return lists.Map(g.Problems, func(e changes.Entry) changeView { return changeView{e} })
 }
 
 func (t *textWriter) printChangeList(title string, all []changeView) {
@@ -227,7 +226,7 @@ func (t *textWriter) printChange(c changeView) {
 // changeTable lists all changes and problems, for Markdown and HTML.
 func (g GateResult) changeTable() judge.Table {
 	out := judge.Table{Title: "Changes", Head: []string{"Effect", "Change", "Needs", "Origin", "Cases", "ID"}}
-	for _, c := range append(g.changeViews(isAnyChange), g.problemViews()...) {
+	for _, c := range viewsOf(g.Changes, g.Problems) {
 		summary := strings.TrimSpace(c.Summary + " " + c.measured())
 		if c.IsUnused {
 			summary += " None of your Rollouts has the fields that it needs."
@@ -241,8 +240,8 @@ func (g GateResult) changeTable() judge.Table {
 // repeatTable gives the script and the command of each change that needs attention.
 func (g GateResult) repeatTable() judge.Table {
 	out := judge.Table{Title: "How to repeat them", Head: []string{"ID", "Script", "Command"}}
-	isNew := func(c changeView) bool { return c.Known == nil }
-	for _, c := range append(g.changeViews(isUnexpected), lists.Filter(g.problemViews(), isNew)...) {
+	isNew := func(e changes.Entry) bool { return e.Known == nil }
+	for _, c := range viewsOf(lists.Filter(g.Changes, isUnexpected), lists.Filter(g.Problems, isNew)) {
 		out.Rows = append(out.Rows, []string{c.ID, c.script(), strings.Join(c.command(), " ")})
 	}
 	return out

@@ -33,7 +33,7 @@ func WriteGateJUnit(w io.Writer, g GateResult) error {
 	}
 	lead := g.lead()
 	add("gate", lead.Sentence, lead.Details, lead.Tone == WordUnsafe, lead.Tone != WordSafe)
-	for _, c := range append(g.changeViews(isAnyChange), g.problemViews()...) {
+	for _, c := range viewsOf(g.Changes, g.Problems) {
 		add("change "+c.ID, c.Summary, c.factLines(), c.Fails(), c.IsUndecided())
 	}
 	for _, c := range g.Cells {

@@ -22,17 +22,17 @@ type workloadFinding struct {
 }
 
 func (g GateResult) findingFor(w gate.WorkloadResult) workloadFinding {
-	open := func(ids []string) string {
+	unexpectedAmong := func(ids []string) string {
 		views := g.changeViews(func(e changes.Entry) bool { return isUnexpected(e) && slices.Contains(ids, e.ID) })
 		return text.JoinFirst(lists.Map(views, func(c changeView) string { return c.ID }), briefRows, ", ")
 	}
-	switch {
-	case open(w.Changes) != "":
-		return workloadFinding{0, "affected by " + open(w.Changes)}
+	switch shown, possible := unexpectedAmong(w.Changes), unexpectedAmong(w.MayAffect); {
+	case shown != "":
+		return workloadFinding{0, "affected by " + shown}
 	case w.Gap != "":
 		return workloadFinding{1, "some moves were not compared: " + w.Gap}
-	case open(w.MayAffect) != "":
-		return workloadFinding{2, "may be affected by " + open(w.MayAffect) + ", which other cases show"}
+	case possible != "":
+		return workloadFinding{2, "may be affected by " + possible + ", which other cases show"}
 	case len(w.Changes) > 0:
 		return workloadFinding{3, "only known or accepted changes"}
 	}

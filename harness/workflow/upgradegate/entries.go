@@ -58,7 +58,7 @@ func (f *Gate) addExamples(entries []changes.Entry, cases []*Case, o changes.Opt
 		s := shrink(e, cases, o)
 		entries[i].SetExample(s.example, s.needs, o)
 		entries[i].Script = s.smallest.Script.Phrases()
-		if entries[i].Command, err = f.repeatCommand(e.ID, s); err != nil {
+		if entries[i].Command, err = f.prepareRepeat(e.ID, s); err != nil {
 			return err
 		}
 	}
@@ -68,8 +68,8 @@ func (f *Gate) addExamples(entries []changes.Entry, cases []*Case, o changes.Opt
 // changesDir is the directory of a campaign that holds a drill for each change.
 const changesDir = "changes"
 
-// repeatCommand returns a command that shows a change again. In a campaign, it saves the drill for that.
-func (f *Gate) repeatCommand(id string, s *shrinking) ([]string, error) {
+// prepareRepeat returns a command that shows a change again. In a campaign, it saves the drill that the command runs.
+func (f *Gate) prepareRepeat(id string, s *shrinking) ([]string, error) {
 	command := []string{"reckon", "gate", f.Component, f.OldVersion, f.NewVersion}
 	if f.KubernetesVersion != "" {
 		command = append(command, "--kubernetes", f.KubernetesVersion)

@@ -17,10 +17,7 @@ import (
 	"reckon.dev/reckon/harness/judge/xdsgate"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/strictyaml"
-	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/istiod/istioconfig"
 	"reckon.dev/reckon/scenarios/istiod/usermesh"
@@ -224,32 +221,11 @@ func setParam[T string | []string](o *plan.Overrides, flag, name string, value T
 	}
 }
 
-// maxAcceptFileSize limits the size of --accept-file, in bytes.
-const maxAcceptFileSize = 1 << 20
-
 // meshOptions returns the options for classifying changes in the proxy configuration.
 func (f *Gate) meshOptions() (xdsgate.Options, error) {
 	accept, err := f.acceptances()
 	return xdsgate.Options{SameIstiod: f.Istio.Against != "", FailOn: xdsgate.Class(f.Istio.FailOn), Accept: accept}, err
 }
-
-// acceptances returns the text of --accept and of the accept file, by their names.
-func (f *Gate) acceptances() (map[string]string, error) {
-	out := map[string]string{"--accept": strings.Join(f.Istio.Accept, "\n")}
-	if path := f.Istio.AcceptPath; path != "" {
-		text, err := bounded.ReadFile(path, maxAcceptFileSize)
-		if err == nil {
-			text, err = strictyaml.ToUTF8(text)
-		}
-		if err != nil {
-			return nil, exit.UsageError(fmt.Errorf("--accept-file: %w", err))
-		}
-		out[path] = commentLine.ReplaceAllString(string(text), "")
-	}
-	return out, nil
-}
-
-var commentLine = regexp.MustCompile(`(?m)^[ \t]*#.*$`)
 
 // addDecisionOptions adds the options of a resumed gate that affect only its decision.
 func (f *Gate) addDecisionOptions(given *Gate) {

@@ -115,13 +115,8 @@ func loader(file string) func() *Table {
 	})
 }
 
-// TableOf returns the table of a component, or nil if it has none.
-func TableOf(component string) *Table {
-	if load := tables[component]; load != nil {
-		return load()
-	}
-	return nil
-}
+// TableOf returns the table of argo-rollouts or kubernetes. No other component has one.
+func TableOf(component string) *Table { return tables[component]() }
 
 // areMet reports whether the given tags satisfy needs. "a|b" needs either.
 func areMet(needs, given []string) bool {

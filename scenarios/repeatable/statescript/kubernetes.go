@@ -53,7 +53,7 @@ func (s *session) pendingStatus() string {
 			return "StatefulSet " + set.Name
 		}
 	}
-	for _, pdb := range recordedObjects[policyv1.PodDisruptionBudget](s, resourcePDBs) {
+	for _, pdb := range recordedObjects[policyv1.PodDisruptionBudget](s, resourceOf(kindPDB)) {
 		if !isSettledPDB(pdb, pods) {
 			return "PodDisruptionBudget " + pdb.Name
 		}
@@ -81,7 +81,8 @@ func isSettledPod(pod *corev1.Pod) bool {
 		(!hasGate(pod) || isReady(pod) == (gateOf(pod) == corev1.ConditionTrue))
 }
 
-// isAvailable counts a pod that has only a second to wait, so that its owner is not settled before that has passed.
+// isAvailable reports whether a pod has been ready for minReadySeconds. A wait of one second counts as over, so
+// that the owner is not settled until its status shows the pod as available.
 func isAvailable(pod *corev1.Pod, minReadySeconds int32, now time.Time) bool {
 	readyFor := now.Sub(conditionOf(pod, corev1.PodReady).LastTransitionTime.Time)
 	return isReady(pod) && (minReadySeconds <= 1 || readyFor >= time.Duration(minReadySeconds)*time.Second)

@@ -55,8 +55,8 @@ const (
 	kindTrafficSplit    = "TrafficSplit"
 )
 
-// Resources that package recording does not name.
-const resourceJobs, resourcePDBs = "jobs.batch", "poddisruptionbudgets.policy"
+// resourceJobs is the resource of the Jobs that analyses start.
+const resourceJobs = "jobs.batch"
 
 // A use says what a run with a Rollout does about a kind.
 type use int
