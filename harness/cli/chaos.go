@@ -34,6 +34,7 @@ Without a manifest, a small built-in Rollout is tested. The default script is
 [update, abort, retry, roll back], or [update, roll back] for a Deployment or a
 StatefulSet. Change it with --set script=[...].
 
+` + detailsHeading + `
 The order of the cases covers writes and faults evenly, so a short --budget tests
 a fair sample. The budget includes the undisturbed runs, and stops the cases in
 progress when it ends. Only the undisturbed runs, the first two cases and the

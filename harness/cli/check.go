@@ -54,25 +54,30 @@ func newCheck(a *app) *cobra.Command {
 	f := &checkFlags{}
 	cmd := &cobra.Command{
 		Use:   "check [PATH...|-]",
-		Short: "Find workloads in your manifests that an update or rollback would harm",
-		Long: `Predict what happens to each Rollout during an update, rollback, abort or
-scale-up, at its minimum and maximum replica count. Deployments and StatefulSets
-are checked for restarts, applies and node drains. No cluster is needed.
+		Short: "Find what would go wrong when your manifests are deployed",
+		Long: `Find what would go wrong when your Deployments, StatefulSets and Rollouts are
+deployed, updated, rolled back, scaled or drained. No cluster is needed.
 
-A PATH is a manifest, a Helm chart, a Kustomize overlay, or a directory. In a
-directory, Reckon renders what Argo CD, Flux, Kustomize and Helm would deploy.
-The last two lines of the report tell how much of that was checked. PATH
-defaults to the current directory.
+A PATH is a manifest, a Helm chart, a Kustomize overlay, or a directory, by
+default the current one. In a directory, Reckon renders what Argo CD, Flux,
+Kustomize and Helm would deploy. The report tells how much of that was checked.
+
+To accept a problem, list it under accept in .reckon.yaml, with a reason.
+
+` + detailsHeading + `
+Reckon simulates each Rollout at its minimum and maximum replica count. The
+annotation reckon.dev/accept on a workload also accepts a problem, and
+--known-findings accepts all that an earlier check found.
 
 ` + exitCodes{
-			exit.CodePass:  "no errors, apart from accepted findings",
-			exit.CodeFail:  "an error was found, or a workload could not be checked",
+			exit.CodePass:  "no errors, apart from accepted and existing ones",
+			exit.CodeFail:  "an error was found (see --fail-on), or a workload was not checked",
 			exit.CodeUsage: "invalid arguments or input, or no workload to check",
 		}.help(exit.CodeAborted),
-		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
-			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
-			"reckon check . --from v1.8.3 --to v1.9.2", "reckon check --explain rollback",
-			"reckon check . --fix", "reckon check . --diff --rule rollback=2 --workload prod/pay"),
+		Example: examples("reckon check .", "reckon check . --fix", "reckon check . --against origin/main -o github",
+			"reckon check charts/base --values 'services/*/values.yaml'",
+			"kustomize build overlays/prod | reckon check -", "reckon check . --from v1.8.3 --to v1.9.2",
+			"reckon check --explain rollback", "reckon check . --diff --rule rollback=2 --workload prod/pay"),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("explain") && len(args) > 0 {
 				return fmt.Errorf("--explain describes a rule and checks nothing; remove %q", args[0])
@@ -94,7 +99,7 @@ defaults to the current directory.
 	}
 	f.addRenderFlags(cmd)
 	f.addComparisonFlags(cmd, "compare two Argo Rollouts versions: the old version",
-		"fail only on findings that are new since this Git revision or directory")
+		"report what changed since this Git revision or directory, and fail only on new problems")
 	flags := cmd.Flags()
 	addOutputsFlag(cmd, &f.outputs, checkFormats)
 	flags.DurationVar(&f.FaultSearchDuration, "deep", 0, "also search for unsafe sequences of updates, aborts and rollbacks for this long, such as --deep=5m")
@@ -137,9 +142,9 @@ func (f *inputFlags) addComparisonFlags(cmd *cobra.Command, fromUsage, againstUs
 	flags.StringVar(&f.FromVersion, "from", "", fromUsage)
 	flags.StringVar(&f.to, "to", "", "the new version; --from defaults to the one that the files pin")
 	flags.StringVar(&f.Against, "against", "", againstUsage)
-	addRenamedFlag(cmd, &f.BaselineFile, "known-findings", "fail only on findings that are not in this file, written by reckon check -o json=FILE")
+	addRenamedFlag(cmd, &f.BaselineFile, "known-findings", "fail only on problems that are not in this file, written by reckon check -o json=FILE")
 	flags.BoolVar(&f.Strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
-	flags.StringArrayVar(&f.guardValues, "guard", nil, "safety limit, such as overload=2, for the guards "+strings.Join(settingsfile.Guards, ", ")+" (repeatable)")
+	flags.StringArrayVar(&f.guardValues, "guard", nil, "set a safety limit, such as overload=2; the limits are "+strings.Join(settingsfile.Guards, ", ")+" (repeatable)")
 	cmd.MarkFlagsMutuallyExclusive("to", "against")
 }
 

@@ -88,9 +88,6 @@ type app struct {
 	assumesTerminal bool     // makes tests see the output for people
 }
 
-// helpWidth is the width of the help text when standard output is not a terminal.
-const helpWidth = 80
-
 func newRoot(a *app) *cobra.Command {
 	root := asGroup(&cobra.Command{
 		Use:   "reckon",
@@ -102,8 +99,9 @@ Kubernetes workloads. Start in the repository that holds your manifests:
   reckon test .    Does it really go wrong?         minutes, real controllers
   reckon gate      What does this upgrade change?   minutes, two versions
 
-test and gate start their own temporary cluster on this machine.`,
-		Example:       examples("reckon check .", "reckon test .", "reckon gate argo-rollouts v1.8.3 v1.9.2 --manifests ."),
+test, gate and run start their own temporary cluster on this machine.`,
+		Example: examples("reckon check . --against origin/main", "reckon test .",
+			"reckon gate argo-rollouts v1.8.3 v1.9.2 --manifests .", "reckon run default"),
 		SilenceErrors: true, SilenceUsage: true,
 		Version: ownVersion(),
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
@@ -116,7 +114,7 @@ test and gate start their own temporary cluster on this machine.`,
 	})
 	root.SetFlagErrorFunc(explainUnknownFlag)
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "do not print progress on standard error")
-	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "print full details, such as every claim of every run")
+	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "print full details")
 	root.PersistentFlags().StringVar(&a.cache, "cache", "",
 		"directory for components and clusters (default: reckon in the user cache directory)")
 	root.PersistentFlags().StringVar(&a.clusters, "clusters", "", "directory for clusters (default: clusters in the cache directory)")
@@ -131,7 +129,7 @@ test and gate start their own temporary cluster on this machine.`,
 	root.AddCommand(newVersion(a), newWorker(a))
 	addDefaultExitCodes(root)
 	root.SetGlobalNormalizationFunc(normalizeFlagName)
-	a.useGroupedHelp(root, cmp.Or(a.textOptions().Width, helpWidth))
+	a.useShortHelp(root, cmp.Or(a.textOptions().Width, helpWidth))
 	return root
 }
 

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/pflag"
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/util/lists"
@@ -95,33 +94,6 @@ func TestRenamedFlagsWorkUnderBothNames(t *testing.T) {
 		if _, err := execute(t, false, strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want an error with %q", args, err, want)
 		}
-	}
-}
-
-func TestHelpNamesEveryFlagAndDescribesAllIfVerbose(t *testing.T) {
-	t.Parallel()
-	for _, c := range publicCommands(offlineRoot()) {
-		words := strings.Fields(commandName(c) + " --help")
-		brief, verbose := mustExecute(t, false, words...), mustExecute(t, false, append(words, "-v")...)
-		_, brief, _ = strings.Cut(brief, "Usage:")
-		flags := visibleFlags(c)
-		for _, f := range flags {
-			_, usage := pflag.UnquoteUsage(f)
-			if !slices.Contains(strings.Fields(strings.NewReplacer(",", "", "[", " ").Replace(brief)), "--"+f.Name) {
-				t.Errorf("the help of %s does not name --%s", commandName(c), f.Name)
-			}
-			if !strings.Contains(strings.Join(strings.Fields(verbose), " "), usage) {
-				t.Errorf("the verbose help of %s does not describe --%s", commandName(c), f.Name)
-			}
-			if len(flags) >= minGroupedFlags && flagGroupOf(f) == otherFlags {
-				t.Errorf("%s --%s is in no group; add it to flagGroups", commandName(c), f.Name)
-			}
-		}
-	}
-	const described = "istio: like --setting"
-	if strings.Contains(mustExecute(t, false, "gate", "--help"), described) ||
-		!strings.Contains(mustExecute(t, false, "gate", "istio", "--help"), described) {
-		t.Error("the help of gate must describe the Istio flags for istio, and only name them otherwise")
 	}
 }
 

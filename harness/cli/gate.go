@@ -36,15 +36,21 @@ func newGate(a *app) *cobra.Command {
 	cmd := f.command(a)
 	cmd.Short = "Test whether a controller upgrade is safe"
 	cmd.Long = `Run the same test cases on the old and the new version of a component, compare
-the runs, and pass or fail the upgrade. OLD and NEW are releases, or source
-directories as in --version. "latest" is the newest release, and v1.9.x is the
-newest patch of v1.9. If that is not newer than OLD, nothing runs.
+the runs, and pass or fail the upgrade. COMPONENT is argo-rollouts, kubernetes
+or istio. OLD and NEW are releases or source directories. "latest" is the newest
+release, and v1.9.x is the newest patch of v1.9.
 
-For argo-rollouts and kubernetes, the cases are generated from the API and --seed.
-After each move, every object is compared. The result lists each change once. A
-change fails the gate if it is less safe, or if Reckon does not know it, until you
-accept it. With --manifests or --rollout, each of your distinct Rollouts also gets
-a script, and a change in a feature that none of them uses does not fail.
+The result lists each change once. A change fails the gate if it is less safe or
+unexpected, until you accept it. For istio, the gate compares the configuration
+that istiod sends to each proxy; "reckon gate istio --help" has its flags.
+
+` + detailsHeading + `
+If "latest" or v1.9.x is not newer than OLD, nothing runs.
+
+For argo-rollouts and kubernetes, the cases are generated from the API and
+--seed. After each move, every object is compared. With --manifests or
+--rollout, each of your distinct Rollouts is tested too, and a change in a
+feature that none of them uses does not fail.
 With --drill, --baselines, --set, --guard or --provider kind, the gate runs a
 drill instead, and compares it with predictions.
 
@@ -75,14 +81,15 @@ gate. --shard and --on split the generated cases across machines.
 		exit.CodePass:         "passed: nothing became less safe or changed unexpectedly; or up to date",
 		exit.CodeFail:         "failed: the new version is less safe, or changed unexpectedly",
 		exit.CodeInconclusive: "undecided: runs are missing or invalid, or repeated runs disagree",
-		exit.CodeRefused:      "the campaign cannot be resumed, or the cluster is not trusted",
+		exit.CodeRefused:      "refused: untrusted cluster, or the gate cannot resume",
 		exit.CodeNotRun:       "with --allow-not-run: a version needs a newer Go, so nothing ran",
 	}.help(exit.CodeUsage, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed)
 	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --manifests ./manifests",
+		"reckon gate argo-rollouts v1.9.2 latest", "reckon gate kubernetes v1.33.4 v1.34.3 --manifests ./manifests",
+		"reckon gate istio 1.29.5 1.30.2 --manifests ./manifests",
+		"reckon gate istio 1.30.2 --manifests ./manifests --against origin/main",
 		"reckon gate argo-rollouts v1.10.1 ../my-fork@v1.10.1 --budget 30m --seed 7",
-		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines", "reckon gate argo-rollouts v1.9.2 latest",
-		"reckon gate kubernetes v1.33.4 v1.34.3 --manifests ./manifests", "reckon gate istio 1.29.5 1.30.2 --manifests ./manifests",
-		"reckon gate istio 1.30.2 --manifests ./manifests --against origin/main", "reckon gate --resume")
+		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines", "reckon gate --resume")
 	cmd.Args = argsUnlessResumed(gateArgs)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !cmd.Flags().Changed(resumeFlag) {

@@ -33,6 +33,7 @@ func TestOutputsMatchTheirGoldenFiles(t *testing.T) {
 	t.Parallel()
 	for name, args := range map[string]string{
 		"help":                  "--help",
+		"help-all":              "--help -v",
 		"help-run":              "run --help",
 		"help-plan":             "plan --help",
 		"help-predict":          "predict --help",

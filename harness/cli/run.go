@@ -32,14 +32,17 @@ func newRun(a *app) *cobra.Command {
 	f := &runFlags{}
 	cmd := &cobra.Command{
 		Use:   "run DRILL|SCENARIO",
-		Short: "Run a drill or scenario on real controllers and report the result",
-		Long: `Run a drill file, a built-in drill or a scenario on a temporary cluster, and report
-whether the workload stayed within its safety limits and whether the controller
-behaved as predicted. If a drill and a scenario share a name, the drill runs;
-write scenario:NAME for the scenario.
+		Short: "Run a drill or scenario on real controllers",
+		Long: `Run a drill file, a built-in drill or a scenario on a temporary cluster. Report
+whether the workload stayed within its safety limits, and whether the controller
+behaved as predicted. "reckon drills" and "reckon scenarios" list the names.
 
 By default, only a wrong prediction fails the run. Use --fail-on unsafe in CI to
 fail when a safety limit is exceeded.
+
+` + detailsHeading + `
+If a drill and a scenario share a name, the drill runs; write scenario:NAME for
+the scenario.
 
 Each run saves its recording and reports in RESULTS/runs. All runs of one command
 form a campaign, saved in RESULTS/campaigns. --resume [CAMPAIGN] continues an

@@ -49,6 +49,7 @@ With --from and --to, it reports sequences that end differently on the new
 release, or cause a problem only there. With --confirm, it also runs each
 reported sequence on the real controller.
 
+` + detailsHeading + `
 Moves for a Rollout: ` + rolloutsearch.MovesDescription + `.
 
 Moves for a Deployment: ` + workloadscript.SearchMovesHelp + `.

@@ -41,18 +41,18 @@ func newTest(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [PATH...]",
 		Short: "Test the workloads in your manifests on real controllers",
-		Long: `Find workloads as "reckon check" does, and put each through updates, rollbacks
-and drains on the real controllers, in temporary local clusters with simulated
-pods. The result is a scorecard. PATH defaults to the current directory.
-
-By default, Reckon tests all Rollouts, and the Deployments and StatefulSets for
-which check has a finding. If there are none, it tests all workloads. It asks
-each the questions that apply to it:
+		Long: `Put the workloads that "reckon check" finds through updates, rollbacks and
+drains on real controllers, in temporary local clusters with simulated pods.
+Reckon chooses the workloads with the most at stake, and says how it chose.
+It asks each the questions that apply to it:
 
 ` + questionsHelp() + `
-Harm that rests on an assumption is a caution, which fails the test only with
---fail-on caution. Harm does not fail it if you have accepted its finding, with
-the annotation reckon.dev/accept or with --known-findings.
+To accept a problem, list it under accept in .reckon.yaml, with a reason.
+
+` + detailsHeading + `
+PATH defaults to the current directory. A problem that rests on an assumption is
+a warning, which fails the test only with --fail-on warning. The annotation
+reckon.dev/accept and --known-findings also accept problems.
 
 With --real-images, updates, rollbacks, aborts and drains of all workloads also
 run on kind with your own images, which get real requests. That runs the
@@ -64,15 +64,16 @@ To build the image for --on, run:
   reckon test --print-drill | reckon build --for - --image FILE
 
 ` + exitCodes{
-			exit.CodePass:    "nothing is unsafe, apart from accepted and known harm",
+			exit.CodePass:    "nothing is unsafe, apart from accepted and existing problems",
 			exit.CodeFail:    "an answer fails the test (see --fail-on), or a workload could not be read",
 			exit.CodeUsage:   "invalid input, a component is unavailable, or nothing could be tested",
 			exit.CodeRefused: "refused: untrusted cluster, or the test cannot resume",
 		}.help(exit.CodeInconclusive, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon test .", "reckon test . --workload 'shop-prod/*' --question rollback,zone",
-			"reckon test . --against origin/main -o markdown=scorecard.md", "reckon test . --from v1.8.3 --to v1.9.2",
+			"reckon test . --against origin/main -o markdown=scorecard.md", "reckon test --resume",
+			"reckon test . --from v1.8.3 --to v1.9.2",
 			"reckon test . --real-images --map-image shop/api=api:ci --with test/stand-ins.yaml",
-			"reckon test --resume", "reckon test . --print-drill > drill.yaml"),
+			"reckon test . --print-drill > drill.yaml"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.checkRunFlags(cmd); err != nil {
 				return exit.UsageError(err)
@@ -102,10 +103,10 @@ To build the image for --on, run:
 func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.workloads, "workload", nil, "test only this workload, as NAME or NAMESPACE/NAME; * matches any text (repeatable)")
-	flags.BoolVar(&f.all, "all", false, "also test the Deployments and StatefulSets that have no finding")
+	flags.BoolVar(&f.all, "all", false, "test every workload")
 	flags.StringSliceVar(&f.questions, "question", nil, "ask only these questions, separated by commas (default: all but zone and load)")
 	complete(cmd, "question", questionIDs())
-	flags.StringVar(&f.failOn, "fail-on", string(scorecard.Unsafe), "mildest answer that fails the test: unsafe or caution")
+	flags.StringVar(&f.failOn, "fail-on", string(scorecard.Unsafe), "mildest answer that fails the test: unsafe or warning")
 	restrictFlag(cmd, "fail-on", "--fail-on value", []string{string(scorecard.Unsafe), string(scorecard.Caution)})
 	f.addRenderFlags(cmd)
 	kubernetes := toolchain.ComponentByName(scenario.Kubernetes)
@@ -114,8 +115,8 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	addPluginFlag(cmd, &f.run.Plugins)
 	addRealTimeFlag(cmd, &f.run.RealTime)
 	addRealImageFlags(cmd, &f.run.RealImageOverrides)
-	f.addComparisonFlags(cmd, "test an upgrade of Argo Rollouts, and fail only on new harm: the old version",
-		"test only workloads that changed since this Git revision, and fail only on new harm")
+	f.addComparisonFlags(cmd, "test an upgrade of Argo Rollouts, and fail only on new problems: the old version",
+		"test only what changed since this Git revision, and fail only on new problems")
 	cmd.MarkFlagsMutuallyExclusive("from", "against")
 	flags.BoolVar(&f.printDrill, "print-drill", false, "print the test as a drill file for reckon run, and run nothing")
 	flags.StringVar(&f.run.shard, "shard", "", "run one part of the test, such as 2/8; \"reckon merge\" combines the parts")

@@ -113,7 +113,7 @@ func listNames(ctx context.Context, listing command) ([]string, error) {
 // helpCommands returns the commands that print the help of a command and of all its subcommands.
 func helpCommands(ctx context.Context, parent command) []command {
 	out := []command{command(strings.TrimSpace(string(parent) + " --help"))}
-	help, _, _ := out[0].run(ctx)
+	help, _, _ := (out[0] + " -v").run(ctx) // the short help leaves out most commands
 	_, sections, _ := strings.Cut(string(help), "\nUsage:")
 	for _, found := range subcommandLine.FindAllStringSubmatch(sections, -1) {
 		if found[1] != "help" {
