@@ -156,15 +156,14 @@ func TestExpectedResults(t *testing.T) {
 	wantCurrent(t, expectedFile, []byte(strings.Join(rows, "\n")+"\n"))
 }
 
-// TestMakefileRenewsEveryRecordedDrill checks that `make baselines` runs each drill with recordings.
-func TestMakefileRenewsEveryRecordedDrill(t *testing.T) {
+// TestEveryRecordedDrillIsRenewed checks that `make baselines` runs each drill with recordings.
+func TestEveryRecordedDrillIsRenewed(t *testing.T) {
 	t.Parallel()
-	makefile, err := os.ReadFile("../Makefile")
+	script, err := os.ReadFile("../.ci/baselines")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, targets, _ := strings.Cut(string(makefile), "\nbaselines:")
-	words := strings.Fields(strings.ReplaceAll(targets, ";", " "))
+	words := strings.Fields(strings.ReplaceAll(string(script), ";", " "))
 	for _, r := range committed(t) {
 		if drill := filepath.Base(filepath.Dir(r.Dir)); !slices.Contains(words, drill) {
 			t.Errorf("make baselines does not run %s", drill)

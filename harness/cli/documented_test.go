@@ -239,7 +239,9 @@ func checkMakeTargets(names []string) error {
 	}
 	for i, name := range names {
 		ofMake := strings.HasPrefix(name, "-") || i > 0 && names[i-1] == "-C" || strings.Contains(name, "=")
-		if !ofMake && !regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(name)+`:`).Match(raw) {
+		// One pattern rule makes the prerequisites of baselines.
+		rule := regexp.MustCompile(fmt.Sprintf(`(?m)^%s:|^baselines:[^#]* %[1]s `, regexp.QuoteMeta(name)))
+		if !ofMake && !rule.Match(raw) {
 			return fmt.Errorf("the Makefile has no target %s", name)
 		}
 	}
