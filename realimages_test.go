@@ -201,7 +201,7 @@ func TestInterruptedRealImagesOnRealPods(t *testing.T) {
 
 // TestApplicationsOnRealPods repeats the table in results/applications. It needs Debian 12.
 func TestApplicationsOnRealPods(t *testing.T) {
-	const applications = "results/applications"
+	const applications = "harness/testdata/applications"
 	command := tier.ReckonPathForKind(t) + " test --real-images --results " + t.TempDir()
 	run(t, applications, "./images")
 	const early, ready = judge.CauseStoppedEarly, judge.CauseReadyEarly

@@ -1,5 +1,5 @@
 // Command losstable compares predicted with measured failed requests. It reads the output of
-// `reckon run results/requests/drill.yaml -o json`, and prints the Markdown for results/requests/README.md.
+// `reckon run testdata/drill.yaml -o json`, and prints the Markdown for results/requests/README.md.
 package main
 
 import (

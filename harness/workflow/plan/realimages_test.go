@@ -12,7 +12,7 @@ import (
 
 func TestPatchesOfRealImagesAreCheckedAtPlanning(t *testing.T) {
 	t.Parallel()
-	manifest, err := filepath.Abs("../../../results/applications/as-written/closes.yaml")
+	manifest, err := filepath.Abs("../../testdata/applications/as-written/closes.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-# Compares predicted with measured failed requests. README.md has the results and the commands.
+# Compares predicted with measured failed requests. See results/requests/README.md.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
