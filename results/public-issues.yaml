@@ -1,6 +1,7 @@
 # Public bug reports and the drill cells that reproduce them. `bad` and `good` are the affected
 # and unaffected versions according to the report. `make track-record` generates
-# results/track-record.md from this file and the committed recordings.
+# results/track-record.md from this file and the committed recordings. The page opens with the ten
+# runs that are `featured`.
 issues:
 # Argo Rollouts
 - url: https://github.com/argoproj/argo-rollouts/issues/3941
@@ -13,6 +14,7 @@ issues:
     shows: [exposure, overload]
   - drill: rollback-versions
     cell: rollback-window[argo-rollouts=v1.8.2,routing=services]
+    featured: true
     shows: [exposure, overload]
   - drill: rollback-versions
     cell: rollback-window[argo-rollouts=v1.10.1,routing=subsets]
@@ -28,6 +30,7 @@ issues:
   runs:
   - drill: rollouts-noop
     cell: upgrade-noop[1.8 to 1.9 and back]
+    featured: true
     shows: [fleet under v1.9.2, drill/canary-paused, drill/edited, drill/preferred, disturbed]
   - drill: rollouts-noop
     cell: upgrade-noop[1.9 to 1.10]
@@ -42,6 +45,7 @@ issues:
     shows: [analysis-2, active, abort]
   - drill: rollouts-reports
     cell: rollout[3724 a preview loses its pod,argo-rollouts=v1.8.3]
+    featured: true
     shows: [analysis-2, active, abort]
   - drill: rollouts-reports
     cell: rollout[3724 a preview loses its pod,argo-rollouts=v1.9.2]
@@ -106,6 +110,7 @@ issues:
     shows: [weights, canary-sizes, stable-sizes, final-weight]
   - drill: rollouts-catalogue-a
     cell: canary-abort[issue 4898 dynamic with a delay,argo-rollouts=v1.9.2]
+    featured: true
     shows: [weights, canary-sizes, stable-sizes, final-weight]
   - drill: rollouts-catalogue-a
     cell: canary-abort[issue 4898 dynamic with a delay,argo-rollouts=v1.10.1]
@@ -184,6 +189,7 @@ issues:
     shows: [abort-events, final-phase]
   - drill: rollouts-catalogue-a
     cell: canary-progress[issue 4626 the deadline by subsets,argo-rollouts=v1.8.2]
+    featured: true
     shows: [abort-events, final-phase]
   - drill: rollouts-catalogue-a
     cell: canary-progress[issue 4626 the deadline by subsets,argo-rollouts=v1.8.3]
@@ -205,6 +211,7 @@ issues:
     shows: [weights, to-nobody, overload]
   - drill: rollouts-catalogue-b
     cell: canary-superseded[4612,argo-rollouts=v1.9.2]
+    featured: true
     shows: [weights, to-nobody, overload]
   - drill: rollouts-catalogue-b
     cell: canary-superseded[4612,argo-rollouts=v1.10.1]
@@ -388,6 +395,7 @@ issues:
     shows: [active, stable, promotions]
   - drill: rollouts-catalogue-b
     cell: blue-green[3304,argo-rollouts=v1.9.2]
+    featured: true
     shows: [active, stable, promotions, stuck]
   - drill: rollouts-catalogue-b
     cell: blue-green[3304,argo-rollouts=v1.10.1]
@@ -565,6 +573,7 @@ issues:
   runs:
   - drill: rollouts-reports
     cell: rollout[3565 image and replicas,argo-rollouts=v1.8.2]
+    featured: true
     shows: [size-v1, to-nobody]
 - url: https://github.com/argoproj/argo-rollouts/issues/3850
   about: a canary is promoted although its background analysis was inconclusive
@@ -595,6 +604,7 @@ issues:
   runs:
   - drill: rollouts-reports
     cell: upgrade-noop[4832 anti-affinity]
+    featured: true
     shows: [controller-panic]
 # Kubernetes
 - url: https://github.com/kubernetes/kubernetes/pull/22516
@@ -702,6 +712,7 @@ issues:
   runs:
   - drill: kubernetes-upgrade
     cell: kubernetes-upgrade[1.33.4 to 1.34.0]
+    featured: true
     shows: [StatefulSets under kube-controller-manager v1.34.0, DaemonSets under kube-controller-manager v1.34.0, disturbed]
   - drill: kubernetes-upgrade
     cell: kubernetes-upgrade[1.33.4 to 1.34.3]

@@ -26,6 +26,10 @@ func TestTrackRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantCurrent(t, "../results/track-record.md", got.Bytes())
+	opening, _, _ := bytes.Cut(got.Bytes(), []byte("\n## "))
+	if n := bytes.Count(opening, []byte("\nreckon run ")); n != 10 {
+		t.Errorf("the page opens with %d commands, but promises ten", n)
+	}
 }
 
 // TestBaselinesPage checks that results/baselines/README.md lists all recordings, and that each

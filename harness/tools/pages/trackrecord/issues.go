@@ -35,6 +35,8 @@ type IssueCell struct {
 	Cell              string `json:"cell"`
 	// ClaimAndGuardIDs lists the IDs of the claims and guards to display.
 	ClaimAndGuardIDs []string `json:"shows"`
+	// IsFeatured puts the issue and this cell's command at the top of the page.
+	IsFeatured bool `json:"featured,omitempty"`
 
 	// cell is the planned cell that Drill and Cell name. LoadIssues sets it.
 	cell plan.Cell

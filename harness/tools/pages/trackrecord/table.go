@@ -13,8 +13,16 @@ import (
 
 const head = `# Track record
 
-This page compares public bug reports with recordings of real controllers. Each section lists the test cases (cells) that reproduce
-one report, their results, and the commands to run them again.
+Ten public bugs, each with one command that reproduces it on the real controller. [All reports](#all-reports) follow.
+
+The report of a run starts with what happened. A bug that Reckon predicts does not fail the run unless the controller panics; add
+` + "`--fail-on unsafe`" + ` to fail when a safety limit is exceeded.
+`
+
+const allReportsHead = `
+## All reports
+
+Each section below lists the test cases (cells) that reproduce one report, their recorded results, and the commands to run them again.
 
 - Reckon's prediction follows a result in parentheses if it is a range or a different value.
 - A number in bold exceeded its safety limit.
@@ -36,6 +44,10 @@ const NotRunLabel = "not run"
 func WriteIssuesPage(w io.Writer, issues []Issue, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(head)
+	if err := writeFeatured(&b, issues); err != nil {
+		return err
+	}
+	b.WriteString(allReportsHead)
 	WriteTableHeader(&b, "Report", "Problem")
 	for _, issue := range issues {
 		WriteTableRow(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), EscapeTableCell(issue.Summary))
@@ -47,6 +59,23 @@ func WriteIssuesPage(w io.Writer, issues []Issue, recorded []Baseline) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// writeFeatured writes the issue and the command of each featured cell.
+func writeFeatured(b *strings.Builder, issues []Issue) error {
+	for _, issue := range issues {
+		for _, run := range issue.ReproducingCells {
+			if !run.IsFeatured {
+				continue
+			}
+			command, err := ReproduceCommand(run.cell)
+			if err != nil {
+				return fmt.Errorf("%s: cell %s: %w", issue.URL, run.Cell, err)
+			}
+			fmt.Fprintf(b, "\n**[%s](#%s):** %s.\n\n```sh\n%s\n```\n", issue.short(), issue.anchor(), issue.Summary, command)
+		}
+	}
+	return nil
 }
 
 func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
