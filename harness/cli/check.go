@@ -201,6 +201,7 @@ func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
 		return err
 	}
 	r.RepositoryPath, r.RulesURL = repositoryPaths(paths[0]), a.Getenv(rulesURLEnvVar)
+	r.TestCommand = testCommandFor(cmd, paths, false)
 	if f.fix.diff { // standard output holds the patch
 		outputs = lists.Filter(outputs, func(o output) bool { return o.file != "" })
 		r.NotFixed = fixes.NotFixed

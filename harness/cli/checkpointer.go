@@ -13,21 +13,33 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// sharedWithTest lists the flags of check that test has too, apart from those for rendering.
-var sharedWithTest = []string{"version", "from", "to", "against", "known-findings", "baseline"}
+// The flags of check that test has too, apart from those for rendering. The first decide what is a problem, and the
+// second whether it is new.
+var (
+	stateFlags      = []string{"version", "guard"}
+	comparisonFlags = []string{"from", "against", "known-findings", "baseline"}
+)
 
-// testCommandFor returns the "reckon test" command that finds the same workloads as the check cmd.
-func testCommandFor(cmd *cobra.Command, paths []string) string {
-	words := []string{"reckon", "test"}
+// testCommandFor returns the words of the "reckon test" command that finds the same workloads as the check cmd, or nil
+// if that reads standard input. Unless compares is set, the command tests only the newer state or version.
+func testCommandFor(cmd *cobra.Command, paths []string, compares bool) []string {
+	if slices.Contains(paths, manifest.StdinPath) {
+		return nil
+	}
+	words := append([]string{"reckon", "test"}, paths...)
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if flagGroupOf(f) != renderingFlags && !slices.Contains(sharedWithTest, f.Name) {
-			return
+		name := f.Name
+		if name == "to" && !compares {
+			name = "version"
 		}
-		for _, value := range flagValues(f) {
-			words = append(words, "--"+f.Name, value)
+		isComparison := name == "to" || slices.Contains(comparisonFlags, name)
+		if flagGroupOf(f) == renderingFlags || slices.Contains(stateFlags, name) || compares && isComparison {
+			for _, value := range flagValues(f) {
+				words = append(words, "--"+name, value)
+			}
 		}
 	})
-	return strings.Join(lists.Map(slices.Insert(words, 2, paths...), findings.ShellQuote), " ")
+	return words
 }
 
 // testPointerLead returns the words that introduce "reckon test" after a check, or "" if that
@@ -51,11 +63,11 @@ func testPointerLead(r *findings.Report) string {
 func (a *app) pointToTest(cmd *cobra.Command, paths []string, outputs []output, r *findings.Report) error {
 	lead := testPointerLead(r)
 	showsText := slices.Contains(outputs, output{format: "text"}) && a.writesToTerminal() && !a.quiet
-	canRun := a.system() == "linux" && !slices.Contains(paths, manifest.StdinPath)
-	if lead == "" || !showsText || !canRun {
+	words := testCommandFor(cmd, paths, true)
+	if lead == "" || !showsText || a.system() != "linux" || words == nil {
 		return nil
 	}
 	page := report.NewPrinter(a.Out, 0) // one line, so that the command can be copied
-	page.PrintParagraph(lead, testCommandFor(cmd, paths))
+	page.PrintParagraph(lead, strings.Join(lists.Map(words, findings.ShellQuote), " "))
 	return page.Err()
 }

@@ -27,17 +27,16 @@ type checkDetail struct {
 
 // checkDetails are tried in order until the report fits. Errors lose their details last.
 var checkDetails = []checkDetail{
-	{fixes: 3, diffs: 3, others: 5, names: 10, remarks: 8, textLength: 600, reproduce: true},
-	{fixes: 3, diffs: 2, others: 3, names: 3, remarks: 5, textLength: 400, reproduce: true},
-	{fixes: 2, diffs: 1, others: 2, remarks: 3, textLength: 400, reproduce: true},
+	{fixes: 3, diffs: 3, others: 5, names: 3, remarks: 3, textLength: 600, reproduce: true},
+	{fixes: 2, diffs: 1, others: 2, names: 1, remarks: 3, textLength: 400, reproduce: true},
 	{fixes: 1, others: 1, remarks: 2, textLength: 280, reproduce: true},
 	{remarks: 1, textLength: 190},
 }
 
 var fullDetail = checkDetail{math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, true}
 
-// WriteCheckText writes the result of a check for a terminal: errors, warnings, what limits the
-// result, what was checked, and the command's exit code with the totals.
+// WriteCheckText writes the result of a check for a terminal: what a change does, errors, warnings, what limits
+// the result, what was checked, and the command's exit code with the totals.
 func WriteCheckText(w io.Writer, r *findings.Report, exitCode int, o TextOptions) error {
 	v, details := newCheckView(r), checkDetails
 	if o.Verbose {
@@ -63,17 +62,21 @@ type checkPage struct {
 	// groups and notes hold rendered blocks of lines, the most important first.
 	groups, notes []string
 	shortener
-	// droppedGroups counts the blocks that are left out.
-	droppedGroups int
-	ending        string
+	// droppedGroups and hiddenNotes count the blocks that are left out.
+	droppedGroups, hiddenNotes int
+	opening, ending            string
 }
 
 func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) *checkPage {
 	p := &checkPage{checkView: v, checkDetail: detail, o: o}
+	if v.ComparesFiles() {
+		p.opening = p.block(p.writeChanges)
+	}
 	p.addGroups(v.failing, "", true)
-	p.addGroups(v.warnings, "", o.Verbose)
+	p.addGroups(v.warnings, "", o.Verbose || v.ComparesFiles())
 	p.addGroups(v.resolved, labelResolved, false)
 	if o.Verbose {
+		p.addGroups(v.minor, "", true)
 		p.addGroups(v.existing, "existing", true)
 		p.addGroups(v.infos, "", true)
 	}
@@ -90,6 +93,16 @@ func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) 
 		t.print("%s %s\n", Sanitize(scope), Sanitize(CommandExit{Code: exitCode}.Line(v.totals()))) // one line, for tail and grep
 	})
 	return p
+}
+
+func (p *checkPage) writeChanges(t *textWriter) {
+	limit := maxChangeItems
+	if p.o.Verbose {
+		limit = math.MaxInt
+	}
+	for _, line := range changeLines(p.Diff, limit) {
+		t.note(line)
+	}
 }
 
 // block returns the text that write produces.
@@ -122,7 +135,7 @@ func (p *checkPage) writeGroup(t *textWriter, g findings.Group, label string, fu
 	t.print("%s%s\n", indent, Sanitize(first.FixLocation.String()))
 	if full {
 		p.writeAdvice(t, first)
-	} else if g.IsRepeatedWarning() && label != labelResolved && len(first.Fixes) > 0 && p.names > 0 {
+	} else if label != labelResolved && len(first.Fixes) > 0 && p.names > 0 {
 		t.paragraph(indent, p.clip(briefFixText(first.Fixes[0])))
 	}
 	if !full || g.IsRepeatedWarning() && !p.o.Verbose {
@@ -156,7 +169,7 @@ func (p *checkPage) writeAdvice(t *textWriter, first findings.Problem) {
 			p.shortened = true
 		}
 	}
-	if words := first.CommandWords(); len(words) > 0 && p.reproduce {
+	if words := p.commandFor(first); len(words) > 0 && p.reproduce {
 		lead := indent + reproduceLabel(first) + " "
 		if readsStdin(first) { // the longer label leaves too little room beside it
 			t.paragraph(indent, reproduceLabel(first))
@@ -186,17 +199,18 @@ func (t *textWriter) diff(diff, file string) {
 }
 
 func (p *checkPage) addRemarks() {
-	all := p.checkView.remarks(p.o.Verbose)
+	all := p.checkView.remarks(true)
 	if p.o.Verbose {
 		for _, f := range p.AcceptedFindings {
-			all = append(all, checkRemark{label: "accepted", text: fmt.Sprintf("%s: %s: %s", f.Rule, subjectOf(f), f.AcceptReason)})
+			text := fmt.Sprintf("%s: %s: %s", f.Rule, subjectOf(f), f.AcceptReason)
+			all = append(all, checkRemark{label: "accepted", text: text})
 		}
 	} else {
+		all, p.hiddenNotes = p.briefRemarks()
 		groups := lists.GroupBy(all, func(r checkRemark) string { return r.label })
 		for i, same := range groups {
-			if n := p.limit(len(same), p.checkDetail.remarks); n < len(same) {
-				groups[i] = append(same[:n], checkRemark{label: same[0].label, text: fmt.Sprintf("%d more", len(same)-n)})
-			}
+			groups[i] = same[:min(len(same), p.checkDetail.remarks)]
+			p.hiddenNotes += len(same) - len(groups[i])
 		}
 		all = slices.Concat(groups...)
 	}
@@ -206,7 +220,7 @@ func (p *checkPage) addRemarks() {
 				t.paragraph(indent, r.text)
 				return
 			}
-			if r.label == labelNotRendered { // one line per cause
+			if r.label == labelNotChecked { // one line per cause
 				defer t.widenForLogs()()
 			}
 			t.note(r.label + ": " + p.clip(r.text))
@@ -237,24 +251,21 @@ func (p *checkPage) clip(text string) string {
 func (p *checkPage) hint() string {
 	var hidden, out []string
 	if p.droppedGroups > 0 {
-		hidden = append(hidden, count(p.droppedGroups, "more finding"))
+		hidden = append(hidden, count(p.droppedGroups, "more problem"))
 	}
-	if p.shortened || slices.ContainsFunc(p.warnings, func(w findings.Problem) bool { return len(w.Fixes) > 0 }) {
+	hidden = append(hidden, p.hiddenParts(p.hiddenNotes)...)
+	hasFix := func(w findings.Problem) bool { return len(w.Fixes) > 0 }
+	if p.shortened || len(p.minor)+len(p.infos) > 0 || slices.ContainsFunc(p.warnings, hasFix) {
 		hidden = append(hidden, "details")
-	}
-	if len(p.existing) > 0 {
-		hidden = append(hidden, "existing findings")
-	}
-	if len(p.infos) > 0 {
-		hidden = append(hidden, "info findings")
 	}
 	if len(hidden) > 0 && !p.o.Verbose {
 		out = append(out, "-v to see "+joinWithAnd(hidden))
 	}
-	if p.Diff == nil && len(p.NotFixed) == 0 && slices.ContainsFunc(slices.Concat(p.failing, p.warnings), hasApplicableFix) {
+	shown := slices.Concat(p.failing, p.warnings)
+	if p.Diff == nil && len(p.NotFixed) == 0 && slices.ContainsFunc(shown, hasApplicableFix) {
 		out = append(out, "--fix to apply fixes")
 	}
-	if len(p.failing)+len(p.warnings) > 0 {
+	if len(shown) > 0 {
 		out = append(out, "--explain RULE for help")
 	}
 	if len(out) == 0 {
@@ -264,11 +275,14 @@ func (p *checkPage) hint() string {
 }
 
 func (p *checkPage) text() string {
-	notes := strings.Join(p.notes, "")
-	if notes != "" {
-		notes += "\n"
+	opening, minor := p.opening, ""
+	if opening != "" && len(p.groups) > 0 {
+		opening += "\n"
 	}
-	return strings.Join(p.groups, "") + notes + p.hint() + p.ending
+	if len(p.minor) > 0 && !p.o.Verbose {
+		minor = p.block(func(t *textWriter) { t.note(p.minorText()) })
+	}
+	return opening + strings.Join(p.groups, "") + minor + strings.Join(p.notes, "") + p.hint() + p.ending
 }
 
 func (p *checkPage) fits() bool { return p.o.Verbose || strings.Count(p.text(), "\n") <= MaxCheckLines }
@@ -278,7 +292,8 @@ func (p *checkPage) fits() bool { return p.o.Verbose || strings.Count(p.text(), 
 func (p *checkPage) dropUntilFits() {
 	for !p.fits() && len(p.groups)+len(p.notes) > 0 {
 		if len(p.notes) > 1 || len(p.notes) == 1 && len(p.groups) <= 1 {
-			p.notes, p.shortened = p.notes[:len(p.notes)-1], true
+			p.notes = p.notes[:len(p.notes)-1]
+			p.hiddenNotes++
 		} else {
 			p.groups = p.groups[:len(p.groups)-1]
 			p.droppedGroups++

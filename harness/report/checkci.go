@@ -33,8 +33,9 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 		suite.Properties = append(suite.Properties, junitProperty{"note", xmlLines(remark.plainText())})
 	}
 	workloads := slices.Concat(r.Rollouts, r.Workloads)
-	failing, warnings := byWorkload(v.failing), byWorkload(v.warnings)
-	for _, p := range slices.Concat(v.failing, v.warnings) { // adds sources and documents that are not valid workloads
+	passing := slices.Concat(v.warnings, v.minor, v.unread)
+	failing, warnings := byWorkload(v.failing), byWorkload(passing)
+	for _, p := range slices.Concat(v.failing, passing) { // adds sources and documents that are not valid workloads
 		workloads = append(workloads, p.Workload())
 	}
 	workloads = lists.Unique(workloads)
@@ -49,7 +50,7 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 		} else if uses[[2]string{name, ref.Manifest.File}] > 1 { // CI systems merge cases with the same name and class
 			name = workloadLabel(ref)
 		}
-		suite.addCase(checkCase(name, ref.Manifest.File, failing[ref], warnings[ref]))
+		suite.addCase(v.junitCase(name, ref.Manifest.File, failing[ref], warnings[ref]))
 	}
 	if r.NothingChecked() {
 		suite.addCase(junitCase{Name: "coverage", Class: "reckon check",
@@ -66,11 +67,12 @@ func byWorkload(problems []findings.Problem) map[findings.WorkloadRef][]findings
 	return out
 }
 
-func checkCase(name, class string, failing, warnings []findings.Problem) junitCase {
+func (v checkView) junitCase(name, class string, failing, warnings []findings.Problem) junitCase {
 	describe := func(problems []findings.Problem) string {
 		var lines []string
 		for _, p := range problems {
-			lines = append(append(lines, fmt.Sprintf("%s %s at %s", severityOf(p.Finding), p.Rule, p.FixLocation)), problemLines(p)...)
+			lines = append(lines, fmt.Sprintf("%s %s at %s", severityOf(p.Finding), p.Rule, p.FixLocation))
+			lines = append(lines, v.problemLines(p)...)
 		}
 		return xmlLines(lines...)
 	}
@@ -91,7 +93,7 @@ func checkCase(name, class string, failing, warnings []findings.Problem) junitCa
 
 // plainText returns the remark with its label, unless the label adds nothing.
 func (r checkRemark) plainText() string {
-	if r.label == labelNote || r.label == labelCaveat {
+	if r.label == labelNote {
 		return r.text
 	}
 	return r.label + ": " + r.text
@@ -106,6 +108,7 @@ const maxAnnotations = 10
 func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 	value := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
+	v := newCheckView(r)
 	var b strings.Builder
 	written := map[string]int{}
 	annotate := func(level string, at findings.Location, title string, lines ...string) {
@@ -120,20 +123,20 @@ func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 	annotateProblems := func(level string, problems []findings.Problem) {
 		for _, g := range findings.GroupProblems(problems) {
 			if g.IsRepeatedWarning() && level == "warning" { // one rule must not use up the few that GitHub shows
-				annotate(level, g[0].FixLocation, "reckon "+string(g[0].Rule), append(groupLines(g), "Also: "+otherNames(g, maxMarkdownItems))...)
+				lines := append(v.groupLines(g), "Also: "+otherNames(g, maxMarkdownItems))
+				annotate(level, g[0].FixLocation, "reckon "+string(g[0].Rule), lines...)
 				continue
 			}
 			for _, same := range g.ByLine() {
-				annotate(level, same[0].FixLocation, "reckon "+string(same[0].Rule), groupLines(same)...)
+				annotate(level, same[0].FixLocation, "reckon "+string(same[0].Rule), v.groupLines(same)...)
 			}
 		}
 	}
-	v := newCheckView(r)
 	annotateProblems("error", v.failing)
 	if r.NothingChecked() && len(v.failing) == 0 {
 		annotate("error", findings.Location{}, "reckon", nothingCheckedText)
 	}
-	remarks := v.remarks(false)
+	remarks, hiddenNotes := v.briefRemarks()
 	annotateRemarks := func(notes bool) {
 		for _, remark := range remarks {
 			if remark.limiting && (remark.label == labelNote) == notes {
@@ -148,10 +151,14 @@ func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 	if hidden := max(0, written["error"]-maxAnnotations) + max(0, written["warning"]-maxAnnotations); hidden > 0 {
 		last = append(last, fmt.Sprintf("GitHub shows %d annotations of each level. The log has %d more.", maxAnnotations, hidden))
 	}
-	for _, remark := range remarks {
-		if remark.label == labelAssumed {
-			last = append(last, remark.plainText())
-		}
+	if r.ComparesFiles() {
+		last = append(last, changeLines(r.Diff, maxChangeItems)...)
+	}
+	if len(v.minor) > 0 {
+		last = append(last, v.minorText())
+	}
+	if parts := v.hiddenParts(hiddenNotes); len(parts) > 0 {
+		last = append(last, "reckon check -v lists "+joinWithAnd(parts)+".")
 	}
 	annotate("notice", findings.Location{}, "reckon check", last...)
 	_, err := io.WriteString(w, b.String())
@@ -159,8 +166,8 @@ func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 }
 
 // groupLines describes a group by its first problem.
-func groupLines(g findings.Group) []string {
-	lines := problemLines(g[0])
+func (v checkView) groupLines(g findings.Group) []string {
+	lines := v.problemLines(g[0])
 	lines[0] = groupSubject(g) + ": " + lines[0]
 	return lines
 }

@@ -3,6 +3,8 @@ package report
 import (
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
@@ -16,29 +18,39 @@ const maxMarkdownItems = 25
 func WriteCheckMarkdown(w io.Writer, r *findings.Report) error {
 	v := newCheckView(r)
 	var m markdownWriter
-	m.block("# reckon check: %s\n\n%s", md(v.totals()), md(v.summary()))
+	m.block("# reckon check: %s", md(v.totals()))
 	if r.NothingChecked() {
 		m.block("**%s**", nothingCheckedText)
 	}
-	for _, problems := range [][]findings.Problem{v.failing, v.warnings} {
-		for _, g := range findings.GroupProblems(problems) {
-			m.problemGroup(g, r.RulesURL)
-		}
+	if r.ComparesFiles() {
+		m.checkList("## What changes", changeLines(r.Diff, 2*maxChangeItems))
+	}
+	for _, g := range findings.GroupProblems(slices.Concat(v.failing, v.warnings)) {
+		m.problemGroup(v, g)
 	}
 	brief := func(p findings.Problem) string {
 		return fmt.Sprintf("%s: %s at %s: %s", p.Rule, subjectOf(p.Finding), p.FixLocation, statementOf(p.Finding))
 	}
-	m.checkList("## Coverage and notes", lists.Map(v.remarks(false), func(r checkRemark) string { return r.label + ": " + r.text }))
 	m.checkList("## Resolved", lists.Map(v.resolved, brief))
-	m.checkList("## Existing", lists.Map(v.existing, brief))
+	remarks, hidden := v.briefRemarks()
+	notes := lists.Map(remarks, checkRemark.plainText)
+	if len(v.minor) > 0 {
+		notes = append(notes, v.minorText())
+	}
+	m.checkList("## Notes", notes)
 	m.checkList("## Info", lists.Map(v.infos, brief))
+	if parts := v.hiddenParts(hidden); len(parts) > 0 {
+		m.block("%s. `reckon check -v` lists %s.", md(v.scope()), joinWithAnd(parts))
+	} else {
+		m.block("%s.", md(v.scope()))
+	}
 	return m.writeTo(w)
 }
 
-func (m *markdownWriter) problemGroup(g findings.Group, rulesURL string) {
+func (m *markdownWriter) problemGroup(v checkView, g findings.Group) {
 	first, rule := g[0], md(string(g[0].Rule))
-	if rulesURL != "" {
-		rule = fmt.Sprintf("[%s](<%s#%s>)", rule, rulesURL, first.Rule)
+	if v.RulesURL != "" {
+		rule = fmt.Sprintf("[%s](<%s#%s>)", rule, v.RulesURL, first.Rule)
 	}
 	// Each paragraph starts with fixed text, so that a user's text cannot start a list or a heading.
 	m.block("## %s %s: %s\n\nAt %s: %s", severityOf(first.Finding), rule, md(groupSubject(g)), md(first.FixLocation.String()),
@@ -54,9 +66,9 @@ func (m *markdownWriter) problemGroup(g findings.Group, rulesURL string) {
 		return
 	}
 	m.fixes(first.Fixes, "", maxMarkdownItems)
-	if command := first.Command(); command != "" {
+	if words := v.commandFor(first); len(words) > 0 {
 		m.block("%s", reproduceLabel(first))
-		m.code("sh", []string{command})
+		m.code("sh", []string{strings.Join(words, " ")})
 	}
 	m.checkList("Also:", otherTexts(g, true))
 }

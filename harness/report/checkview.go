@@ -20,9 +20,11 @@ const (
 // checkView holds the facts that every output format of a check shows.
 type checkView struct {
 	*findings.Report
-	// failing fails the check, and warnings and infos do not. After a comparison, these three have only
-	// what is new or worse, and existing has the rest.
+	// failing fails the check, and the others do not. After a comparison, all but existing and resolved have only what
+	// is new or worse.
 	failing, warnings, infos, existing, resolved []findings.Problem
+	// minor holds the warnings that reports for people only count, and unread those about sources.
+	minor, unread []findings.Problem
 }
 
 func newCheckView(r *findings.Report) checkView {
@@ -36,12 +38,22 @@ func newCheckView(r *findings.Report) checkView {
 		switch {
 		case r.Fails(p.Severity):
 			v.failing = append(v.failing, p)
-		case p.Severity == findings.SeverityWarning:
-			v.warnings = append(v.warnings, p)
-		default:
+		case p.Severity != findings.SeverityWarning:
 			v.infos = append(v.infos, p)
+		case p.Source != nil:
+			v.unread = append(v.unread, p)
+		case p.IsCommon:
+			v.minor = append(v.minor, p)
+		default:
+			v.warnings = append(v.warnings, p)
 		}
 	}
+	return v
+}
+
+// aboutChange returns the view without the notes about what a change of the files does not touch.
+func (v checkView) aboutChange() checkView {
+	v.Report = v.AboutChange()
 	return v
 }
 
@@ -104,14 +116,16 @@ func kindScope(k findings.KindCoverage) string {
 	return text
 }
 
-// totals counts the problems of workloads, and separately the sources that were not rendered.
+// totals counts the problems of workloads, and separately the sources that were not checked. For a change of the
+// files, it counts only what concerns that change.
 func (v checkView) totals() string {
+	v = v.aboutChange()
 	failing := lists.Count(v.failing, func(p findings.Problem) bool { return p.Source != nil })
-	all := max(failing, len(v.Coverage.Hiding()))
+	all := max(failing+len(v.unread), lists.Count(v.Coverage.Unrendered, v.isGap))
 	if all == 0 {
 		return v.counts("")
 	}
-	sources, fails := "; "+count(all, "source")+" not rendered", "fail the check"
+	sources, fails := "; "+count(all, "source")+" not checked", "fail the check"
 	if failing == 1 || failing == all {
 		fails = "fails the check"
 	}
@@ -134,14 +148,14 @@ func (v checkView) counts(where string) string {
 		out[0], warning = count(errors, "new error")+where+" since "+findings.NameBase(v.Diff.From, v.Diff.MergeBase),
 			"new warning"
 	}
-	if n := len(v.warnings) + len(failing) - errors; n > 0 {
+	if n := len(v.warnings) + len(v.minor) + len(failing) - errors; n > 0 {
 		out = append(out, count(n, warning))
 	}
 	for _, c := range []struct {
 		n    int
 		what string
 	}{
-		{len(v.infos), "info"}, {len(v.existing), "existing"}, {len(v.resolved), labelResolved},
+		{len(v.infos), "info"}, {len(v.resolved), labelResolved},
 		{len(findings.MergeByCause(v.AcceptedFindings)), "accepted"},
 	} {
 		if c.n > 0 {
@@ -161,169 +175,8 @@ func joinWithAnd(words []string) string {
 // nothingCheckedText explains the exit code of a check that examined no workload.
 const nothingCheckedText = "The check fails, because no Rollout, Deployment or StatefulSet was checked."
 
-// A checkRemark qualifies the result of a check without being a finding.
-type checkRemark struct {
-	label, text string
-	// at is zero if the remark has no single location.
-	at findings.Location
-	// limiting reports that the check may have missed a problem because of it.
-	limiting bool
-}
-
-// Labels of remarks.
-const (
-	labelNotRendered = "not rendered"
-	labelNote        = "note"
-	labelCaveat      = "caveat"
-	labelAssumed     = "assumed"
-)
-
-// remarks returns what limits the result, and then other notes. Unless each is set, sources and
-// workloads with the same cause share one remark.
-func (v checkView) remarks(each bool) []checkRemark {
-	out := v.sourceRemarks(each, findings.RiskExternal)
-	out = append(out, workloadRemarks("checked in part", v.Coverage.Partial, each)...)
-	out = append(out, workloadRemarks("not deployed", v.Coverage.Undeployed, each)...)
-	for _, c := range v.Caveats {
-		out = append(out, checkRemark{labelCaveat, c.Text, c.Location, true})
-	}
-	for _, r := range workloadRemarks(labelAssumed, v.Coverage.Assumed, each) {
-		out = append(out, checkRemark{label: r.label, text: r.text})
-	}
-	out = append(out, v.sourceRemarks(each, findings.RiskNone)...)
-	for _, w := range v.Warnings {
-		out = append(out, checkRemark{labelNote, w.Location.String() + ": " + w.Text, w.Location, true})
-	}
-	if v.Settings != nil {
-		out = append(out, checkRemark{label: "settings", text: v.Settings.String()})
-	}
-	for _, n := range v.Notes {
-		if !slices.ContainsFunc(v.Caveats, func(c findings.Warning) bool { return c.Text == n }) {
-			out = append(out, checkRemark{label: labelNote, text: n})
-		}
-	}
-	if v.Diff != nil {
-		for _, e := range v.Diff.EditedRollouts {
-			out = append(out, checkRemark{label: "edited", text: editText(e)})
-		}
-	}
-	return out
-}
-
-// sourceRemarks describes the unrendered sources with a risk, except those that are shown as problems.
-func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
-	shown := map[findings.UnrenderedSource]bool{}
-	for _, p := range slices.Concat(v.failing, v.warnings) {
-		if p.Source != nil {
-			shown[*p.Source] = true
-		}
-	}
-	sources := lists.Filter(v.Coverage.Unrendered, func(s findings.UnrenderedSource) bool { return s.Risk == risk && !shown[s] })
-	groups := lists.GroupBy(sources, func(s findings.UnrenderedSource) string { return s.Cause })
-	slices.SortStableFunc(groups, func(a, b []findings.UnrenderedSource) int { return cmp.Compare(len(b), len(a)) })
-	label := labelNote
-	if risk != findings.RiskNone {
-		label = labelNotRendered
-	}
-	var out []checkRemark
-	for _, same := range groups {
-		r := checkRemark{label: label, at: same[0].Location, limiting: risk != findings.RiskNone || same[0].IsSuspect}
-		first, remedy := same[0], ""
-		if first.Remedy != "" {
-			remedy = " " + asSentence(first.Remedy)
-		}
-		switch {
-		case len(same) == 1:
-			r.text = fmt.Sprintf("%s: %s.%s", first.Cause, sourceText(first), remedy)
-		case each:
-			r.text = fmt.Sprintf("%s (%s).%s", first.Cause, count(len(same), "source"), remedy)
-		default:
-			example := first.Location.String()
-			if first.IsSuspect { // the detail is what the note is for
-				example = sourceText(first)
-			}
-			r.text = fmt.Sprintf("%s (%s, such as %s).%s", first.Cause, count(len(same), "source"), example, remedy)
-		}
-		out = append(out, r)
-		if each && len(same) > 1 {
-			out = append(out, lists.Map(same, func(s findings.UnrenderedSource) checkRemark { return checkRemark{text: sourceText(s)} })...)
-		}
-	}
-	return out
-}
-
-// sourceText returns an unrendered source's location, name and specific problem.
-func sourceText(s findings.UnrenderedSource) string {
-	text := s.Location.String()
-	if s.Name != "" && s.Name != s.Location.File {
-		text = s.Name + " at " + text
-	}
-	if s.Detail != "" {
-		text += ": " + strings.TrimSuffix(s.Detail, ".")
-	}
-	return text
-}
-
-func workloadRemarks(label string, notes []findings.WorkloadNote, each bool) []checkRemark {
-	if !each { // a workload's further reasons are usually variations of the first
-		byWorkload := lists.GroupBy(notes, func(n findings.WorkloadNote) findings.WorkloadRef { return n.Workload })
-		notes = lists.Map(byWorkload, func(same []findings.WorkloadNote) findings.WorkloadNote {
-			if len(same) > 1 {
-				same[0].Text += fmt.Sprintf(" (and %s)", count(len(same)-1, "more reason"))
-			}
-			return same[0]
-		})
-	}
-	var out []checkRemark
-	for _, same := range lists.GroupBy(notes, func(n findings.WorkloadNote) string { return n.Text }) {
-		refs := lists.Map(same, func(n findings.WorkloadNote) findings.WorkloadRef { return n.Workload })
-		names := nameWorkloads(refs)
-		if each {
-			names = strings.Join(lists.Map(refs, workloadLabel), ", ")
-		}
-		out = append(out, checkRemark{label, names + ": " + same[0].Text, refs[0].Manifest, true})
-	}
-	return out
-}
-
 // workloadLabel returns a workload's name and what deploys it.
 func workloadLabel(w findings.WorkloadRef) string { return withNote(w.Name, w.DeployedAs) }
-
-// nameWorkloads returns the name of the first workload, together with the total if there are several.
-func nameWorkloads(all []findings.WorkloadRef) string {
-	if len(all) == 1 {
-		return workloadLabel(all[0])
-	}
-	return fmt.Sprintf("%s, such as %s", count(len(all), "workload"), all[0].Name)
-}
-
-// editText describes the changed fields of a group of Rollouts.
-func editText(e findings.EditedRollouts) string {
-	out := lists.Map(e.Fields, func(f findings.FieldChange) string {
-		switch {
-		case f.New == findings.NotRendered:
-			return f.Path + " cannot be compared: it may be in a source that is not rendered"
-		case f.Old == findings.NotRendered:
-			return f.Path + " cannot be compared: it may have been in a source that was not rendered"
-		case f.Old == "" && f.New == findings.Present:
-			return f.Path + " was added"
-		case f.New == "" && f.Old == findings.Present:
-			return f.Path + " was removed"
-		case f.Old == "":
-			return fmt.Sprintf("%s was added: %s", f.Path, f.New)
-		case f.New == "":
-			return fmt.Sprintf("%s was removed: %s", f.Path, f.Old)
-		}
-		return fmt.Sprintf("%s changed from %s to %s", f.Path, f.Old, f.New)
-	})
-	isUnknown := func(f findings.FieldChange) bool {
-		return f.Old == findings.NotRendered || f.New == findings.NotRendered
-	}
-	if !e.AffectsFindings && !slices.ContainsFunc(e.Fields, isUnknown) {
-		out = append(out, "the findings are unchanged")
-	}
-	return nameWorkloads(e.Rollouts) + ": " + strings.Join(out, "; ")
-}
 
 // subjectOf returns the workload or source that a finding is about.
 func subjectOf(f findings.Finding) string {
@@ -348,7 +201,7 @@ func groupSubject(g findings.Group) string {
 func statementOf(f findings.Finding) string {
 	text := f.Sentence()
 	if s := f.Source; s != nil { // the headline has the source's name
-		text = strings.TrimSuffix(text, s.Finding().Summary) + strings.TrimSuffix("Not rendered: "+s.Cause+": "+s.Detail, ": ")
+		text = strings.TrimSuffix(text, s.Finding().Summary) + strings.TrimSuffix("Not checked: "+s.Cause+": "+s.Detail, ": ")
 	} else if f.Rule == findings.RuleIDUnchecked {
 		text = "Not checked: " + text
 	}
@@ -464,15 +317,25 @@ func fixText(fixes []findings.Fix, i int) string {
 }
 
 // problemLines describes a problem in unescaped lines, for formats that carry plain text.
-func problemLines(p findings.Problem) []string {
+func (v checkView) problemLines(p findings.Problem) []string {
 	out := append([]string{statementOf(p.Finding)}, remarksOn(p)...)
 	for i, fix := range p.Fixes {
 		out = append(append(out, fixText(p.Fixes, i)), changedLines(fix.Diff, p.FixLocation.File, maxDiffLines)...)
 	}
-	if command := p.Command(); command != "" {
-		out = append(out, reproduceLabel(p)+" "+command)
+	if words := v.commandFor(p); len(words) > 0 {
+		out = append(out, reproduceLabel(p)+" "+strings.Join(words, " "))
 	}
 	return out
+}
+
+// commandFor returns the quoted words of the command that reproduces a problem, or nil. That is "reckon test", unless
+// it cannot read the input or has no question for the problem.
+func (v checkView) commandFor(p findings.Problem) []string {
+	if p.Question == "" || v.TestCommand == nil {
+		return p.CommandWords()
+	}
+	selection := []string{"--workload", p.Workload().QualifiedName(), "--question", p.Question}
+	return lists.Map(slices.Concat(v.TestCommand, selection), findings.ShellQuote)
 }
 
 // reproduceLabel introduces the command that reproduces a problem.

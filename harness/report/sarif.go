@@ -80,14 +80,16 @@ type (
 // for a line, so that an alert keeps its identity when another rule starts or stops reporting the line.
 func WriteCheckSARIF(w io.Writer, r *findings.Report) error {
 	driver := sarifDriver{Name: "reckon", Rules: []sarifRule{}}
-	results := []sarifResult{}
+	v, results := newCheckView(r), []sarifResult{}
 	all := slices.Concat(r.Findings, r.Advisories, upgradeFindings(r))
 	for _, a := range findings.GroupByLine(lists.Filter(all, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })) {
 		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == string(a.RuleID) })
 		if rule < 0 {
 			rule, driver.Rules = len(driver.Rules), append(driver.Rules, newSARIFRule(string(a.RuleID), r.RulesURL))
 		}
-		lines := groupLines(lists.Map(a.Findings, func(f findings.Finding) findings.Problem { return findings.Problem{Finding: f} }))
+		lines := v.groupLines(lists.Map(a.Findings, func(f findings.Finding) findings.Problem {
+			return findings.Problem{Finding: f}
+		}))
 		uri, line := url.URL{Path: filepath.ToSlash(repositoryPath(r, a.FixLocation.File))}, max(1, a.FixLocation.Line)
 		results = append(results, sarifResult{
 			RuleID: string(a.RuleID), RuleIndex: rule, Level: severityOf(a.Findings[0]), Message: sarifMessage(lines...),
@@ -95,7 +97,7 @@ func WriteCheckSARIF(w io.Writer, r *findings.Report) error {
 			Fingerprints: map[string]string{"reckon/v1": a.Fingerprint()},
 		})
 	}
-	return writeSARIF(w, sarifRun{sarifTool{driver}, []sarifInvocation{newSARIFInvocation(newCheckView(r))}, results})
+	return writeSARIF(w, sarifRun{sarifTool{driver}, []sarifInvocation{newSARIFInvocation(v)}, results})
 }
 
 func writeSARIF(w io.Writer, run sarifRun) error {

@@ -17,11 +17,40 @@ type ReportDiff struct {
 	AddedAdvisories []Finding `json:"comeAside,omitempty"`
 	// NeedsNoWorkload is set if the check can pass without a workload, as when a change removes the last one.
 	NeedsNoWorkload bool `json:"-"`
+	// Changes says what the step between two revisions does to the deployed objects, and Files lists the manifests,
+	// charts and values files that it edits.
+	Changes []Change `json:"changes,omitempty"`
+	Files   []string `json:"files,omitempty"`
 	// EditedRollouts lists the Rollouts whose manifests changed, and the other workloads that were removed.
 	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
 	UpgradeEffects []UpgradeEffect `json:"touched,omitempty"`
+
+	// scope is nil for two versions.
+	scope *changeScope
 }
+
+// A Change is what a commit does to one object, or alike to several. Their names are formed like those of workloads.
+type Change struct {
+	Action  Action        `json:"action"`
+	Objects []WorkloadRef `json:"objects"`
+	// Details names the changed fields in plain words. It has no value that may be a credential.
+	Details []string `json:"details,omitempty"`
+	// ReplacesPods is set if the objects are workloads whose pod template changes.
+	ReplacesPods bool `json:"replacesPods,omitempty"`
+	// UsedBy lists the workloads that the objects configure, select, scale or route to.
+	UsedBy []WorkloadRef `json:"usedBy,omitempty"`
+}
+
+// An Action is the kind of a Change.
+type Action string
+
+// The actions.
+const (
+	ActionRemoved Action = "removed"
+	ActionChanged Action = "changed"
+	ActionAdded   Action = "added"
+)
 
 // NameBase returns the name of the old revision for people. mergeBase may be empty.
 func NameBase(revision, mergeBase string) string {

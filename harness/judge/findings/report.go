@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"path"
 	"slices"
 	"strings"
 )
@@ -51,6 +52,8 @@ type Report struct {
 	// RepositoryPath returns a file's path from the top of its Git repository, which is how code review
 	// tools name files. If it is nil, files keep their names.
 	RepositoryPath func(file string) string `json:"-"`
+	// TestCommand is the "reckon test" command that finds the same workloads, or nil if there is none.
+	TestCommand []string `json:"-"`
 	// RulesURL is the address of the page that documents the rules, or empty if it is unknown.
 	RulesURL string `json:"-"`
 }
@@ -90,6 +93,9 @@ func (w WorkloadRef) NamespaceAndName() (namespace, name string) {
 	}
 	return "", name
 }
+
+// QualifiedName returns Name without its kind.
+func (w WorkloadRef) QualifiedName() string { return path.Join(w.NamespaceAndName()) }
 
 // SkippedRule is a rule that could not be evaluated for some Rollouts.
 type SkippedRule struct {

@@ -106,6 +106,8 @@ type Result struct {
 	index   func() *objectIndex
 	// editable caches the texts of the files that TryEdits has read, by name.
 	editable sync.Map
+	// foreignFiles caches the results of IsForeign, by file.
+	foreignFiles sync.Map
 
 	mu     sync.Mutex
 	traces []*trace // the most recent ones

@@ -64,6 +64,8 @@ type Workload struct {
 	Reference render.WorkloadReference
 	// Assumptions holds what the settings file states about it.
 	Assumptions settingsfile.Assumptions
+	// IsOwn is set unless another project wrote its manifest. IsDeployed is unset for an example or an unused variant.
+	IsOwn, IsDeployed bool
 
 	revision *revision
 }
@@ -100,6 +102,7 @@ func (w Workload) SlowestProxy() routers.Router {
 func (in *Inspection) Workloads() []Workload {
 	return lists.Map(rules.ReadWorkloads(in.Manifests), func(w rules.WorkloadFacts) Workload {
 		return Workload{WorkloadFacts: w, Ref: rules.RefOf(w.Object), Reference: in.source.FullReferenceTo(w.Object),
-			Assumptions: in.revision.assumptionsFor(w.Object), revision: in.revision}
+			Assumptions: in.revision.assumptionsFor(w.Object), revision: in.revision,
+			IsOwn: !in.source.IsForeign(w.Object), IsDeployed: !w.IsUndeployed}
 	})
 }

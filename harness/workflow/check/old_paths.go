@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
@@ -16,7 +15,7 @@ import (
 // isManifestFile reports whether the value of --against names a file, and not a Git revision.
 func isManifestFile(name string) bool {
 	info, err := os.Stat(name)
-	return err == nil && info.Mode().IsRegular() && slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(name)))
+	return err == nil && info.Mode().IsRegular() && hasManifestExtension(name)
 }
 
 // oldPaths returns what to read of the older state at old. That is usually a copy of the working directory,

@@ -142,6 +142,7 @@ func (q Request) run(ctx context.Context, oldDir string, base render.Base) (*Ins
 		r.AddUncheckedEdits(was, q.Strict)
 		now.FindBrokenFiles(r.ChangedSources(was))
 		rules.AddChangeFindings(&old.Revision, &now.Revision, was, r, q.Strict)
+		showRegressions(old, was, r)
 	}
 	setWrittenNames(r, now)
 	q.applySettings(r, now, old)
@@ -170,6 +171,7 @@ func (q Request) run(ctx context.Context, oldDir string, base render.Base) (*Ins
 			r.AddCaveats(findings.Location{}, base.Caveat)
 		}
 		r.Diff.EditedRollouts = diffRollouts(old, now, was, r)
+		describeChange(old, now, was, r)
 		r.Notes = append(r.Notes, old.notes...)
 		r.AddCaveats(findings.Location{}, q.nestedStateCaveats(oldDir)...)
 	}

@@ -16,6 +16,8 @@ import (
 // revision is one rendered state of the files.
 type revision struct {
 	rules.Revision
+	// paths are those that were read.
+	paths []string
 	// emptyErr is set if the files have no workload.
 	emptyErr error
 	notes    []string
@@ -35,7 +37,7 @@ func readRevision(ctx context.Context, paths []string, o render.Options) (*revis
 	if err != nil {
 		return nil, err
 	}
-	out := &revision{emptyErr: source.NoWorkloadErr}
+	out := &revision{paths: paths, emptyErr: source.NoWorkloadErr}
 	out.Objects, out.Source = source.Objects, source
 	return out, nil
 }
@@ -74,7 +76,7 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 		ArgoRollouts: cmp.Or(selected.pinned, selected.version)}
 	if v.Source != nil {
 		o.LocateField, o.ReferenceTo = v.Source.FieldOrigin, v.Source.ReferenceTo
-		o.TraefikGroups = v.Source.TraefikGroups
+		o.TraefikGroups, o.IsForeign = v.Source.TraefikGroups, v.Source.IsForeign
 	}
 	v.verifier = verify.New(rules.Evaluate(v.Objects, o), fixSource)
 	if !q.DefersFixes {

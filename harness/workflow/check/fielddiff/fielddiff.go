@@ -55,6 +55,9 @@ func Diff(path string, was, is any) (out []findings.FieldChange) {
 	return []findings.FieldChange{change}
 }
 
+// orderOf precedes the path of a list whose items have changed places.
+const orderOf = "the order of "
+
 // diffLists matches the items by name if each has its own, and otherwise by position.
 func diffLists(path string, was, is []any) (out []findings.FieldChange) {
 	oldNames, oldItems := itemsByName(was)
@@ -65,7 +68,8 @@ func diffLists(path string, was, is []any) (out []findings.FieldChange) {
 		}
 		isShared := func(name string) bool { return oldItems[name] != nil && newItems[name] != nil }
 		if !slices.Equal(lists.Filter(oldNames, isShared), lists.Filter(newNames, isShared)) {
-			out = append(out, findings.FieldChange{Path: "the order of " + path, Old: strings.Join(oldNames, ", "), New: strings.Join(newNames, ", ")})
+			out = append(out, findings.FieldChange{Path: orderOf + path, Old: strings.Join(oldNames, ", "),
+				New: strings.Join(newNames, ", ")})
 		}
 		return out
 	}

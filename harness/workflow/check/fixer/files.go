@@ -71,7 +71,7 @@ func (a fixArea) obstacle(files []string) string {
 			return file + " is outside the repository"
 		}
 		text, _ := os.ReadFile(real) // Write reports a file that cannot be read
-		if reason := foreignOrigin(file, text); reason != "" {
+		if reason := render.ForeignOrigin(file, text); reason != "" {
 			return reason
 		}
 	}

@@ -76,6 +76,8 @@ func addFinding(r *findings.Report, f Finding, strict bool) {
 			r.Coverage.Undeployed = append(r.Coverage.Undeployed, note)
 		}
 	}
+	f.IsCommon = f.IsCommon || f.Object.IsUndeployed && f.Severity == findings.SeverityWarning
+	f.Question = string(questionFor(f.Finding))
 	r.Add(f.Finding)
 }
 

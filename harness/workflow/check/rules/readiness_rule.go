@@ -46,11 +46,12 @@ func (w *reportBuilder) checkReadinessProbe(f *manifest.Set, o podOwner) []Findi
 	}
 	i := prestop.ServingContainer(o.PodSpec)
 	field := fmt.Sprintf("spec.template.spec.containers[%d]", i)
-	out := Finding{Object: o.Object, Related: o.services, IsRoutine: true, Finding: findings.Finding{
+	out := Finding{Object: o.Object, Related: o.services, Finding: findings.Finding{
 		Rule: RuleReadinessProbe, TriggerEvent: "a pod starts", Severity: findings.SeverityWarning,
 		Summary:    "Without a readiness probe, a new pod gets requests and replaces an old one before it can answer. " + assumption,
 		Violations: []findings.Violation{{BadOutcome: "a pod gets requests before it can answer them"}},
 	}}
+	w.markRoutine(f, &out, o)
 	w.locateRoutine(f, &out, o.templateSource, field+".readinessProbe")
 	out.Proposed = tcpProbeFixes(o, i, ports)
 	return []Finding{out}

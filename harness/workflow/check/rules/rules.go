@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -93,6 +94,26 @@ func RuleOf(f findings.Finding) Rule {
 func TraitsOf(f findings.Finding) findings.Traits {
 	r := RuleOf(f)
 	return findings.Traits{Harm: r.Harm, IsCommon: r.IsCommon, IsAboutNodes: r.IsAboutNodes}
+}
+
+// ConfirmingQuestion returns the question of "reckon test" whose usual run must show a finding, or "".
+func ConfirmingQuestion(f findings.Finding) scorecard.Question {
+	question := RuleOf(f).ConfirmedBy
+	isOutcome := func(v findings.Violation) bool { return v.Guard == "" }
+	if question == scorecard.QuestionRollback && slices.ContainsFunc(f.Violations, isOutcome) {
+		return "" // it needs a script of its own
+	}
+	return question
+}
+
+// questionFor returns the question of "reckon test" that reproduces a finding, or "".
+func questionFor(f findings.Finding) scorecard.Question {
+	if f.Reproduction == nil || f.Precondition != "" || RuleOf(f).NeedsSearch {
+		return ""
+	} else if f.Severity == findings.SeverityError {
+		return cmp.Or(ConfirmingQuestion(f), scorecard.QuestionFindings)
+	}
+	return ConfirmingQuestion(f)
 }
 
 // CanExplain reports whether the rule's findings can explain the harm that a question observes.

@@ -109,13 +109,14 @@ func (w *reportBuilder) checkShutdownDelay(f *manifest.Set, o podOwner) []Findin
 	if w.assumptions(o.Object).DescribesShutdown() {
 		basis = "The settings state when the application stops."
 	}
-	out := Finding{Object: o.Object, Related: slices.Concat(o.services, routes), IsRoutine: true,
+	out := Finding{Object: o.Object, Related: slices.Concat(o.services, routes),
 		Finding: findings.Finding{
 			Rule: findings.RuleIDShutdownDelay, TriggerEvent: stopEvent, Severity: s.severity(), Variant: findings.Variant(fmt.Sprint(s.hook.Then, s.SafeDelay())),
 			Summary: fmt.Sprintf("Requests can fail, because a pod stops serving %s and %s needs up to %g s to notice.%s %s",
 				stops, s.Router.Title, s.Router.Delay.Seconds(), s.hookFault(), basis),
 			Violations: []findings.Violation{{BadOutcome: "a pod stops before the proxy has stopped sending it requests"}},
 		}}
+	w.markRoutine(f, &out, o)
 	w.locateRoutine(f, &out, o.templateSource, preStopField(i))
 	out.Proposed = s.preStopFixes(o, w.Installed)
 	if len(out.Proposed) > 0 && w.assumptions(o.Object).ProxyDelay == nil {

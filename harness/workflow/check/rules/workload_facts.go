@@ -17,6 +17,8 @@ type WorkloadFacts struct {
 	// PDBPods counts the pods that its PodDisruptionBudget selects, including those of other workloads.
 	PDBPods int
 	Updates Updates
+	// TakesOutsideTraffic is set if a route or a load balancer sends requests to it.
+	TakesOutsideTraffic bool
 
 	objects *manifest.Set
 	owner   podOwner
@@ -30,6 +32,7 @@ func ReadWorkloads(f *manifest.Set) (out []WorkloadFacts) {
 	}
 	for _, o := range WorkloadsOf(f) {
 		w := WorkloadFacts{Object: o, Problem: o.InvalidReason, objects: f, owner: owners[o]}
+		w.TakesOutsideTraffic = o.InvalidReason == "" && w.owner.takesOutsideTraffic(f)
 		switch owner := owners[o]; {
 		case w.Problem != "":
 		case o.GetKind() == "Rollout":

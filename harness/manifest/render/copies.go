@@ -1,10 +1,12 @@
-package fixer
+package render
 
 import (
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/manifest"
 )
 
 var (
@@ -26,8 +28,19 @@ var (
 
 var copyDirs = []string{"vendor", "vendored", "third_party", "third-party", "upstream"}
 
-// foreignOrigin tells why the next update of a file would overwrite an edit, or returns "".
-func foreignOrigin(file string, text []byte) string {
+// IsForeign reports whether an object comes from a packaged chart, or from a file that has a ForeignOrigin. It may be
+// called concurrently.
+func (s *Result) IsForeign(o manifest.Object) bool {
+	if known, ok := s.foreignFiles.Load(o.File); ok {
+		return known.(bool)
+	}
+	isForeign := strings.Contains(o.File, ".tgz") || ForeignOrigin(o.File, []byte(s.FileContent(o.File))) != ""
+	s.foreignFiles.Store(o.File, isForeign)
+	return isForeign
+}
+
+// ForeignOrigin tells why the next update of a file would overwrite an edit, or returns "".
+func ForeignOrigin(file string, text []byte) string {
 	header := leadingComments.Find(text)
 	isTemplate := strings.Contains(filepath.ToSlash("/"+file), "/templates/")
 	isCopyDir := func(name string) bool { return slices.Contains(copyDirs, name) }

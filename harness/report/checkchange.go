@@ -1,0 +1,66 @@
+package report
+
+import (
+	"cmp"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
+)
+
+// maxChangeItems limits the lines about a change, and the names and fields in each, without --verbose.
+const maxChangeItems = 4
+
+// changeLines says what a commit does, in lines such as "changed: Deployment shop/api: replicas 3 → 5". limit applies
+// to the lines, and to the names and fields in each.
+func changeLines(d *findings.ReportDiff, limit int) []string {
+	if len(d.Changes) == 0 && len(d.Files) == 0 {
+		return []string{"changed: no manifest, chart or values file"}
+	} else if len(d.Changes) == 0 {
+		return []string{"changed: " + text.JoinFirst(d.Files, limit, ", ") + ", but no object that Reckon can read"}
+	}
+	var out []string
+	left, edits := 0, 0
+	for _, c := range d.Changes {
+		if c.Action == findings.ActionChanged {
+			edits++
+		}
+		if c.Action != findings.ActionChanged || edits <= limit {
+			out = append(out, changeLine(c, limit))
+		} else {
+			left += len(c.Objects)
+		}
+	}
+	if left > 0 {
+		out = append(out, "changed: "+count(left, "more object"))
+	}
+	return out
+}
+
+func changeLine(c findings.Change, limit int) string {
+	line := string(c.Action) + ": " + changedNames(c.Objects, max(1, limit-len(c.Details)))
+	if c.Action != findings.ActionChanged {
+		return line
+	}
+	line += ": " + text.JoinFirst(c.Details, limit, ", ")
+	if c.ReplacesPods {
+		line += "; this replaces the pods"
+	}
+	if len(c.UsedBy) > 0 {
+		line += "; used by " + changedNames(c.UsedBy, max(1, limit/2))
+	}
+	return line
+}
+
+// changedNames names some objects. It tells what deploys an object only if its name does not show the environment.
+func changedNames(all []findings.WorkloadRef, limit int) string {
+	byName := lists.GroupBy(all, func(o findings.WorkloadRef) string { return o.Name })
+	return text.JoinFirst(lists.Map(byName, func(same []findings.WorkloadRef) string {
+		if len(same) > 1 {
+			return withNote(same[0].Name, "in "+count(len(same), "place"))
+		} else if namespace, _ := same[0].NamespaceAndName(); cmp.Or(namespace, "default") == "default" {
+			return workloadLabel(same[0])
+		}
+		return same[0].Name
+	}), limit, ", ")
+}

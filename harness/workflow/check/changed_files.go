@@ -1,0 +1,67 @@
+package check
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/manifest"
+)
+
+// An inputFile is a file that a check reads, or would read if it were not excluded.
+type inputFile struct {
+	name       string
+	isExcluded bool
+}
+
+// changedFiles returns the input files that differ between two revisions, sorted by name.
+func changedFiles(old, now *revision) (out []inputFile) {
+	was, is := old.inputFiles(), now.inputFiles()
+	textOf := func(v *revision, f inputFile) string { return strings.ReplaceAll(v.fileContent(f.name), "\r\n", "\n") }
+	for key, file := range is {
+		if before, existed := was[key]; !existed || textOf(old, before) != textOf(now, file) {
+			out = append(out, file)
+		}
+	}
+	for key, file := range was {
+		if _, exists := is[key]; !exists {
+			out = append(out, file)
+		}
+	}
+	slices.SortFunc(out, func(a, b inputFile) int { return strings.Compare(a.name, b.name) })
+	return out
+}
+
+// inputFiles returns the input files by their name below the only path, which may differ between two revisions.
+func (v *revision) inputFiles() map[string]inputFile {
+	out := map[string]inputFile{}
+	add := func(in manifest.Input, name string) {
+		key := name
+		if len(v.paths) == 1 {
+			key, _ = filepath.Rel(v.paths[0], name) // --against takes only relative paths
+		}
+		out[key] = inputFile{name, in.IsExcluded}
+	}
+	for _, in := range v.Objects.Inputs {
+		if info, err := os.Lstat(in.RealPath); err != nil || !info.IsDir() {
+			if in.State != manifest.InputIrrelevant || hasManifestExtension(in.File) {
+				add(in, in.File)
+			}
+		} else if in.IsExcluded {
+			_ = fs.WalkDir(os.DirFS(in.RealPath), ".", func(name string, entry fs.DirEntry, err error) error {
+				if err == nil && entry.Type().IsRegular() && hasManifestExtension(name) {
+					add(in, path.Join(in.File, name))
+				}
+				return nil // an excluded directory need not be readable
+			})
+		}
+	}
+	return out
+}
+
+func hasManifestExtension(name string) bool {
+	return slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(name)))
+}

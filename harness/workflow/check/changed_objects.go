@@ -1,0 +1,172 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
+	"reckon.dev/reckon/harness/workflow/check/fielddiff"
+	"reckon.dev/reckon/harness/workflow/check/rules"
+)
+
+// describeChange records in after what the step between two revisions does. before and after are their reports.
+func describeChange(old, now *revision, before, after *findings.Report) {
+	const maxNames = 3
+	var changes []findings.Change
+	var files []inputFile
+	if !old.isUnreadable { // a note says so
+		files, changes = changedFiles(old, now), changedObjects(old, now)
+	}
+	nameOf := func(f inputFile) string { return f.name }
+	after.SetChanges(before, changes, lists.Map(files, nameOf))
+	if excluded := lists.Filter(files, func(f inputFile) bool { return f.isExcluded }); len(excluded) > 0 {
+		after.AddCaveats(findings.Location{}, "this change edits excluded files, which are not checked: "+
+			text.JoinFirst(lists.Map(excluded, nameOf), maxNames, ", "))
+	}
+}
+
+// showRegressions makes the new minor warnings of after full ones, unless they are routine and the workload had no
+// Service before. The change then removed no probe or delay on which requests depended.
+func showRegressions(old *revision, before, after *findings.Report) {
+	pairs, previous := after.PairWorkloads(before), rules.ByReference(rules.WorkloadsOf(old.Objects))
+	had := lists.IndexBy(slices.Concat(before.Findings, before.Advisories), findings.Finding.Workload)
+	for i, f := range after.Advisories {
+		from := pairs[f.Workload()]
+		isSame := func(other findings.Finding) bool { return other.Rule == f.Rule }
+		if !f.IsCommon || slices.ContainsFunc(had[from], isSame) {
+			continue
+		}
+		was, existed := previous[from]
+		hadService := existed && len(old.Objects.Graph().ServicesOf(was)) > 0
+		after.Advisories[i].IsCommon = rules.RuleOf(f).NeedsService && !hadService
+	}
+}
+
+// An objectPair is an object in two revisions. One of the two is the zero value if the other is new or gone.
+type objectPair struct{ was, now manifest.Object }
+
+// changedObjects returns the changes of all objects: removals first, and within an action workloads first.
+func changedObjects(old, now *revision) []findings.Change {
+	type entry struct {
+		findings.Change
+		isWorkload bool
+	}
+	var all []entry
+	users := usersByObject(now.Objects)
+	for _, p := range differingObjects(old.Objects, now.Objects) {
+		c, o := findings.Change{Action: findings.ActionChanged}, p.now
+		switch {
+		case p.now.Unstructured == nil && now.Hides(p.was), p.was.Unstructured == nil && old.Hides(p.now):
+			continue
+		case p.now.Unstructured == nil:
+			c.Action, o = findings.ActionRemoved, p.was
+		case p.was.Unstructured == nil:
+			c.Action = findings.ActionAdded
+		default:
+			c.Details, c.ReplacesPods = fielddiff.Describe(p.was, p.now)
+		}
+		if c.Action == findings.ActionChanged && len(c.Details) == 0 { // only the hash in a name differs
+			continue
+		}
+		c.Objects = []findings.WorkloadRef{rules.RefOf(o)}
+		if c.Action != findings.ActionRemoved && !manifest.OwnsPods(o) {
+			c.UsedBy = users(o)
+		}
+		all = append(all, entry{c, manifest.OwnsPods(o)})
+	}
+	actions := []findings.Action{findings.ActionRemoved, findings.ActionChanged, findings.ActionAdded}
+	rank := func(e entry) int {
+		if e.isWorkload {
+			return 2 * slices.Index(actions, e.Action)
+		}
+		return 2*slices.Index(actions, e.Action) + 1
+	}
+	slices.SortStableFunc(all, func(a, b entry) int { return cmp.Compare(rank(a), rank(b)) })
+	groups := lists.GroupBy(all, func(e entry) string { return fmt.Sprint(e.Action, e.ReplacesPods, e.Details) })
+	return lists.Map(groups, func(same []entry) findings.Change {
+		out := same[0].Change
+		for _, e := range same[1:] {
+			out.Objects, out.UsedBy = append(out.Objects, e.Objects...), append(out.UsedBy, e.UsedBy...)
+		}
+		out.UsedBy = lists.Unique(out.UsedBy)
+		return out
+	})
+}
+
+// differingObjects pairs the objects of two revisions by name, and returns the pairs that differ. Among namesakes, it
+// prefers those from the same place, and then those that were only moved.
+func differingObjects(old, now *manifest.Set) (out []objectPair) {
+	nameOf := func(o manifest.Object) manifest.Reference {
+		name := rules.ReferenceTo(o)
+		if name.Kind == "ConfigMap" || name.Kind == "Secret" {
+			name.Name = manifest.WithoutHash(name.Name)
+		}
+		return name
+	}
+	previous := lists.IndexBy(old.Objects(), nameOf)
+	for _, current := range lists.GroupBy(now.Objects(), nameOf) {
+		name := nameOf(current[0])
+		for _, isSame := range []func(was, is manifest.Object) bool{
+			func(was, is manifest.Object) bool { return was.DeployedAs == is.DeployedAs && was.File == is.File },
+			func(was, is manifest.Object) bool { return was.DeployedAs == is.DeployedAs && is.DeployedAs != "" },
+			manifest.Object.HasSameContent,
+			func(_, _ manifest.Object) bool { return true },
+		} {
+			current = slices.DeleteFunc(current, func(is manifest.Object) bool {
+				i := slices.IndexFunc(previous[name], func(was manifest.Object) bool { return isSame(was, is) })
+				if i >= 0 {
+					out = append(out, objectPair{previous[name][i], is})
+					previous[name] = slices.Delete(previous[name], i, i+1)
+				}
+				return i >= 0
+			})
+		}
+		out = append(out, lists.Map(current, func(is manifest.Object) objectPair { return objectPair{now: is} })...)
+	}
+	out = slices.DeleteFunc(out, func(p objectPair) bool {
+		return p.was.Unstructured != nil && p.was.HasSameContent(p.now)
+	})
+	for _, same := range lists.GroupBy(old.Objects(), nameOf) {
+		for _, was := range previous[nameOf(same[0])] {
+			out = append(out, objectPair{was: was})
+		}
+	}
+	return out
+}
+
+// usersByObject returns a function that lists the workloads which an object configures, selects, scales or routes to.
+func usersByObject(set *manifest.Set) func(manifest.Object) []findings.WorkloadRef {
+	graph := set.Graph()
+	byNeed := sync.OnceValue(func() map[rules.ObjectID][]manifest.Object {
+		out := map[rules.ObjectID][]manifest.Object{}
+		for _, w := range lists.Filter(set.Objects(), manifest.OwnsPods) {
+			for _, e := range graph.EdgesFrom(w) {
+				if end := graph.Follow(e); end.Unstructured != nil {
+					out[rules.IDOf(end.Object)] = append(out[rules.IDOf(end.Object)], w)
+				}
+			}
+			if by := set.AutoscalerFor(w); by != nil {
+				out[rules.IDOf(by.Object)] = append(out[rules.IDOf(by.Object)], w)
+			}
+		}
+		return out
+	})
+	selectedBy := func(o manifest.Object) []manifest.Object {
+		if o.Unstructured == nil || o.GetKind() != "Service" && o.GetKind() != "PodDisruptionBudget" {
+			return nil
+		}
+		return lists.Map(graph.Running(o), func(p manifest.SelectedPods) manifest.Object { return p.Owner })
+	}
+	return func(o manifest.Object) []findings.WorkloadRef {
+		users := slices.Concat(byNeed()[rules.IDOf(o)], selectedBy(o))
+		for _, e := range graph.EdgesFrom(o) {
+			users = append(users, selectedBy(graph.Follow(e).Object)...)
+		}
+		return lists.Unique(lists.Map(users, rules.RefOf))
+	}
+}

@@ -1,0 +1,107 @@
+package fielddiff
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/tree"
+)
+
+// An aspect gives a plain name to the fields whose path matches a pattern.
+type aspect struct {
+	path *regexp.Regexp
+	// name may refer to the groups of path.
+	name string
+	// hasValues is set if the values cannot be credentials, and are short.
+	hasValues bool
+}
+
+func named(path, name string) aspect  { return aspect{regexp.MustCompile(path), name, false} }
+func valued(path, name string) aspect { return aspect{regexp.MustCompile(path), name, true} }
+
+// aspects is searched in order. A field that is not listed is named by the start of its path, without its values.
+var aspects = []aspect{
+	valued(`ontainers\[[^]]*\]\.image$`, "image"),
+	named(`ontainers\[[^]]*\]\.env\[([^]]*)\]`, "variable $1"),
+	named(`ontainers\[[^]]*\]\.(env|envFrom)\b`, "variables"),
+	named(`ontainers\[[^]]*\]\.(command|args)\b`, "command"),
+	valued(`ontainers\[[^]]*\]\.resources\.(request|limit)s\.(cpu|memory)$`, "$2 $1"),
+	named(`ontainers\[[^]]*\]\.(readiness|liveness|startup)Probe`, "$1 probe"),
+	named(`ontainers\[[^]]*\]\.lifecycle\.(\w+)`, "$1 hook"),
+	named(`ontainers\[[^]]*\]\.lifecycle`, "lifecycle hook"),
+	named(`\.(?:volumeMounts|volumes)\[([^]]*)\]`, "volume $1"),
+	named(`ontainers\[[^]]*\]\.(\w+)`, "$1"),
+	named(`\.(?:containers|initContainers)\[([^]]*)\]$`, "container $1"),
+	named(`\.template\.metadata\.(labels|annotations)`, "pod $1"),
+	valued(`\.template\.spec\.(serviceAccountName|priorityClassName|terminationGracePeriodSeconds)$`, "$1"),
+	named(`\.template\.spec\.(\w+)`, "$1"),
+	valued(`^spec\.(replicas|minReplicas|maxReplicas|minAvailable|maxUnavailable|schedule|suspend|paused|type)$`, "$1"),
+	valued(`^spec\.(?:strategy|updateStrategy)\.type$`, "strategy"),
+	valued(`^spec\.strategy\.\w+\.(steps|maxSurge|maxUnavailable)$`, "$1"),
+	valued(`^spec\.ports\[[^]]*\]\.(port|targetPort)$`, "$1"),
+	valued(`^spec\.resources\.requests\.(storage)$`, "$1"),
+	valued(`^spec\.(?:chart\.spec\.version|sources?(?:\[\w*\])?\.targetRevision|ref\.(?:tag|semver))$`, "version"),
+	valued(`^spec\.(?:values|source\.helm\.valuesObject)\.(.*\b(?:tag|replicas|replicaCount))$`, "value $1"),
+	named(`^spec\.(?:values|sources?(?:\[\w*\])?\.helm\.valuesObject)\.([\w-]+)`, "value $1"),
+	named(`^spec\.sources?(?:\[\w*\])?\.helm`, "Helm values"),
+	named(`^(?:data|stringData|binaryData|spec\.encryptedData)[.\[]([\w.-]+)`, "key $1"),
+	named(`^metadata\.(\w+)`, "$1"),
+	named(`^spec\.strategy\.\w+\.(\w+)`, "$1"),
+	named(`^(?:spec\.)?(\w+)`, "$1"),
+	named(`^`, "content"),
+}
+
+// Describe names in plain words what differs between two versions of an object. It also reports whether that
+// replaces the pods of a workload.
+func Describe(was, now manifest.Object) (details []string, replacesPods bool) {
+	was, _ = was.Whole() // an unreadable one has only its metadata
+	now, _ = now.Whole()
+	for _, c := range Diff("", was.Object, now.Object) {
+		if c.Path != "metadata.name" {
+			details = append(details, describeField(c))
+		}
+		replacesPods = replacesPods || strings.HasPrefix(c.Path, "spec.template.")
+	}
+	rollsOut := now.GetKind() != "Job" && tree.StringAt(now.Object, "spec", "updateStrategy", "type") != "OnDelete"
+	return lists.Unique(details), replacesPods && manifest.OwnsPods(now) && rollsOut
+}
+
+func describeField(c findings.FieldChange) string {
+	path := strings.TrimPrefix(c.Path, orderOf)
+	a, _ := lists.Find(aspects, func(a aspect) bool { return a.path.MatchString(path) })
+	match := a.path.FindStringSubmatchIndex(path)
+	name, isWhole := string(a.path.ExpandString(nil, a.name, path, match)), match[1] == len(path)
+	switch {
+	case path != c.Path:
+		return "order of " + name
+	case a.hasValues && !strings.ContainsAny(c.Old+c.New, "{[\n"): // these start a mapping, a list or a text
+		return name + " " + transition(cmp.Or(c.Old, "unset"), cmp.Or(c.New, "unset"))
+	case isWhole && c.Old == "":
+		return name + " added"
+	case isWhole && c.New == "":
+		return name + " removed"
+	}
+	return name
+}
+
+// digest matches a long hexadecimal number, and captures as much of it as people compare.
+var digest = regexp.MustCompile(`\b([0-9a-f]{7})[0-9a-f]{25,}\b`)
+
+// transition returns "OLD → NEW". Of two images in one repository, it names the repository once and briefly.
+func transition(was, is string) string {
+	was, is = digest.ReplaceAllString(was, "$1"), digest.ReplaceAllString(is, "$1")
+	start := strings.LastIndexByte(was, '/') + 1
+	name, oldTag, hasTag := strings.Cut(was[start:], ":")
+	if newTag, isSame := strings.CutPrefix(is, was[:start]+name+":"); hasTag && isSame {
+		was, is = name+":"+oldTag, newTag
+		oldVersion, _, _ := strings.Cut(was, "@")
+		if newVersion, _, _ := strings.Cut(is, "@"); oldVersion != name+":"+newVersion {
+			was, is = oldVersion, newVersion
+		}
+	}
+	return was + " → " + is
+}
