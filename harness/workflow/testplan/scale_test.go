@@ -60,8 +60,12 @@ func TestPlanningGrowsLinearly(t *testing.T) {
 		}
 		return float64(after.TotalAlloc-before.TotalAlloc) / float64(n)
 	}
-	if few, many := bytesPerRollout(40), bytesPerRollout(400); many > 1.1*few {
-		t.Errorf("each of 400 Rollouts takes %.0f bytes, but each of 40 only %.0f", many, few)
+	n := 160
+	if tier.Wide.Enabled() {
+		n = 400
+	}
+	if few, many := bytesPerRollout(40), bytesPerRollout(n); many > 1.1*few {
+		t.Errorf("each of %d Rollouts takes %.0f bytes, but each of 40 only %.0f", n, many, few)
 	}
 }
 

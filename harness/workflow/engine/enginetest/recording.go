@@ -255,12 +255,12 @@ func predictOnly(claim string) engine.PredictFunc {
 	}
 }
 
-// AssertBreaks fails the test unless the recording breaks the claim. The quick test tier evaluates
-// only that claim, because a statistical one can take thousands of simulated runs.
+// AssertBreaks fails the test unless the recording breaks the claim. Below the wide tier it
+// evaluates only that claim, because a statistical one can take thousands of simulated runs.
 func (rc *Recording) AssertBreaks(claim string) {
 	rc.t.Helper()
 	predict := predictOnly(claim)
-	if tier.Long.Enabled() {
+	if tier.Wide.Enabled() {
 		predict = engine.PredictFromHeader
 	}
 	for _, c := range rc.judgeWith(predict).Claims {
