@@ -106,6 +106,8 @@ func followTutorial(t *testing.T, steps []transcript, envFor func(*testing.T, st
 	if strings.Contains(read(t, tutorialPage), "```sh") {
 		t.Error("the tutorial has an sh block; use a console block, so that this test runs it")
 	}
+	gitEnv := []string{"GIT_CONFIG_GLOBAL=" + os.DevNull, "GIT_AUTHOR_NAME=Reader", "GIT_COMMITTER_NAME=Reader",
+		"EMAIL=reader@example.com"}
 	const printExitCode = "echo $?"
 	for i, step := range steps {
 		if target, ok := strings.CutPrefix(step.command, "cd "); ok {
@@ -116,7 +118,7 @@ func followTutorial(t *testing.T, steps []transcript, envFor func(*testing.T, st
 			continue
 		}
 		passed := t.Run(step.command, func(t *testing.T) {
-			env := envFor(t, step.command)
+			env := slices.Concat(envFor(t, step.command), gitEnv)
 			code := 0
 			if i+1 < len(steps) && steps[i+1].command == printExitCode {
 				var err error
@@ -307,12 +309,15 @@ func (c transcript) expectOutput(t *testing.T, out string) {
 	}
 }
 
+// commandOrLine matches a command with its here-document, or else one line.
+var commandOrLine = regexp.MustCompile(`(?m)^\$ .*<<'EOF'\n(?s:.*?)^EOF$|^.+$`)
+
 // transcripts parses a page's console blocks. It fails if they have fewer than minCount commands.
 func transcripts(t *testing.T, page string, minCount int) []transcript {
 	t.Helper()
 	var out []transcript
 	for _, block := range regexp.MustCompile("(?s)```console\n(.*?)```").FindAllStringSubmatch(read(t, page), -1) {
-		for line := range strings.Lines(block[1]) {
+		for _, line := range commandOrLine.FindAllString(block[1], -1) {
 			line = strings.TrimSpace(line)
 			if command, ok := strings.CutPrefix(line, "$ "); ok {
 				out = append(out, transcript{command: command})

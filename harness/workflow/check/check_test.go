@@ -170,7 +170,7 @@ func TestSaneRolloutsAreSafe(t *testing.T) {
 	}
 }
 
-// TestExampleChart checks the chart in manifests/fleet, which docs/check.md shows.
+// TestExampleChart checks the chart in manifests/fleet, which docs/charts.md shows.
 func TestExampleChart(t *testing.T) {
 	t.Parallel()
 	r := checkedWithFixes(t, render.Options{BaseDir: "../../../manifests/fleet", ValuesFiles: []string{"services/*/values.yaml"}}, "base")
