@@ -13,20 +13,26 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// The flags of check that test has too, apart from those for rendering. The first decide what is a problem, and the
-// second whether it is new.
+// The flags on which an answer of test depends, apart from those for rendering. The first decide what is a problem, and
+// the second whether it is new.
 var (
-	stateFlags      = []string{"version", "guard"}
+	stateFlags      = []string{"version", "guard", "kubernetes", "plugin", "real-time", realImagesFlag, "map-image", "with"}
 	comparisonFlags = []string{"from", "against", "known-findings", "baseline"}
 )
 
-// testCommandFor returns the words of the "reckon test" command that finds the same workloads as the check cmd, or nil
-// if that reads standard input. Unless compares is set, the command tests only the newer state or version.
+// testCommandFor returns the words of the "reckon test" command that finds the same workloads as cmd, a check or a
+// test, or nil if that reads standard input. Unless compares is set, the command tests only the newer state or version.
 func testCommandFor(cmd *cobra.Command, paths []string, compares bool) []string {
 	if slices.Contains(paths, manifest.StdinPath) {
 		return nil
 	}
-	words := append([]string{"reckon", "test"}, paths...)
+	words := []string{"reckon", "test"}
+	for _, path := range paths {
+		if strings.HasPrefix(path, "-") { // it was given after "--"
+			path = "./" + path
+		}
+		words = append(words, path)
+	}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		name := f.Name
 		if name == "to" && !compares {
@@ -35,7 +41,11 @@ func testCommandFor(cmd *cobra.Command, paths []string, compares bool) []string 
 		isComparison := name == "to" || slices.Contains(comparisonFlags, name)
 		if flagGroupOf(f) == renderingFlags || slices.Contains(stateFlags, name) || compares && isComparison {
 			for _, value := range flagValues(f) {
-				words = append(words, "--"+name, value)
+				if f.NoOptDefVal == "" {
+					words = append(words, "--"+name, value)
+				} else if value == f.NoOptDefVal {
+					words = append(words, "--"+name)
+				}
 			}
 		}
 	})

@@ -107,7 +107,7 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	flags.StringSliceVar(&f.questions, "question", nil, "ask only these questions, separated by commas (default: all but zone and load)")
 	complete(cmd, "question", questionIDs())
 	flags.StringVar(&f.failOn, "fail-on", string(scorecard.Unsafe), "mildest answer that fails the test: unsafe or warning")
-	restrictFlag(cmd, "fail-on", "--fail-on value", []string{string(scorecard.Unsafe), string(scorecard.Caution)})
+	complete(cmd, "fail-on", failingAnswers)
 	f.addRenderFlags(cmd)
 	kubernetes := toolchain.ComponentByName(scenario.Kubernetes)
 	flags.StringVar(&f.run.KubernetesVersion, "kubernetes", "", "Kubernetes version (default: "+kubernetes.Default+")")
@@ -122,6 +122,8 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	flags.StringVar(&f.run.shard, "shard", "", "run one part of the test, such as 2/8; \"reckon merge\" combines the parts")
 	f.run.pods.add(cmd)
 }
+
+var failingAnswers = []string{scorecard.Unsafe.Words(), scorecard.Caution.Words()}
 
 // questionsHelp lists the questions with their IDs.
 func questionsHelp() (text string) {
@@ -142,6 +144,12 @@ func (f *testFlags) checkRunFlags(cmd *cobra.Command) error {
 		if err := checkOneOf("question", q, questionIDs()); err != nil {
 			return fmt.Errorf("--question: %w", err)
 		}
+	}
+	if f.failOn == string(scorecard.Caution) { // its earlier name
+		f.failOn = scorecard.Caution.Words()
+	}
+	if err := checkOneOf("--fail-on value", f.failOn, failingAnswers); err != nil {
+		return err
 	}
 	unused := []string{"output", "shard", "on"}
 	switch i := slices.IndexFunc(unused, given); {
@@ -172,7 +180,7 @@ func (a *app) test(cmd *cobra.Command, paths []string, f *testFlags) error {
 	if f.printDrill {
 		return a.printDrill(g)
 	}
-	f.run.scorecardOutputs = outputs
+	g.Scorecard.Command, f.run.scorecardOutputs = testCommandFor(cmd, paths, true), outputs
 	x, err := a.newExecutor(&f.run)
 	if err != nil {
 		return exit.UsageError(err)
@@ -194,7 +202,7 @@ func (a *app) generateTest(cmd *cobra.Command, paths []string, f *testFlags) (*t
 		return nil, exit.UsageError(err)
 	}
 	q := testplan.Request{Request: f.Request, Workloads: f.workloads, All: f.all, Overrides: f.run.Overrides,
-		FailsOnCaution: f.failOn == string(scorecard.Caution),
+		FailsOnCaution: f.failOn == scorecard.Caution.Words(),
 		Questions:      lists.Map(f.questions, func(id string) scorecard.Question { return scorecard.Question(id) })}
 	status := a.newStatus()
 	if !f.printDrill && f.run.pods.KubeContext == "" && a.requireLinux() == nil { // the runs are on this machine

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"reckon.dev/reckon/harness/util/testutil/plainwords"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
@@ -38,7 +39,7 @@ func TestAnInterruptedTestResumesToAScorecard(t *testing.T) {
 	if got := answersIn(t, second.stdout.String()); got != "safe" {
 		t.Errorf("the resumed test answers %q", got)
 	}
-	expectPlainWords(t, first.stderrText(), second.stderrText())
+	plainwords.Check(t, first.stderrText(), second.stderrText())
 	p.expectNoLeaks(nil)
 }
 

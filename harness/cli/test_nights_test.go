@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/testutil/plainwords"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -79,7 +80,7 @@ func TestHistoryOfTestsOverNights(t *testing.T) {
 					t.Errorf("want %q in\n%s%s", want, table, stderr)
 				}
 			}
-			expectPlainWords(t, stdout, stderr, string(table), markup.ReplaceAllString(string(html), " "))
+			plainwords.Check(t, stdout, stderr, string(table), markup.ReplaceAllString(string(html), " "))
 		})
 	}
 }
@@ -131,7 +132,7 @@ func TestMergeExplainsWhyTestsDoNotBelongTogether(t *testing.T) {
 		if code == exit.CodePass || !strings.Contains(stderr, want) {
 			t.Errorf("exit code %d, want %q in %s", code, want, stderr)
 		}
-		expectPlainWords(t, strings.ReplaceAll(stderr, "/campaigns/", "/"))
+		plainwords.Check(t, strings.ReplaceAll(stderr, "/campaigns/", "/"))
 	}
 }
 
@@ -150,6 +151,6 @@ func TestATestOfAnUpgradeCanRunAsAJob(t *testing.T) {
 		if code == exit.CodePass || !strings.Contains(stderr, want) {
 			t.Errorf("exit code %d, want %q in %s", code, want, stderr)
 		}
-		expectPlainWords(t, stderr)
+		plainwords.Check(t, stderr)
 	}
 }

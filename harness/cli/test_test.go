@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/util/testutil/plainwords"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -111,17 +112,6 @@ func answersIn(t *testing.T, text string) string {
 	return strings.Join(out, " ")
 }
 
-var drillVocabulary = regexp.MustCompile(`(?i)\b(cell|campaign|claim)s?\b`)
-
-func expectPlainWords(t *testing.T, texts ...string) {
-	t.Helper()
-	for _, text := range texts {
-		if word := drillVocabulary.FindString(text); word != "" {
-			t.Errorf("the output uses the word %q:\n%s", word, text)
-		}
-	}
-}
-
 func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
 	t.Parallel()
 	unread := rollbackSheet(func(run *scorecard.PlannedRun) { run.Guards = []string{"stuck"} })
@@ -153,7 +143,7 @@ func TestTheAnswersDecideTheExitCodeOfATest(t *testing.T) {
 			if got := answersIn(t, stdout); code != c.code || got != c.answers {
 				t.Errorf("got %q and exit code %d, want %q and %d\n%s", got, code, c.answers, c.code, stderr)
 			}
-			expectPlainWords(t, stdout, stderr)
+			plainwords.Check(t, stdout, stderr)
 		})
 	}
 }
@@ -162,7 +152,7 @@ func TestAScorecardIsStoredInEveryFormat(t *testing.T) {
 	t.Parallel()
 	results, elsewhere := recordedTest(t, rollbackSheet(nil), 0), filepath.Join(t.TempDir(), "page.html")
 	_, stdout, stderr := inProcess(t, "test", "--resume", "--results", results, "-o", "html="+elsewhere)
-	expectPlainWords(t, stdout, stderr)
+	plainwords.Check(t, stdout, stderr)
 	files, _ := filepath.Glob(filepath.Join(results, "campaigns", "*", campaign.HTMLReportFile))
 	for _, extension := range []string{"html", "json", "md", "xml"} {
 		files = append(files, filepath.Join(results, "scorecard."+extension))
@@ -172,6 +162,7 @@ func TestAScorecardIsStoredInEveryFormat(t *testing.T) {
 		if err != nil || !strings.Contains(string(text), "shop/checkout") {
 			t.Errorf("%s does not have the scorecard: %v", file, err)
 		}
+		plainwords.Check(t, string(text))
 		if filepath.Ext(file) != ".html" {
 			continue
 		}
@@ -266,10 +257,49 @@ func TestATestWithoutRuns(t *testing.T) {
 		if code != want {
 			t.Errorf("%s: exit code %d, want %d\n%s%s", args, code, want, stdout, stderr)
 		}
-		expectPlainWords(t, stdout, stderr)
+		plainwords.Check(t, stdout, stderr)
 		if code, _, stderr := inProcess(t, "report", results); code != exit.CodePass {
 			t.Errorf("%s: the stored test cannot be read: %s", args, stderr)
 		}
+	}
+}
+
+func TestBothNamesOfAWarningFailATest(t *testing.T) {
+	t.Chdir(t.TempDir())
+	other := strings.ReplaceAll(smallDeployment, "web", "api")
+	commitFiles(t, ".", map[string]string{"web.yaml": smallDeployment, "api.yaml": other})
+	saveFile(t, "api.yaml", "# removed\n")
+	for failOn, want := range map[string]int{"unsafe": exit.CodePass, "warning": exit.CodeFail, "caution": exit.CodeFail} {
+		code, stdout, stderr := inProcess(t, "test", "--against", "HEAD", "--fail-on", failOn, "--results", t.TempDir())
+		if code != want || !strings.Contains(stdout, "Reproduce: reckon test . --against HEAD --question change\n") {
+			t.Errorf("--fail-on %s: exit code %d, want %d and a command\n%s%s", failOn, code, want, stdout, stderr)
+		}
+		plainwords.Check(t, stdout, stderr)
+	}
+}
+
+// An empty shard plans the whole test and runs nothing, and JUnit has the command of every answer.
+func TestThePrintedCommandsSelectTheSameRuns(t *testing.T) {
+	t.Chdir(t.TempDir())
+	other := strings.NewReplacer("web", "api", ", namespace: shop", "", "replicas: 2", "replicas: 3")
+	commitFiles(t, ".", map[string]string{"web.yaml": smallDeployment, "api.yaml": other.Replace(smallDeployment),
+		"old.yaml": strings.Replace(smallDeployment, "replicas: 2", "replicas: 4", 1)})
+	runsOf := func(args []string) []string {
+		_, stdout, stderr := inProcess(t, append(args, "--print-drill")...)
+		header, runs, found := strings.Cut(stdout, "\n    - name: ")
+		if !found || !strings.Contains(header, "realTime: true") {
+			t.Fatalf("%q has no run in real time:\n%s%s", args, stdout, stderr)
+		}
+		return strings.Split(strings.TrimSpace(runs), "\n    - name: ")
+	}
+	whole := strings.Fields("test . --all --question update,drain -n prod --exclude old.yaml --guard overload=3 --real-time")
+	_, stdout, _ := inProcess(t, append(whole, "--shard", "99/99", "-o", "junit", "--results", t.TempDir())...)
+	var got []string
+	for _, command := range regexp.MustCompile(`Reproduce: reckon ([^\]<\n]+)`).FindAllStringSubmatch(stdout, -1) {
+		got = append(got, runsOf(strings.Fields(command[1]))...)
+	}
+	if want := runsOf(whole); len(want) != 4 || !slices.Equal(got, want) {
+		t.Errorf("the commands select\n%q\nwant\n%q", got, want)
 	}
 }
 
@@ -290,7 +320,7 @@ func TestBadInputToTestGetsOneError(t *testing.T) {
 		web + " --version prometheus=3":       "expected a release such as prometheus=v2.34.0",
 		web + " --version v1.8.2 --to v1.9.2": "remove --version v1.8.2",
 		web + " --parallel 0":                 "--parallel: invalid value 0",
-		web + " --fail-on warning":            "expected one of unsafe, caution",
+		web + " --fail-on error":              "expected one of unsafe, warning",
 		web + " -o pdf":                       `unknown output "pdf"`,
 		web + " -o json=" + web:               "already used as an input",
 		web + " --job-namespace ci":           "--job-namespace requires --on",
@@ -307,7 +337,7 @@ func TestBadInputToTestGetsOneError(t *testing.T) {
 		if _, err := os.Stat(results); err == nil {
 			t.Errorf("%s: it created the results directory", args)
 		}
-		expectPlainWords(t, stderr)
+		plainwords.Check(t, stderr)
 	}
 }
 

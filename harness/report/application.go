@@ -51,15 +51,15 @@ func applicationRemarks(v judge.Verdict) (out []remark) {
 	}
 	for _, c := range v.Application.Causes {
 		if c.Failed > 0 {
-			out = append(out, remark{"Cause", fmt.Sprintf("%s That lost %s.", c.Sentence, count(int(c.Failed), "request"))})
+			out = append(out, remark{"Problem", fmt.Sprintf("%s That lost %s.", c.Sentence, count(int(c.Failed), "request"))})
 		} else {
-			out = append(out, remark{"Caution", c.Sentence})
+			out = append(out, remark{"Warning", c.Sentence})
 		}
 		out = append(out, remark{"Fix", c.Fix + "."})
 	}
 	out = append(out, remark{"Measured", describeApplication(v.Application)})
 	for _, text := range v.Application.Caveats {
-		out = append(out, remark{"Caveat", text + "."})
+		out = append(out, remark{"Note", text + "."})
 	}
 	return out
 }

@@ -61,7 +61,7 @@ func TestScorecardDoesNotPassIfNoApplicationStarts(t *testing.T) {
 func TestReportOfARunExplainsTheApplication(t *testing.T) {
 	failing, _, down := applicationVerdicts()
 	for want, v := range map[string]judge.Verdict{
-		"Cause: The preStop hook of container app failed. That lost 11 requests.":           failing,
+		"Problem: The preStop hook of container app failed. That lost 11 requests.":         failing,
 		"served for 0.3 s (0.1 s after SIGTERM) and exited with code 0":                     failing,
 		"not tested, because the application did not start: container app exited with code": down,
 	} {

@@ -24,7 +24,7 @@ func (g GateResult) describeCases() []string {
 		out[0] += " -v lists the other features."
 	}
 	if n := lists.Count(g.Cells, func(c gate.CellResult) bool { return c.EndsEarly }); n > 0 {
-		out[0] += " In " + count(n, "case") + ", both versions end the script early."
+		out[0] += " In " + count(n, "case") + ", both versions stop before the last move."
 	}
 	out = append(out, "Never exercised: "+strings.Join(e.Never, "; ")+".")
 	if e.Races > 0 {

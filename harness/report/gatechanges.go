@@ -86,7 +86,7 @@ func (c changeView) facts() []pair {
 	out := []pair{{Name: "Affects", Value: briefList(c.Workloads)}, {Name: "May affect", Value: briefList(c.MayAffect)},
 		{Name: "Needs", Value: c.needs()}, {Name: "Measured", Value: c.measured()}}
 	if c.Known == nil {
-		out = append(out, pair{Name: "Script", Value: c.script()})
+		out = append(out, pair{Name: "Moves", Value: c.script()})
 	}
 	if c.IsUndecided() {
 		out = append(out, pair{Name: "Seen in", Value: fmt.Sprintf("%s of each version; a change needs %d",
@@ -98,7 +98,7 @@ func (c changeView) facts() []pair {
 
 func (c changeView) factLines() []string {
 	lines := lists.Map(c.facts(), func(p pair) string { return p.Name + ": " + p.Value })
-	return append(lines, "Repeat: "+strings.Join(c.command(), " "))
+	return append(lines, "Reproduce: "+strings.Join(c.command(), " "))
 }
 
 // script returns the moves that lead to the change, without the start of a long script.
@@ -171,7 +171,7 @@ func (t *textWriter) printExistingProblems(g GateResult) {
 		}
 	}
 	if len(known) > 0 {
-		t.separateParagraph("", "Known problems of both versions: "+briefList(known)+"; -v describes them.")
+		t.separateParagraph("", "Existing problems, which both versions have: "+briefList(known)+"; -v describes them.")
 	}
 }
 
@@ -215,7 +215,7 @@ func (t *textWriter) printChange(c changeView) {
 	for _, p := range c.facts() {
 		t.paragraph(indent+p.Name+": ", p.Value)
 	}
-	t.command(indent+"Repeat: ", c.command())
+	t.command(indent+"Reproduce: ", c.command())
 	if t.o.Verbose && c.Effect != changes.Existing {
 		for _, change := range c.Example.Changes[:min(len(c.Example.Changes), maxListedChanges)] {
 			t.paragraph(indent+"- ", changes.DescribeChange(change))
@@ -239,7 +239,7 @@ func (g GateResult) changeTable() judge.Table {
 
 // repeatTable gives the script and the command of each change that needs attention.
 func (g GateResult) repeatTable() judge.Table {
-	out := judge.Table{Title: "How to repeat them", Head: []string{"ID", "Script", "Command"}}
+	out := judge.Table{Title: "How to reproduce them", Head: []string{"ID", "Moves", "Command"}}
 	isNew := func(e changes.Entry) bool { return e.Known == nil }
 	for _, c := range viewsOf(lists.Filter(g.Changes, isUnexpected), lists.Filter(g.Problems, isNew)) {
 		out.Rows = append(out.Rows, []string{c.ID, c.script(), strings.Join(c.command(), " ")})

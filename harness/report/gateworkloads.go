@@ -36,7 +36,7 @@ func (g GateResult) findingFor(w gate.WorkloadResult) workloadFinding {
 	case len(w.Changes) > 0:
 		return workloadFinding{3, "only known or accepted changes"}
 	}
-	return workloadFinding{4, "no change in the script"}
+	return workloadFinding{4, "no change in its test case"}
 }
 
 // workloadSentences describes what affects which of the user's workloads, the worst first.
@@ -68,8 +68,8 @@ func (g GateResult) describeWorkloads() []string {
 	}
 	ran := lists.Filter(g.Workloads, func(w gate.WorkloadResult) bool { return w.Case > 0 })
 	cases := lists.GroupBy(ran, func(w gate.WorkloadResult) int { return w.Case })
-	out := []string{fmt.Sprintf("Your Rollouts: %s for %d of %d, with few simulated pods and scripted analyses. "+
-		"The report of each run lists the substitutions.", count(len(cases), "script"), len(ran), len(g.Workloads))}
+	out := []string{fmt.Sprintf("Your Rollouts: %s for %d of %d, with few simulated pods and simulated analyses. "+
+		"The report of each run lists the substitutions.", count(len(cases), "test case"), len(ran), len(g.Workloads))}
 	incomplete := lists.Filter(ran, func(w gate.WorkloadResult) bool { return len(w.Replaced) > 0 })
 	if len(incomplete) > 0 {
 		fields := slices.Concat(lists.Map(incomplete, func(w gate.WorkloadResult) []string { return w.Replaced })...)
@@ -81,7 +81,7 @@ func (g GateResult) describeWorkloads() []string {
 
 // workloadTable lists each of the user's workloads.
 func (g GateResult) workloadTable() judge.Table {
-	out := judge.Table{Title: "Your Rollouts", Head: []string{"Rollout", "Result", "Changes in its script", "Case"}}
+	out := judge.Table{Title: "Your Rollouts", Head: []string{"Rollout", "Result", "Changes in its test case", "Case"}}
 	for _, w := range g.Workloads {
 		out.Rows = append(out.Rows,
 			[]string{w.Name, g.findingFor(w).text, strings.Join(w.Changes, ", "), fmt.Sprint(w.Case)})

@@ -21,11 +21,15 @@ type scorecardDetail struct {
 	fullProblems, problems int
 	// fixes and places are per problem or note, and notes is per label.
 	fixes, places, notes int
+	// changes limits the lines about a change, and the names and fields in each.
+	changes int
 }
 
 var (
-	briefScorecard = scorecardDetail{rows: 20, fullProblems: 5, problems: 20, fixes: 2, places: 3, notes: 5}
-	fullScorecard  = scorecardDetail{math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt}
+	briefScorecard = scorecardDetail{rows: 20, fullProblems: 5, problems: 20, fixes: 2, places: 3, notes: 5,
+		changes: maxChangeItems}
+	fullScorecard = scorecardDetail{math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt,
+		math.MaxInt}
 )
 
 // scorecardWriter writes a scorecard for a terminal.
@@ -41,15 +45,20 @@ type scorecardWriter struct {
 func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o TextOptions) error {
 	t := &scorecardWriter{textWriter: newTextWriter(w, o), view: newScorecardView(s, exitCode), detail: briefScorecard}
 	if o.Verbose {
-		t.detail = fullScorecard
+		t.detail, t.view.showsAll = fullScorecard, true
 	}
 	l := t.view.lead()
 	t.labeled(string(l.Tone), l.Label, l.Sentence)
-	t.writeTable()
-	for i, f := range t.view.problems()[:t.limit(len(s.Problems), t.detail.problems)] {
-		t.writeFailure(f, i < t.detail.fullProblems && (f.needsFix() || o.Verbose))
+	for _, line := range t.view.changeLines(t.detail.changes) {
+		t.note(line)
 	}
-	if left := len(s.Problems) - t.detail.problems; left > 0 {
+	t.shortened = !slices.Equal(t.view.changeLines(t.detail.changes), t.view.changeLines(fullScorecard.changes))
+	t.writeTable()
+	problems := t.view.problems()
+	for i, f := range problems[:t.limit(len(problems), t.detail.problems)] {
+		t.writeFailure(f, i < t.detail.fullProblems)
+	}
+	if left := len(problems) - t.detail.problems; left > 0 {
 		t.print("\nNot shown: %s.\n", count(left, "more problem"))
 	}
 	t.writeNotes()
@@ -58,7 +67,9 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 		t.print("%s\n", strings.Join(lists.Map(lines, Sanitize), "\n"))
 	}
 	t.print("\n")
-	if t.shortened {
+	if rest := t.view.background(); rest != "" && !o.Verbose {
+		t.paragraph("", "Not shown: "+rest+". Use -v to see all details.")
+	} else if t.shortened {
 		t.print("Use -v to see omitted details.\n")
 	}
 	defer t.widenForLogs()()
@@ -66,7 +77,7 @@ func WriteScorecardText(w io.Writer, s scorecard.Scorecard, exitCode int, o Text
 		t.paragraph("", t.view.fidelity())
 	}
 	t.paragraph("", t.view.scope())
-	t.paragraph("", t.view.exit.Line(t.view.totals()))
+	t.paragraph("", t.view.exitLine())
 	return t.err
 }
 
@@ -89,17 +100,18 @@ func (t *scorecardWriter) writeTable() {
 		t.writeList(rows[:shown])
 	}
 	if hidden := rows[shown:]; len(hidden) > 0 {
-		counts := lists.Map(lists.GroupBy(hidden, scorecard.Scores.Worst), func(same []scorecard.Scores) string {
-			return fmt.Sprintf("%d %s", len(same), answerWords(same[0].Worst()))
+		worst := func(row scorecard.Scores) string { return row.Worst().Words() }
+		counts := lists.Map(lists.GroupBy(hidden, worst), func(same []scorecard.Scores) string {
+			return fmt.Sprintf("%d %s", len(same), worst(same[0]))
 		})
-		t.paragraph(indent, fmt.Sprintf("... %s, by their worst result: %s", count(len(hidden), "more row"), strings.Join(counts, ", ")))
+		t.paragraph(indent, fmt.Sprintf("... %s, by their worst answer: %s", count(len(hidden), "more row"), strings.Join(counts, ", ")))
 	}
 }
 
 // headOf splits a question's heading into two lines, so that its column is narrow.
 func headOf(q scorecard.Question) (upper, lower string) {
-	head := strings.ToUpper(string(q))
-	if upper, lower, found := strings.Cut(head, "-"); found {
+	head := strings.ToUpper(questionTitle(q))
+	if upper, lower, found := strings.Cut(head, " "); found {
 		return upper, lower
 	}
 	return "", head
@@ -115,7 +127,7 @@ func (t *scorecardWriter) columnWidths(rows []scorecard.Scores) []int {
 	for _, row := range rows {
 		widths[0] = max(widths[0], utf8.RuneCountInString(Sanitize(t.view.rowLabel(row))))
 		for i, r := range t.view.columnsOf(row) {
-			widths[i+1] = max(widths[i+1], len(resultLabel(r)))
+			widths[i+1] = max(widths[i+1], len(t.view.resultLabel(r)))
 		}
 	}
 	room := t.o.Width - len(indent)
@@ -144,7 +156,7 @@ func (t *scorecardWriter) writeGrid(rows []scorecard.Scores, widths []int) {
 			grid.line(&b, indent, []int{t.o.Width - len(indent)}, []string{name}, nil)
 			name = ""
 		}
-		grid.line(&b, indent, widths, append([]string{name}, lists.Map(results, resultLabel)...), func(column int, _, padded string) string {
+		grid.line(&b, indent, widths, append([]string{name}, lists.Map(results, t.view.resultLabel)...), func(column int, _, padded string) string {
 			if column == 0 || results[column-1].Answer == scorecard.NotApplicable {
 				return padded
 			}
@@ -158,12 +170,14 @@ func (t *scorecardWriter) writeGrid(rows []scorecard.Scores, widths []int) {
 func (t *scorecardWriter) writeList(rows []scorecard.Scores) {
 	for _, row := range rows {
 		t.paragraph(indent, t.view.rowLabel(row))
-		results := lists.Filter(row.Results, func(r scorecard.Result) bool { return r.Answer != scorecard.NotApplicable })
+		results := lists.Filter(t.view.columnsOf(row), func(r scorecard.Result) bool {
+			return r.Answer != scorecard.NotApplicable
+		})
 		slices.SortStableFunc(results, func(a, b scorecard.Result) int { return compareAnswers(a.Answer, b.Answer) })
-		for _, same := range lists.GroupBy(results, resultLabel) {
-			label := indent + indent + resultLabel(same[0]) + ": "
+		for _, same := range lists.GroupBy(results, t.view.resultLabel) {
+			label := indent + indent + t.view.resultLabel(same[0]) + ": "
 			t.hanging(t.colored(string(answerTone(same[0].Answer)), label), len(label),
-				strings.Join(lists.Map(same, func(r scorecard.Result) string { return string(r.Question) }), ", "))
+				strings.Join(lists.Map(same, func(r scorecard.Result) string { return questionName(r.Question) }), ", "))
 		}
 	}
 }
@@ -195,14 +209,14 @@ func (t *scorecardWriter) writeAdvice(f problemView) {
 		t.paragraph(indent, fixText(f.Fixes, i))
 		t.diff(fix.Diff, f.Location.File)
 	}
-	if len(f.Command) > 0 {
-		t.command(indent+"Reproduce: ", f.Command)
+	if f.Command != "" { // one line, so that it can be copied
+		t.print("%sReproduce: %s\n", indent, Sanitize(f.Command))
 	}
 }
 
 func (t *scorecardWriter) writeNotes() {
 	groups := [][]string{lists.Map(t.view.Unread, unreadText), lists.Map(t.view.Unchecked, unreadText)}
-	labels := []string{"not read:", "warning:"}
+	labels := []string{"not read:", "not tested:"}
 	for _, same := range lists.GroupBy(t.view.notes(), func(n scoreNote) string { return n.Label }) {
 		groups = append(groups, lists.Map(same, func(n scoreNote) string { return n.sentence(t.limit(len(n.Places), t.detail.places)) }))
 		labels = append(labels, notePrefix(same[0].Label))

@@ -14,7 +14,9 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/testutil/golden"
+	"reckon.dev/reckon/harness/util/testutil/plainwords"
 )
 
 var scorecardWriters = map[string]func(io.Writer, scorecard.Scorecard, int) error{
@@ -61,7 +63,8 @@ func asking(q scorecard.Question, t scorecard.PlannedRun) scorecard.PlannedQuest
 
 func sheetRow(name, file string, entries ...scorecard.PlannedQuestion) scorecard.Row {
 	ref := findings.WorkloadRef{Name: name, Manifest: findings.Location{File: file, Line: 1}}
-	return scorecard.Row{Workload: scorecard.Workload{WorkloadRef: ref, Kind: "Rollout"}, Questions: entries}
+	return scorecard.Row{Workload: scorecard.Workload{WorkloadRef: ref, Kind: "Rollout", Selector: name},
+		Questions: entries}
 }
 
 // mixedScorecard has most kinds of answers. own is put wherever a user's text can appear.
@@ -90,20 +93,20 @@ func mixedScorecard(own string) scorecard.Scorecard {
 				asking(scorecard.QuestionDrain, scorecard.PlannedRun{Cell: "safe"})),
 		},
 	}
+	planned.Command = []string{"reckon", "test", "apps" + own}
 	planned.Rows[2].Equivalent = []findings.WorkloadRef{{Name: "prod-eu/cart" + own, DeployedAs: "overlay eu" + own}}
 	return scorecard.Fill(planned, scorecardColumns, scorecardRuns())
 }
 
 func TestScorecardFormatsMatchTheirGoldenFiles(t *testing.T) {
-	jargon := regexp.MustCompile(`(?i)\b(cell|campaign|claim)s?\b`)
 	for format := range scorecardWriters {
 		got := renderScorecard(t, format, mixedScorecard(""), 1)
 		if format == "html" {
 			_, got, _ = strings.Cut(got, "</style>") // other tests cover the style sheets
 		}
 		golden.Check(t, "scorecard/mixed."+format, []byte(got))
-		if word := jargon.FindString(got); word != "" {
-			t.Errorf("%s: the output has the word %q", format, word)
+		if format != "json" { // it also has the arguments of reckon run
+			plainwords.Check(t, got)
 		}
 	}
 }
@@ -121,12 +124,12 @@ func TestEveryFormatShowsACautionAndItsDuration(t *testing.T) {
 		failOn scorecard.Answer
 		want   []string
 	}{
-		{"txt", "", []string{"PASSED no problem in 1 workload, but 1 caution", "caution 1", duration}},
-		{"txt", scorecard.Caution, []string{"CAUTION 1 caution; --fail-on caution fails the test"}},
-		{"md", "", []string{"**caution 1**", duration}},
-		{"html", "", []string{"caution", duration}},
+		{"txt", "", []string{"PASSED nothing unsafe, but 1 warning in 1 of 1 workload", "warning 1", duration}},
+		{"txt", scorecard.Caution, []string{"WARNING 1 warning in 1 of 1 workload; --fail-on warning fails the test"}},
+		{"md", "", []string{"**warning 1**", duration}},
+		{"html", "", []string{"warning", duration}},
 		{"json", "", []string{`"caution": 1`, `"seconds": 0.02`}},
-		{"xml", "", []string{`<skipped message="caution: `, duration}},
+		{"xml", "", []string{`<skipped message="warning: `, duration}},
 		{"xml", scorecard.Caution, []string{`<failure `, `type="caution"`}},
 	} {
 		card.FailOn = c.failOn
@@ -141,15 +144,55 @@ func TestEveryFormatShowsACautionAndItsDuration(t *testing.T) {
 
 func TestScorecardExplainsItsCounts(t *testing.T) {
 	for want, change := range map[string]func(*scorecard.Scorecard){
-		"; 3 not selected (see --all).":                func(*scorecard.Scorecard) {},
-		"; 3 not selected by --workload.":              func(s *scorecard.Scorecard) { s.IsSelectedByName = true },
-		"; 3 not selected.":                            func(s *scorecard.Scorecard) { s.From = "v1.7.2" },
-		"Found 1 problem, which made 2 answers unsafe": func(*scorecard.Scorecard) {},
+		"; 3 not selected (see --all).":   func(*scorecard.Scorecard) {},
+		"; 3 not selected by --workload.": func(s *scorecard.Scorecard) { s.IsSelectedByName = true },
+		"; 3 not selected.":               func(s *scorecard.Scorecard) { s.From = "v1.7.2" },
 	} {
 		card := mixedScorecard("")
 		change(&card)
 		if got := renderScorecard(t, "json", card, 1); !strings.Contains(got, want) {
 			t.Errorf("want %q in\n%s", want, got)
+		}
+	}
+}
+
+func TestTheLeadTheTableAndTheLastLineCountTheSameProblems(t *testing.T) {
+	certain := func(q scorecard.Question, rules ...findings.RuleID) scorecard.PlannedQuestion {
+		return scorecard.PlannedQuestion{Question: q, CertainProblems: lists.Map(rules, func(id findings.RuleID) findings.Finding {
+			return findings.Finding{Rule: id, Summary: "It has " + string(id) + ".", IsCaution: id == "mild"}
+		})}
+	}
+	existing := certain(scorecard.QuestionAbort, "old")
+	existing.HasKnownProblems = true
+	for name, c := range map[string]struct {
+		errors []findings.RuleID
+		want   []string
+	}{
+		"the errors of check repeat a question": {[]findings.RuleID{"first"}, []string{
+			"UNSAFE 2 new problems in 1 of 1 workload: 1 unsafe, 1 warning",
+			"DRAIN shop/cart UNSAFE 1 UNSAFE 1 existing warning 2 UNSAFE 1 shop/cart (update, rollback) ",
+			"Exit code 1: 1 new unsafe problem, 1 new warning."}},
+		"no question shows an error of check": {[]findings.RuleID{"first", "second"}, []string{
+			"UNSAFE 3 new problems in 1 of 1 workload: 2 unsafe, 1 warning",
+			"DRAIN ERRORS shop/cart UNSAFE 1 UNSAFE 1 existing warning 3 UNSAFE 1,2 ",
+			"UNSAFE 2 shop/cart (other errors)", "reckon test . --against main --workload shop/cart --question findings",
+			"Exit code 1: 2 new unsafe problems, 1 new warning."}},
+	} {
+		row := sheetRow("shop/cart", "cart.yaml", certain(scorecard.QuestionUpdate, "first"),
+			certain(scorecard.QuestionRollback, "first"), existing, certain(scorecard.QuestionDrain, "mild"),
+			certain(scorecard.QuestionFindings, c.errors...))
+		scope := scorecard.Scope{Against: "main", Command: []string{"reckon", "test", ".", "--against", "main"}}
+		card := scorecard.Fill(scorecard.Plan{Scope: scope, Rows: []scorecard.Row{row}}, scorecardColumns, nil)
+		got := strings.Join(strings.Fields(renderScorecard(t, "txt", card, 1)), " ")
+		for _, want := range append(c.want, "Not shown: 1 existing problem.") {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s: want %q in\n%s", name, want, got)
+			}
+		}
+		for format, isListed := range map[string]bool{"txt": false, "md": false, "html": true, "json": true} {
+			if strings.Contains(renderScorecard(t, format, card, 1), "It has old.") != isListed {
+				t.Errorf("%s: want the existing problem listed in %s: %t", name, format, isListed)
+			}
 		}
 	}
 }
@@ -165,9 +208,9 @@ func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 		entries []scorecard.PlannedQuestion
 		code    int
 	}{
-		"SAFE  no problem in 1 workload":                               {entries: []scorecard.PlannedQuestion{safe}},
-		"PASSED  no problem in 1 workload, but 1 result is not tested": {entries: []scorecard.PlannedQuestion{safe, untested}},
-		"UNSAFE  1 new problem in 1 of 1 workload":                     {scorecard.Scope{Against: "main"}, []scorecard.PlannedQuestion{drain("large")}, 1},
+		"SAFE  no problem in 1 workload":                          {entries: []scorecard.PlannedQuestion{safe}},
+		"PASSED  no problem in 1 workload; 1 question not tested": {entries: []scorecard.PlannedQuestion{safe, untested}},
+		"UNSAFE  1 new problem in 1 of 1 workload":                {scorecard.Scope{Against: "main"}, []scorecard.PlannedQuestion{drain("large")}, 1},
 		"INCOMPLETE":   {scorecard.Scope{Unread: mixedScorecard("").Unread}, []scorecard.PlannedQuestion{safe}, 1},
 		"INVALID":      {entries: []scorecard.PlannedQuestion{safe, drain("error")}, code: 4},
 		"INCONCLUSIVE": {entries: []scorecard.PlannedQuestion{safe, drain("missing")}, code: 3},
@@ -183,7 +226,8 @@ func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 		}
 		card := scorecard.Fill(planned, scorecardColumns, scorecardRuns())
 		lines := strings.Split(strings.TrimSpace(renderScorecard(t, "txt", card, c.code)), "\n")
-		if last := lines[len(lines)-1]; !strings.HasPrefix(lines[0], want) || !strings.Contains(last, "not tested") {
+		if last := lines[len(lines)-1]; !strings.HasPrefix(lines[0], want) ||
+			strings.Contains(last, "1 question not tested") != (card.Count(scorecard.NotTested) > 0) {
 			t.Errorf("got %q ... %q, want it to start with %q and count what was not tested", lines[0], last, want)
 		}
 		var suites junitSuites
@@ -198,7 +242,7 @@ func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 }
 
 func TestALargeScorecardFitsTheTerminal(t *testing.T) {
-	var planned scorecard.Plan
+	planned := scorecard.Plan{Scope: scorecard.Scope{Command: []string{"reckon", "test", "."}}}
 	for i := range 50 {
 		row := sheetRow(fmt.Sprintf("%spayments/service-%02d", strings.Repeat("europe-", i%6), i), fmt.Sprintf("%d.yaml", i))
 		for k, column := range scorecardColumns[:len(scorecardColumns)-1] {
@@ -222,7 +266,7 @@ func TestALargeScorecardFitsTheTerminal(t *testing.T) {
 	for _, width := range []int{60, 80, 100} {
 		got := render(TextOptions{Width: width})
 		for line := range strings.SplitSeq(got, "\n") {
-			if utf8.RuneCountInString(line) > width {
+			if utf8.RuneCountInString(line) > width && !strings.HasPrefix(line, "  Reproduce: ") {
 				t.Errorf("width %d: this line is too long: %s", width, line)
 			}
 		}

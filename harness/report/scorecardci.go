@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -29,7 +30,7 @@ func WriteScorecardJSON(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 		Fidelity string                   `json:"fidelity,omitempty"`
 		Totals   map[scorecard.Answer]int `json:"totals"`
 		scorecard.Scorecard
-	}{scorecardFormat, exitCode, v.scope() + " " + v.exit.Line(v.totals()), v.fidelity(), totals, s})
+	}{scorecardFormat, exitCode, v.scope() + " " + v.exitLine(), v.fidelity(), totals, s})
 }
 
 // These limits keep the Markdown within the 65,536 characters of a comment on GitHub.
@@ -44,7 +45,8 @@ func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) er
 	v := newScorecardView(s, exitCode)
 	var m markdownWriter
 	l := v.lead()
-	m.block("# reckon test: %s, %s\n\n%s %s", l.Label, md(l.Sentence), md(v.scope()), md(v.exit.Line(v.totals())))
+	m.block("# reckon test: %s, %s", l.Label, md(l.Sentence))
+	m.scorecardList("## What changes", v.changeLines(2*maxChangeItems))
 	m.scores(v)
 	problems := v.problems()
 	detailed := min(len(problems), maxMarkdownProblems)
@@ -54,21 +56,24 @@ func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) er
 	m.scorecardList("## More problems", lists.Map(problems[detailed:], func(f problemView) string {
 		return fmt.Sprintf("%s %d: %s at %s: %s", answerLabel(f.Answer), f.Number, f.Place, f.Location, f.Affected[0].Sentence)
 	}))
-	m.scorecardList("## Not read", lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }))
-	m.scorecardList("## Not checked", lists.Map(v.Unchecked, func(f findings.Finding) string {
-		return "warning: " + unreadText(f)
-	}))
+	m.scorecardList("## Not tested", slices.Concat(
+		lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }),
+		lists.Map(v.Unchecked, func(f findings.Finding) string { return "changed: " + unreadText(f) })))
 	notes := lists.Map(v.notes(), func(n scoreNote) string { return notePrefix(n.Label) + " " + n.sentence(maxMarkdownPlaces) })
 	for _, note := range v.generalNotes(maxMarkdownPlaces) {
 		notes = append(notes, labelNote+": "+note)
 	}
-	m.scorecardList("## Coverage and notes", notes)
+	m.scorecardList("## Notes", notes)
 	if lines := v.settingsLines(); lines != nil {
 		m.paragraph(settingsIntro)
 		m.code("yaml", lines[:min(len(lines), maxMarkdownRows)])
 	}
-	if v.HasAnswer() {
-		m.block("%s", v.fidelity())
+	if rest := v.background(); rest != "" {
+		m.block("Not shown: %s. The HTML page has all details.", md(rest))
+	}
+	m.paragraph(strings.TrimSpace(v.scope() + " " + v.fidelity()))
+	if v.exit.Interrupted || v.exit.CleanupFailed { // the heading may not say so
+		m.paragraph(v.exitLine())
 	}
 	return m.writeTo(w)
 }
@@ -83,9 +88,9 @@ func (m *markdownWriter) scores(v scorecardView) {
 	for _, row := range v.Rows[:min(len(v.Rows), maxMarkdownRows)] {
 		m.row(append([]string{md(v.rowLabel(row))}, lists.Map(v.columnsOf(row), func(r scorecard.Result) string {
 			if r.Answer == scorecard.Safe || r.Answer == scorecard.NotApplicable {
-				return md(resultLabel(r))
+				return md(v.resultLabel(r))
 			}
-			return "**" + resultLabel(r) + "**"
+			return "**" + v.resultLabel(r) + "**"
 		})...)...)
 	}
 	if left := len(v.Rows) - maxMarkdownRows; left > 0 {
@@ -95,18 +100,16 @@ func (m *markdownWriter) scores(v scorecardView) {
 
 // questionTitle returns the heading of a question's column: "Bad release".
 func questionTitle(q scorecard.Question) string {
-	return strings.TrimSuffix(asSentence(strings.ReplaceAll(string(q), "-", " ")), ".")
+	return strings.TrimSuffix(asSentence(strings.ReplaceAll(questionName(q), "-", " ")), ".")
 }
 
 func (m *markdownWriter) scorecardProblem(f problemView) {
 	// Each paragraph starts with fixed text, so that a user's text cannot start a list or a heading.
 	m.block("## %s %d: %s\n\nAt %s: %s", answerLabel(f.Answer), f.Number, md(f.Place), md(f.Source()), md(strings.Join(f.Sentences, " ")))
-	if f.needsFix() {
-		m.fixes(f.Fixes, f.Location.File, maxDiffLines)
-		if len(f.Command) > 0 {
-			m.block("Reproduce:")
-			m.code("sh", []string{strings.Join(f.Command, " ")})
-		}
+	m.fixes(f.Fixes, f.Location.File, maxDiffLines)
+	if f.Command != "" {
+		m.block("Reproduce:")
+		m.code("sh", []string{f.Command})
 	}
 	if len(f.Others) > 0 {
 		m.block("Also: %s", md(text.JoinFirst(f.Others, maxMarkdownPlaces, "; ")))
@@ -127,6 +130,7 @@ func (m *markdownWriter) scorecardList(title string, items []string) {
 // neither fail the test nor are safe are skipped.
 func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error {
 	v := newScorecardView(s, exitCode)
+	v.showsAll = true
 	suites := []junitSuite{v.coverageSuite()}
 	for _, row := range v.Rows {
 		suite := junitSuite{Name: xmlLines(v.names[row.WorkloadRef]), Properties: []junitProperty{{"manifest", xmlLines(row.Manifest.String())}}}
@@ -138,7 +142,7 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error
 		}
 		for _, r := range row.Results {
 			if r.Answer != scorecard.NotApplicable {
-				c := v.junitCase(r)
+				c := v.junitCase(row.WorkloadRef, r)
 				c.Name, c.Class = string(r.Question)+": "+v.ColumnOf(r.Question).Text, suite.Name
 				suite.addCase(c)
 			}
@@ -152,7 +156,7 @@ func WriteScorecardJUnit(w io.Writer, s scorecard.Scorecard, exitCode int) error
 // pass a report whose cases are all skipped or missing.
 func (v scorecardView) coverageSuite() junitSuite {
 	suite := junitSuite{Name: "coverage"}
-	lines := append([]string{v.scope(), v.fidelity()}, v.generalNotes(math.MaxInt)...)
+	lines := slices.Concat([]string{v.scope(), v.fidelity()}, v.changeLines(math.MaxInt), v.generalNotes(math.MaxInt))
 	scope := junitCase{Name: "workloads", Class: suite.Name, SystemOut: &junitText{xmlLines(lines...)}}
 	if !v.HasAnswer() && (len(v.Rows) > 0 || v.baseline() == "") {
 		scope.Error = &junitMessage{Message: "no question got an answer", Type: string(scorecard.NotTested)}
@@ -168,12 +172,12 @@ func (v scorecardView) coverageSuite() junitSuite {
 	}
 	for i, f := range v.Unchecked {
 		suite.addCase(junitCase{Name: xmlLines("edit " + strconv.Itoa(i+1) + ": " + subjectOf(f)), Class: suite.Name,
-			Skipped: &junitSkip{Message: xmlLines("warning: " + unreadText(f))}})
+			Skipped: &junitSkip{Message: xmlLines("not tested: " + unreadText(f))}})
 	}
 	return suite
 }
 
-func (v scorecardView) junitCase(r scorecard.Result) junitCase {
+func (v scorecardView) junitCase(w findings.WorkloadRef, r scorecard.Result) junitCase {
 	lines := append([]string{r.Detail, podsNotes[r.Pods]}, r.Caveats...)
 	for _, number := range r.Problems {
 		f := v.problem(v.Problems[number-1])
@@ -182,7 +186,7 @@ func (v scorecardView) junitCase(r scorecard.Result) junitCase {
 			lines = append(append(lines, fixText(f.Fixes, i)), changedLines(fix.Diff, f.Location.File, maxDiffLines)...)
 		}
 	}
-	if command := (findings.Finding{ReproduceArgs: r.Args}).Command(); command != "" {
+	if command := v.command(w, r.Question, r.Args); command != "" {
 		lines = append(lines, "Reproduce: "+command)
 	}
 	message := &junitMessage{Message: xmlLines(r.Detail), Type: string(r.Answer), Text: xmlLines(lines...)}
@@ -195,5 +199,5 @@ func (v scorecardView) junitCase(r scorecard.Result) junitCase {
 	case scorecard.Safe:
 		return junitCase{SystemOut: &junitText{message.Text}}
 	}
-	return junitCase{Skipped: &junitSkip{answerWords(r.Answer) + ": " + message.Message}, SystemOut: &junitText{message.Text}}
+	return junitCase{Skipped: &junitSkip{r.Answer.Words() + ": " + message.Message}, SystemOut: &junitText{message.Text}}
 }

@@ -15,10 +15,12 @@ type scorecardPage struct {
 	Lead                    lead
 	Columns                 []scoreColumn
 	Rows                    []scoreRow
-	Problems                []problemCard
+	Problems, OtherProblems []problemCard
+	Background              string
 	Notes                   [][]scoreNote
 	Unread, Unchecked       []string
-	GeneralNotes            []string
+	GeneralNotes, Changes   []string
+	UnrelatedNotes          []string
 	Fidelity                string
 	SettingsIntro, Settings string
 }
@@ -41,9 +43,8 @@ type scoreBox struct {
 
 type problemCard struct {
 	problemView
-	Badge       badge
-	Advice      []fixView
-	CommandLine string
+	Badge  badge
+	Advice []fixView
 	// Further lists the affected answers after the worst one.
 	Further []occurrenceView
 }
@@ -62,25 +63,33 @@ type occurrenceView struct{ Place, Sentence, Report string }
 func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error {
 	v := newScorecardView(s, exitCode)
 	p := scorecardPage{
-		Lead: v.lead(), Problems: lists.Map(v.problems(), v.problemCard),
+		Lead: v.lead(), Background: v.background(),
 		Notes:  lists.GroupBy(v.notes(), func(n scoreNote) string { return n.Label }),
 		Unread: lists.Map(v.Unread, unreadText), Unchecked: lists.Map(v.Unchecked, unreadText),
-		GeneralNotes: v.Notes, Fidelity: v.fidelity(),
+		GeneralNotes: v.listedNotes(), UnrelatedNotes: v.unrelatedNotes(), Changes: v.changeLines(math.MaxInt),
+		Fidelity:      v.fidelity(),
 		SettingsIntro: settingsIntro, Settings: strings.Join(lists.Map(v.settingsLines(), Sanitize), "\n"),
 		Columns: lists.Map(v.Questions, func(q scorecard.Question) scoreColumn { return scoreColumn{questionTitle(q), v.ColumnOf(q).Text} }),
 	}
-	p.Lead.Details = []string{v.scope(), v.exit.Line(v.totals())}
+	p.Lead.Details = []string{v.scope(), v.exitLine()}
+	for _, f := range v.Problems {
+		if card := v.problemCard(v.problem(f)); v.isOpen(f) {
+			p.Problems = append(p.Problems, card)
+		} else {
+			p.OtherProblems = append(p.OtherProblems, card)
+		}
+	}
 	for _, row := range v.Rows {
-		p.Rows = append(p.Rows, scoreRow{row.Workload, lists.Map(v.columnsOf(row), newScoreBox)})
+		p.Rows = append(p.Rows, scoreRow{row.Workload, lists.Map(v.columnsOf(row), v.scoreBox)})
 	}
 	return writePage(w, "scorecard.html.tmpl", "scorecard", p)
 }
 
-func newScoreBox(r scorecard.Result) scoreBox {
-	out := scoreBox{Result: r, Title: questionTitle(r.Question), Badge: answerBadge(r.Answer), IsEmpty: r.Answer == scorecard.NotApplicable}
-	if hasStar(r) {
-		out.Badge.Label += labelStar
-	}
+func (v scorecardView) scoreBox(r scorecard.Result) scoreBox {
+	r.Problems = v.listedProblems(r)
+	out := scoreBox{Result: r, Title: questionTitle(r.Question), Badge: answerBadge(r.Answer),
+		IsEmpty: r.Answer == scorecard.NotApplicable}
+	out.Badge.Label = v.resultWord(r)
 	return out
 }
 
@@ -89,18 +98,21 @@ func answerBadge(a scorecard.Answer) badge {
 	switch a {
 	case scorecard.Caution, scorecard.Known, scorecard.Accepted:
 		out.Glyph = "!"
-	case scorecard.NotTested:
+	case scorecard.NotTested, scorecard.PartlyTested:
 		out.Class = "untested"
 	}
 	return out
 }
 
 func (v scorecardView) problemCard(f problemView) problemCard {
-	out := problemCard{problemView: f, Badge: answerBadge(f.Answer), CommandLine: strings.Join(f.Command, " ")}
+	out := problemCard{problemView: f, Badge: answerBadge(f.Answer)}
 	for i, fix := range f.Fixes {
 		out.Advice = append(out.Advice, fixView{fixText(f.Fixes, i), lists.Map(changedLines(fix.Diff, f.Location.File, math.MaxInt), newDiffLine)})
 	}
 	for _, o := range f.Affected[1:] {
+		if o.Workload == f.Affected[0].Workload && o.Sentence == f.Affected[0].Sentence { // the heading names it
+			continue
+		}
 		place := v.place(o.Workload, []scorecard.Question{o.Question}) + atOwnLocation(o)
 		out.Further = append(out.Further, occurrenceView{place, strings.TrimSpace(o.Sentence + " " + v.duration(o)), o.Report})
 	}

@@ -20,33 +20,57 @@ type scorecardView struct {
 	exit CommandExit
 	// names holds the shortest label that tells each row from the others.
 	names map[findings.WorkloadRef]string
-	// routerDelays holds the RouterDelay of each row.
-	routerDelays map[findings.WorkloadRef]float64
+	rows  map[findings.WorkloadRef]scorecard.Workload
+	// showsAll is set if the problems that are not open are listed too.
+	showsAll bool
 }
 
 // newScorecardView sorts the rows that need attention to the top.
 func newScorecardView(s scorecard.Scorecard, exitCode int) scorecardView {
 	s.Rows = slices.Clone(s.Rows)
 	slices.SortStableFunc(s.Rows, func(a, b scorecard.Scores) int { return compareAnswers(a.Worst(), b.Worst()) })
-	v := scorecardView{Scorecard: s, names: map[findings.WorkloadRef]string{}, routerDelays: map[findings.WorkloadRef]float64{},
+	v := scorecardView{Scorecard: s, names: map[findings.WorkloadRef]string{},
+		rows: map[findings.WorkloadRef]scorecard.Workload{},
 		exit: CommandExit{Code: exitCode, Interrupted: exitCode == ExitAborted, CleanupFailed: exitCode == ExitCleanupFailed}}
 	for _, same := range lists.GroupBy(s.Rows, func(r scorecard.Scores) string { return r.Name }) {
 		for _, r := range same {
-			v.names[r.WorkloadRef], v.routerDelays[r.WorkloadRef] = r.Name, r.RouterDelay
+			v.names[r.WorkloadRef], v.rows[r.WorkloadRef] = r.Name, r.Workload
 			if len(same) > 1 {
 				v.names[r.WorkloadRef] = fmt.Sprintf("%s (%s)", r.Name, cmp.Or(r.DeployedAs, r.Manifest.String()))
 			}
 		}
 	}
+	if !slices.ContainsFunc(s.Rows, hasOtherErrors) {
+		v.Questions = lists.Filter(v.Questions, func(q scorecard.Question) bool { return q != scorecard.QuestionFindings })
+	}
 	return v
+}
+
+// hasOtherErrors reports whether a row's answer about the errors of check does more than repeat its other answers.
+func hasOtherErrors(row scorecard.Scores) bool {
+	i := slices.IndexFunc(row.Results, func(r scorecard.Result) bool { return r.Question == scorecard.QuestionFindings })
+	if i < 0 || row.Results[i].Answer == scorecard.NotApplicable {
+		return false
+	}
+	own, isRepeated := row.Results[i], false
+	for _, other := range slices.Concat(row.Results[:i], row.Results[i+1:]) {
+		own.Problems = lists.Filter(own.Problems, func(number int) bool { return !slices.Contains(other.Problems, number) })
+		isRepeated = isRepeated || other.Answer == own.Answer
+	}
+	return !isRepeated || len(own.Problems) > 0
+}
+
+// questionName returns a question as it stands in a heading or a list.
+func questionName(q scorecard.Question) string {
+	if q == scorecard.QuestionFindings {
+		return "other errors"
+	}
+	return string(q)
 }
 
 func compareAnswers(a, b scorecard.Answer) int {
 	return cmp.Compare(slices.Index(scorecard.Answers, a), slices.Index(scorecard.Answers, b))
 }
-
-// answerWords returns an answer as it reads in a sentence.
-func answerWords(a scorecard.Answer) string { return strings.ReplaceAll(string(a), "-", " ") }
 
 // answerLabel returns an answer as it stands in the table. Those that fail the test are in capitals.
 func answerLabel(a scorecard.Answer) string {
@@ -58,7 +82,7 @@ func answerLabel(a scorecard.Answer) string {
 	case scorecard.NotApplicable:
 		return "-"
 	}
-	return answerWords(a)
+	return a.Words()
 }
 
 // answerTone returns the run result whose colour an answer takes.
@@ -75,13 +99,27 @@ func answerTone(a scorecard.Answer) Word {
 }
 
 // resultLabel returns the answer, a star if it passes with a caveat, and the numbers of its problems.
-func resultLabel(r scorecard.Result) string {
-	label := answerLabel(r.Answer)
-	if hasStar(r) {
-		label += labelStar
-	}
-	return strings.TrimSpace(label + " " + strings.Join(lists.Map(r.Problems, strconv.Itoa), ","))
+func (v scorecardView) resultLabel(r scorecard.Result) string {
+	return strings.TrimSpace(v.resultWord(r) + " " + strings.Join(lists.Map(v.listedProblems(r), strconv.Itoa), ","))
 }
+
+func (v scorecardView) resultWord(r scorecard.Result) string {
+	word := answerLabel(r.Answer)
+	if r.Answer == scorecard.Caution && !v.hasOpenProblem(r) { // the lead does not count it as a warning
+		word = "minor"
+	}
+	if hasStar(r) {
+		word += labelStar
+	}
+	return word
+}
+
+// listedProblems returns the numbers of those of a result's problems that the output lists.
+func (v scorecardView) listedProblems(r scorecard.Result) []int {
+	return lists.Filter(r.Problems, func(number int) bool { return v.isListed(v.Problems[number-1]) })
+}
+
+func (v scorecardView) isListed(p scorecard.Problem) bool { return v.showsAll || v.isOpen(p) }
 
 func hasStar(r scorecard.Result) bool {
 	return (r.Answer == scorecard.Safe || r.Answer == scorecard.Caution) && len(r.Caveats) > 0
@@ -90,7 +128,8 @@ func hasStar(r scorecard.Result) bool {
 // columnsOf returns a row's result for each column.
 func (v scorecardView) columnsOf(row scorecard.Scores) []scorecard.Result {
 	return lists.Map(v.Questions, func(q scorecard.Question) scorecard.Result {
-		if i := slices.IndexFunc(row.Results, func(r scorecard.Result) bool { return r.Question == q }); i >= 0 {
+		i := slices.IndexFunc(row.Results, func(r scorecard.Result) bool { return r.Question == q })
+		if i >= 0 && (q != scorecard.QuestionFindings || hasOtherErrors(row)) {
 			return row.Results[i]
 		}
 		return scorecard.Result{Question: q, Answer: scorecard.NotApplicable}
@@ -119,89 +158,12 @@ func (v scorecardView) workloads() int {
 	return v.workloadsWith(func(scorecard.Result) bool { return true })
 }
 
-// problemCount counts the causes of an answer.
-func (v scorecardView) problemCount(a scorecard.Answer) int {
-	return lists.Count(v.Problems, func(f scorecard.Problem) bool { return f.Answer == a })
-}
-
-// lead returns the overall result. It says SAFE only if every question that applies is safe.
-func (v scorecardView) lead() lead {
-	unsafe := v.problemCount(scorecard.Unsafe)
-	problem, all := "problem", count(v.workloads(), "workload")
-	if v.baseline() != "" {
-		problem = "new problem"
-	}
-	out := lead{Tone: WordInconclusive}
-	switch invalid, open := v.Count(scorecard.Invalid), v.Count(scorecard.Inconclusive); {
-	case unsafe > 0:
-		harmed := v.workloadsWith(func(r scorecard.Result) bool { return r.Answer == scorecard.Unsafe })
-		out = lead{Label: string(WordUnsafe), Tone: WordUnsafe, Sentence: fmt.Sprintf("%s in %d of %s", count(unsafe, problem), harmed, all)}
-	case len(v.Unread) > 0:
-		out = lead{Label: "INCOMPLETE", Tone: WordUnsafe, Sentence: count(len(v.Unread), "input") + " could not be read, which fails the test"}
-	case v.Fails():
-		out = lead{Label: "CAUTION", Tone: WordUnsafe, Sentence: joinWithAnd(v.reservations()) + "; --fail-on caution fails the test"}
-	case v.exit.Interrupted:
-		out.Label, out.Sentence = string(WordStopped), "the test was interrupted; it found no "+problem+" until then"
-	case v.missingRealAnswer() != "":
-		out.Label, out.Sentence = "NOT TESTED", v.missingRealAnswer()
-	case invalid > 0:
-		out = lead{Label: string(WordInvalid), Tone: WordInvalid, Sentence: "the test itself failed for " + count(invalid, "question")}
-	case open > 0:
-		out.Label, out.Sentence = string(WordInconclusive), "too little was observed to answer "+count(open, "question")
-	case len(v.Rows) == 0 && v.Against == "" && v.From != "":
-		out = lead{Label: "UP TO DATE", Tone: WordSafe, Sentence: "the old and the new version of Argo Rollouts are both " + v.From}
-	case len(v.Rows) == 0 && v.Against != "":
-		out = v.unchangedLead()
-	case !v.HasAnswer():
-		out.Label, out.Sentence = "NOT TESTED", "no question got an answer"
-	case v.isUnfinished():
-		out.Label, out.Sentence = string(WordInconclusive), "the test did not finish; its runs so far found no "+problem
-	case len(v.reservations()) > 0:
-		out = lead{Label: "PASSED", Tone: WordCompleted, Sentence: fmt.Sprintf("no %s in %s, but %s", problem, all, joinWithAnd(v.reservations()))}
-	default:
-		out = lead{Label: string(WordSafe), Tone: WordSafe, Sentence: "no " + problem + " in " + all}
-	}
-	return out
-}
-
-// unchangedLead is the result of a change without a workload to test.
-func (v scorecardView) unchangedLead() lead {
-	sentence := "no workload to test has changed since " + v.baseline()
-	if len(v.Unchecked) > 0 {
-		return lead{Label: "PASSED", Tone: WordCompleted, Sentence: sentence + ", but " + joinWithAnd(v.reservations())}
-	}
-	return lead{Label: "UNCHANGED", Tone: WordSafe, Sentence: sentence}
-}
-
-// isUnfinished reports whether the test is inconclusive only because runs are missing, as after a kill.
-func (v scorecardView) isUnfinished() bool {
-	return v.exit.Code == ExitInconclusive && v.Count(scorecard.Inconclusive) == 0
-}
-
-// reservations counts the answers that neither fail the test nor are safe, and the edits without an answer.
-func (v scorecardView) reservations() (out []string) {
-	if n := v.problemCount(scorecard.Caution); n > 0 {
-		out = append(out, count(n, "caution"))
-	}
-	for _, a := range []scorecard.Answer{scorecard.NotReproduced, scorecard.Known, scorecard.Accepted, scorecard.NotTested, scorecard.PartlyTested} {
-		if n := v.Count(a); n == 1 {
-			out = append(out, "1 result is "+answerWords(a))
-		} else if n > 1 {
-			out = append(out, count(n, "result")+" are "+answerWords(a))
-		}
-	}
-	if n := len(v.Unchecked); n > 0 {
-		out = append(out, count(n, "edited source")+" could not be checked")
-	}
-	return out
-}
-
 // baseline names the revision or version whose harm is known, or is empty.
 func (v scorecardView) baseline() string {
 	return cmp.Or(findings.NameBase(v.Against, v.MergeBase), v.From)
 }
 
-// scope says what was tested, and on what. It also relates the problems of the lead to the answers of the totals.
+// scope says what was tested, and on what.
 func (v scorecardView) scope() string {
 	tested, all := v.workloadsWith(func(r scorecard.Result) bool { return r.Answer.IsDecided() }), v.workloads()+v.NotSelected+v.Unchanged
 	out := fmt.Sprintf("Tested %d of %s", tested, count(all, "workload"))
@@ -226,28 +188,7 @@ func (v scorecardView) scope() string {
 	default:
 		out += fmt.Sprintf("; %d not selected (see --all)", v.NotSelected)
 	}
-	if answers, problems := v.Count(scorecard.Unsafe), v.problemCount(scorecard.Unsafe); answers != problems {
-		out += fmt.Sprintf(". Found %s, which made %s unsafe", count(problems, "problem"), count(answers, "answer"))
-	}
 	return out + "."
-}
-
-// totals counts the answers. It always has those that are unsafe and those that were not tested.
-func (v scorecardView) totals() string {
-	var out []string
-	for _, a := range []scorecard.Answer{scorecard.Unsafe, scorecard.Invalid, scorecard.Inconclusive, scorecard.Caution, scorecard.Known,
-		scorecard.Accepted, scorecard.NotReproduced, scorecard.Safe, scorecard.PartlyTested, scorecard.NotTested} {
-		if n := v.Count(a); n > 0 || a == scorecard.Unsafe || a == scorecard.NotTested {
-			out = append(out, groupThousands(int64(n))+" "+answerWords(a))
-		}
-	}
-	if len(v.Unread) > 0 {
-		out = append(out, count(len(v.Unread), "input")+" not read")
-	}
-	if len(v.Unchecked) > 0 {
-		out = append(out, count(len(v.Unchecked), "edited source")+" not checked")
-	}
-	return strings.Join(out, ", ")
 }
 
 // fidelity says what every answer rests on, or returns "" if there is none.
@@ -294,8 +235,7 @@ func (v scorecardView) notes() []scoreNote {
 			}
 		}
 	}
-	order := slices.Concat(
-		lists.Map([]scorecard.Answer{scorecard.Invalid, scorecard.Inconclusive, scorecard.NotReproduced, scorecard.NotTested}, answerWords),
+	order := slices.Concat(lists.Map(unclearAnswers, scorecard.Answer.Words),
 		lists.Strings(v.Questions), []string{labelStar, labelRepeated, labelRealImages})
 	slices.SortStableFunc(all, func(a, b item) int { return cmp.Compare(slices.Index(order, a.Label), slices.Index(order, b.Label)) })
 	return lists.Map(lists.GroupBy(all, func(i item) [2]string { return [2]string{i.Label, i.Text} }), func(same []item) scoreNote {
@@ -317,11 +257,15 @@ func (v scorecardView) notesOn(r scorecard.Result) (out []scoreNote) {
 	}
 	switch {
 	case r.Answer == scorecard.Invalid, r.Answer == scorecard.Inconclusive, r.Answer == scorecard.NotReproduced:
-		add(answerWords(r.Answer), r.Detail)
+		add(r.Answer.Words(), r.Detail)
 	case r.Answer == scorecard.Safe && costHeading != "":
 		add(string(r.Question), r.Detail)
 	}
-	add(answerWords(scorecard.NotTested), r.Untested...)
+	if r.Answer == scorecard.PartlyTested {
+		add(r.Answer.Words(), strings.TrimSuffix(r.Detail, ".")+". The rest of the question was safe")
+	} else {
+		add(scorecard.NotTested.Words(), r.Untested...)
+	}
 	if hasStar(r) {
 		add(labelStar, r.Caveats...)
 	}
@@ -333,7 +277,10 @@ func (v scorecardView) notesOn(r scorecard.Result) (out []scoreNote) {
 
 // place names a workload and some of its questions: "shop/cart (update, abort)".
 func (v scorecardView) place(w findings.WorkloadRef, questions []scorecard.Question) string {
-	return fmt.Sprintf("%s (%s)", v.names[w], strings.Join(lists.Strings(questions), ", "))
+	if len(questions) > 1 {
+		questions = lists.Filter(questions, func(q scorecard.Question) bool { return q != scorecard.QuestionFindings })
+	}
+	return fmt.Sprintf("%s (%s)", v.names[w], strings.Join(lists.Map(questions, questionName), ", "))
 }
 
 // sentence returns the note without its label. Of more than limit places, it names only the first.
@@ -344,9 +291,29 @@ func (n scoreNote) sentence(limit int) string {
 	return fmt.Sprintf("%s Applies to %s.", n.Text, joinWithAnd(n.Places))
 }
 
+// listedNotes returns the notes on the whole test, without those that are only counted.
+func (v scorecardView) listedNotes() []string {
+	return lists.Filter(v.Notes, func(note string) bool { return v.showsAll || !slices.Contains(v.unrelatedNotes(), note) })
+}
+
+func (v scorecardView) unrelatedNotes() []string {
+	if v.Change == nil {
+		return nil
+	}
+	return v.Change.UnrelatedNotes
+}
+
+// changeLines says what the tested change does, if there is one.
+func (v scorecardView) changeLines(limit int) []string {
+	if v.Change == nil {
+		return nil
+	}
+	return changeLines(&findings.ReportDiff{Changes: v.Change.Changes, Files: v.Change.Files}, limit)
+}
+
 // generalNotes returns the sentences about the whole test, with at most limit names in each.
 func (v scorecardView) generalNotes(limit int) []string {
-	out := slices.Clone(v.Notes)
+	out := v.listedNotes()
 	for _, row := range v.Rows {
 		if len(row.Equivalent) > 0 {
 			out = append(out, fmt.Sprintf("%s also stands for these equivalent workloads: %s.", v.names[row.WorkloadRef],
@@ -363,17 +330,34 @@ type problemView struct {
 	Place     string
 	Sentences []string
 	Report    string
-	// Command holds the quoted words of the command that repeats the problem.
-	Command []string
+	// Command repeats the problem. It may be empty.
+	Command string
 	// Others has one text for each further workload.
 	Others []string
 }
 
-func (v scorecardView) problems() []problemView { return lists.Map(v.Problems, v.problem) }
+func (v scorecardView) problems() []problemView {
+	return lists.Map(lists.Filter(v.Problems, v.isListed), v.problem)
+}
+
+// command returns the command that asks a question again. A test that was stored without its command has only
+// runArgs, which repeat the run as a drill.
+func (v scorecardView) command(w findings.WorkloadRef, q scorecard.Question, runArgs []string) string {
+	if words := v.CommandFor(v.rows[w], q); words != nil {
+		return strings.Join(lists.Map(words, findings.ShellQuote), " ")
+	}
+	return findings.Finding{ReproduceArgs: runArgs}.Command()
+}
 
 func (v scorecardView) problem(f scorecard.Problem) problemView {
 	first := f.Affected[0]
-	out := problemView{Problem: f, Report: first.Report, Command: findings.Finding{ReproduceArgs: first.Args}.CommandWords()}
+	asked, ok := lists.Find(f.Affected, func(a scorecard.AffectedAnswer) bool { // as in the table
+		return a.Workload == first.Workload && a.Question != scorecard.QuestionFindings
+	})
+	if !ok {
+		asked = first
+	}
+	out := problemView{Problem: f, Report: first.Report, Command: v.command(first.Workload, asked.Question, first.Args)}
 	statement := statementOf(findings.Finding{Summary: first.Sentence, FixedInVersion: f.FixedInVersion})
 	out.Sentences = []string{strings.Join(judge.NonEmpty(statement, v.duration(first), f.Assumption), " ")}
 	if rule, ok := findings.RuleByID(f.Rule); ok && out.needsFix() && len(f.Fixes) == 0 && f.FixedInVersion == "" {
@@ -413,7 +397,7 @@ func (v scorecardView) duration(a scorecard.AffectedAnswer) string {
 		return ""
 	}
 	out := "The limit was exceeded for " + FormatDuration(a.Seconds)
-	if delay := v.routerDelays[a.Workload]; a.Seconds < delay {
+	if delay := v.rows[a.Workload].RouterDelay; a.Seconds < delay {
 		out += ", which is less than the " + FormatDuration(delay) + " that the router can take to apply a weight"
 	}
 	return out + "; pods that start more slowly can prolong that."

@@ -25,7 +25,7 @@ func Describe(d states.Difference) string {
 	var when string
 	switch {
 	case d.Changes[0].Object == states.RequestsObject:
-		when = "Over the whole script"
+		when = "Over the whole test case"
 	case d.Move == 0:
 		when = "Before the first move"
 	default:
@@ -47,7 +47,7 @@ func DescribeChange(c states.Change) string {
 	case c.Object == states.RequestsObject:
 		return fmt.Sprintf("the number of requests %q is %s instead of %s", c.Field, new, old)
 	case c.Object == states.GuardsObject:
-		return fmt.Sprintf("the guard %s is %s instead of %s", c.Field, guardValue(c.New), guardValue(c.Old))
+		return fmt.Sprintf("the safety measure %s is %s instead of %s", c.Field, guardValue(c.New), guardValue(c.Old))
 	case c.Object == states.EndpointObject:
 		return fmt.Sprintf("the call of %s is %s instead of %s", c.Field, new, old)
 	case c.Field == states.FieldCount:

@@ -33,7 +33,7 @@ func describeProblem(d states.Difference) string {
 	c := d.Changes[0]
 	what := c.New
 	if c.Object == states.GuardsObject {
-		what = fmt.Sprintf("the guard %s is %s, although the script has broken nothing", c.Field, c.New)
+		what = fmt.Sprintf("the safety measure %s is %s, although no move has broken anything", c.Field, c.New)
 	} else if c.Field == states.FieldPanic {
 		what = DescribeChange(c)
 	}

@@ -111,7 +111,7 @@ func classifyCase(c CaseResult, entries []changes.Entry) CellResult {
 	}
 	switch {
 	case c.SharedEnding != "":
-		out.Reasons = append(out.Reasons, "the script ends early on both versions: "+c.SharedEnding)
+		out.Reasons = append(out.Reasons, "both versions stop before the last move: "+c.SharedEnding)
 	case c.IsComplete || out.Class.Fails():
 	case c.Failure != "":
 		out.Class, out.Reasons = Inconclusive, slices.Insert(out.Reasons, 0, c.Failure)

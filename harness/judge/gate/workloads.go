@@ -62,7 +62,7 @@ func (c CaseResult) gap() string {
 	case c.HasNoPods:
 		return "it gets no pod on either version, as when the API server rejects one of its objects"
 	case c.isEndedByOneVersion():
-		return "one version ends the script early"
+		return "one version stops before the last move"
 	case c.DivergedMoves > 0:
 		return "a change leads the versions apart"
 	}

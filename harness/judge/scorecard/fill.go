@@ -166,11 +166,12 @@ func notTested(reasons ...string) Result { return Result{Answer: NotTested, Unte
 // mergeByCause returns one problem for each cause, and adds its number to the results that show it.
 func mergeByCause(harms []harm) []Problem {
 	type key struct {
-		cause  cause
-		answer Answer
+		cause    cause
+		answer   Answer
+		isCommon bool
 	}
 	slices.SortStableFunc(harms, func(a, b harm) int {
-		return cmp.Or(cmp.Compare(a.answer.rank(), b.answer.rank()), cmp.Compare(b.kind(), a.kind()))
+		return cmp.Or(cmp.Compare(a.answer.rank(), b.answer.rank()), cmp.Compare(b.urgency(), a.urgency()))
 	})
 	first := map[cause]Answer{}
 	for _, h := range harms {
@@ -178,9 +179,9 @@ func mergeByCause(harms []harm) []Problem {
 	}
 	keyOf := func(h harm) key {
 		if h.isMeasured && h.answer == Caution { // a run that won the race shows the same problem as one that lost it
-			return key{h.cause, first[h.cause]}
+			return key{h.cause, first[h.cause], false}
 		}
-		return key{h.cause, h.answer}
+		return key{h.cause, h.answer, h.isCommon()}
 	}
 	out := []Problem{}
 	for _, same := range lists.GroupBy(harms, keyOf) {
@@ -206,7 +207,7 @@ func mergeByCause(harms []harm) []Problem {
 // newProblem describes the cause of the harms, of which the worst comes first.
 func newProblem(number int, same []harm) Problem {
 	out := Problem{Number: number, Answer: same[0].answer, Location: cmp.Or(same[0].cause.at, same[0].Workload.Manifest),
-		Assumption: same[0].assumption}
+		Assumption: same[0].assumption, IsCommon: same[0].isCommon()}
 	for _, h := range same {
 		if f := h.finding; f != nil && out.Rule == "" && out.Fixes == nil {
 			out.Rule, out.Location, out.Fixes = f.Rule, locationOf(*f), f.Fixes

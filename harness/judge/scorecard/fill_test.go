@@ -320,7 +320,7 @@ func TestASentenceNamesTheFindingAndTheLoadOnce(t *testing.T) {
 	for _, c := range []struct{ guard, impact, want string }{
 		{"overload", "sent all traffic to 1 pod", "Each apply resets the replicas. The run sent all traffic to 1 pod (3x the normal load)."},
 		{"overload", "raised the load to 3x the HPA target", "Each apply resets the replicas. The run raised the load to 3x the HPA target."},
-		{"surplus", "created 3x the pods", `The run for the finding "` + string(predicted.Rule) + `" created 3x the pods.`},
+		{"surplus", "created 3x the pods", "The run for the rule " + string(predicted.Rule) + " created 3x the pods."},
 	} {
 		g := broken(c.guard, 3)
 		g.Unit, g.Impact = "x", c.impact

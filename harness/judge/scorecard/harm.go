@@ -45,6 +45,16 @@ func (h harm) kind() findings.Harm {
 	return h.traits().Harm
 }
 
+// urgency orders the harms that have the same answer.
+func (h harm) urgency() int {
+	if h.isCommon() {
+		return -1
+	}
+	return int(h.kind())
+}
+
+func (h harm) isCommon() bool { return h.answer == Caution && h.finding != nil && h.finding.IsCommon }
+
 func (h harm) traits() findings.Traits {
 	if h.finding == nil {
 		return findings.Traits{}

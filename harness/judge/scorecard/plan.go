@@ -65,6 +65,8 @@ func (p Plan) Runs() (out []PlannedRun) {
 
 // Scope says what a test covers, and what it leaves out.
 type Scope struct {
+	// Command holds the words of the test's command, without the flags that select workloads and questions or name outputs.
+	Command []string `json:"command,omitempty"`
 	// Version is the Argo Rollouts version, or empty if no Rollout is tested. VersionSource is the
 	// file or flag that sets it, or empty for the default.
 	Version       string `json:"version,omitempty"`
@@ -74,6 +76,8 @@ type Scope struct {
 	From    string `json:"from,omitempty"`
 	// MergeBase is the commit that was compared in place of Against, if that has commits that HEAD lacks.
 	MergeBase string `json:"mergeBase,omitempty"`
+	// Change says what the step from Against does. It is nil without Against, and in plans of earlier releases.
+	Change *Change `json:"change,omitempty"`
 	// NotSelected counts the workloads that have no row, and Unchanged those that have none because
 	// they are the same in Against.
 	NotSelected int `json:"notSelected,omitempty"`
@@ -92,8 +96,32 @@ type Scope struct {
 	Notes []string `json:"notes,omitempty"`
 }
 
+// A Change describes the step between two revisions. Changes and Files are as in findings.ReportDiff.
+type Change struct {
+	Changes []findings.Change `json:"changes,omitempty"`
+	Files   []string          `json:"files,omitempty"`
+	// UnrelatedNotes lists those of the scope's Notes that are about files which the step does not touch.
+	UnrelatedNotes []string `json:"unrelatedNotes,omitempty"`
+}
+
 // FailsOn reports whether an answer gives the test exit code 1.
 func (s Scope) FailsOn(a Answer) bool { return a == Unsafe || a == s.FailOn }
+
+// CommandFor returns the words of the command that asks one question about one workload again. It returns nil if
+// the plan was stored without its command.
+func (s Scope) CommandFor(w Workload, q Question) []string {
+	if s.Command == nil {
+		return nil
+	}
+	out := slices.Clone(s.Command)
+	if w.Selector != "" {
+		out = append(out, "--workload", w.Selector)
+	}
+	if q != QuestionUpgrade { // it cannot be selected, and is always asked
+		out = append(out, "--question", string(q))
+	}
+	return out
+}
 
 // A Workload identifies a row.
 type Workload struct {
@@ -101,6 +129,8 @@ type Workload struct {
 	findings.WorkloadRef
 	// Kind is Rollout, Deployment or StatefulSet.
 	Kind string `json:"kind"`
+	// Selector is the value of --workload that selects it. A removed workload has none, nor has any other object.
+	Selector string `json:"selector,omitempty"`
 	// Equivalent lists the other workloads that the row's runs stand for.
 	Equivalent []findings.WorkloadRef `json:"equivalent,omitempty"`
 	// RouterDelay is how many seconds its traffic router can take to apply a weight, or 0 if it has none.
@@ -146,7 +176,7 @@ type PlannedRun struct {
 	OldCell string `json:"oldCell,omitempty"`
 	// KnownFindings reports that the old side has the Predicted finding too, so that it needs no run.
 	KnownFindings bool `json:"knownFindings,omitempty"`
-	// Args are the reckon arguments that repeat the run.
+	// Args are the arguments of "reckon run" that repeat the run as a drill.
 	Args []string `json:"args,omitempty"`
 	// Guards lists the IDs of the guards that answer the question; a run must have at least one. If
 	// it is empty, all guards do, except IgnoredGuards. An ID also matches "ID/SERVICE".

@@ -107,7 +107,7 @@ func (t judgedRun) untested() (out []string) {
 	out = judge.NonEmpty(t.whyUnprepared())
 	for _, g := range t.Verdict.SkippedGuards {
 		if t.counts(g.ID) {
-			out = append(out, fmt.Sprintf("%q was not checked: %s", cmp.Or(g.Title, g.ID), g.Reason))
+			out = append(out, fmt.Sprintf("the limit on %q: %s", cmp.Or(g.Title, g.ID), g.Reason))
 		}
 	}
 	for _, g := range t.guards(judge.Inconclusive) {

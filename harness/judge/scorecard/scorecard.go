@@ -2,6 +2,7 @@ package scorecard
 
 import (
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
@@ -29,6 +30,19 @@ const (
 var Answers = []Answer{Unsafe, Invalid, Inconclusive, Caution, NotReproduced, Known, Accepted, NotTested, PartlyTested, Safe, NotApplicable}
 
 func (a Answer) rank() int { return slices.Index(Answers, a) }
+
+// Words returns the answer as people read it. JSON and JUnit have the value itself.
+func (a Answer) Words() string {
+	switch a {
+	case Caution:
+		return "warning"
+	case Known:
+		return "existing"
+	case PartlyTested: // a note says which part
+		return NotTested.Words()
+	}
+	return strings.ReplaceAll(string(a), "-", " ")
+}
 
 // IsDecided reports whether the question got an answer.
 func (a Answer) IsDecided() bool {
@@ -130,6 +144,8 @@ type Problem struct {
 	Number int `json:"number"`
 	// Answer is Unsafe, Caution, Known or Accepted.
 	Answer Answer `json:"answer"`
+	// IsCommon marks a warning as in findings.Finding.
+	IsCommon bool `json:"minor,omitempty"`
 	// Rule is the rule of check that explains the harm, if any.
 	Rule findings.RuleID `json:"rule,omitempty"`
 	// Location is the line that causes the harm, or else the start of the manifest.

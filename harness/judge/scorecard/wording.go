@@ -35,7 +35,7 @@ func (t judgedRun) describe(h harm) string {
 	case h.finding == t.Predicted:
 		event = t.Predicted.Sentence() + " The run"
 	default:
-		event = fmt.Sprintf("the run for the finding %q", t.Predicted.Rule)
+		event = fmt.Sprintf("the run for the rule %s", t.Predicted.Rule)
 	}
 	if t.Predicted != nil && h.finding == t.Predicted && t.Predicted.IsCaution { // it states what the harm assumes
 		return t.Predicted.Sentence()

@@ -216,7 +216,7 @@ func labelForRun(planned scorecard.Plan, cell string, v judge.Verdict) string {
 	card := testplan.Fill(planned, []scorecard.Run{{Cell: cell, Verdict: &v}})
 	for _, a := range scorecard.Answers {
 		if card.Count(a) > 0 {
-			return strings.ToUpper(strings.ReplaceAll(string(a), "-", " "))
+			return strings.ToUpper(a.Words())
 		}
 	}
 	return "DONE"

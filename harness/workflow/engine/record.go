@@ -398,7 +398,7 @@ func NewScriptClient(config *rest.Config) (client.Client, error) {
 	}
 	c, err := klient.NewControllerRuntimeClient(config, scheme)
 	if err != nil {
-		return nil, fmt.Errorf("creating the Kubernetes client for the scenario: %w", err)
+		return nil, fmt.Errorf("creating the Kubernetes client for the run: %w", err)
 	}
 	return c, nil
 }

@@ -8,8 +8,10 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/scorecard"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/testutil/plainwords"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
@@ -63,7 +65,14 @@ func TestStandInsLimitOnlyTheAnswersThatTheyCanDecide(t *testing.T) {
 			for i := range g.Scorecard.Rows[0].Questions {
 				g.Scorecard.Rows[0].Questions[i].CertainProblems = nil // such as the missing readiness probe
 			}
-			results := Fill(g.Scorecard, harmlessRuns(t, g)).Rows[0].Results
+			g.Scorecard.Command = []string{"reckon", "test", "."}
+			card := Fill(g.Scorecard, harmlessRuns(t, g))
+			var text strings.Builder
+			if err := report.WriteScorecardText(&text, card, 0, report.TextOptions{Verbose: true}); err != nil {
+				t.Fatal(err)
+			}
+			plainwords.Check(t, text.String())
+			results := card.Rows[0].Results
 			for q, want := range c.want {
 				r := results[slices.IndexFunc(results, func(r scorecard.Result) bool { return r.Question == q })]
 				got := strings.Join(append([]string{string(r.Answer)}, r.Caveats...), "; ")

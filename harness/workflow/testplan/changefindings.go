@@ -52,7 +52,7 @@ func (c change) newFindings() (out []findings.Finding) {
 }
 
 func describeUntested(f findings.Finding) string {
-	return fmt.Sprintf("not tested, but check has a new finding for %s: %s", f.WorkloadName, f.Sentence())
+	return fmt.Sprintf("not tested, but check reports a new problem for %s: %s", f.WorkloadName, f.Sentence())
 }
 
 // newObjectFindings returns the new errors and warnings about objects that are not workloads, such as Jobs and routes.

@@ -33,7 +33,7 @@ func (w *testedWorkload) explainLateErrors(t *draftRun) {
 			{Description: "remove count from metric " + m.Name + ", so that it measures until the update ends",
 				Cost: "an analysis step needs a count, so it cannot share the template", Unverified: true},
 			{Description: "make the background analysis a step, if it is meant only for the start of an update",
-				Cost: "the later weights stay unwatched, which is a caution", Unverified: true}}
+				Cost: "the later weights stay unwatched, which is a warning", Unverified: true}}
 	}
 	t.Findings = append(t.Findings, f)
 	t.Premises = append(t.Premises, scorecard.Premise{Guards: []string{analysis.GuardLateErrorsMissed},

@@ -138,7 +138,7 @@ func TestAnswersAboutAChange(t *testing.T) {
 		"an image":      {servedYAML, served("web:1", "web:2"), change, ": safe", "port, host or path"},
 		"a new finding": {servedYAML + config, missingKey + config, change, "/missing-config", "not tested"},
 		"a new finding of another question": {servedYAML + config, missingKey + config, scorecard.QuestionDrain,
-			"check has a new finding for Deployment shop/web", "caution"},
+			"check reports a new problem for Deployment shop/web", "caution"},
 		"an old finding": {missingKey + config, strings.Replace(missingKey, "web:1", "web:2", 1) + config, change,
 			"", "missing-config"},
 		"a new warning": {servedYAML, served("        lifecycle: {preStop: {sleep: {seconds: 5}}}\n", ""), change,

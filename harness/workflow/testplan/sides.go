@@ -101,7 +101,10 @@ func upgradeScope(in *check.Inspection, selected []*testedWorkload) scorecard.Sc
 // changeScope is like scopeOf, but input that was unreadable before fails the test only if it has changed.
 func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, changes []change) scorecard.Scope {
 	out := scopeOf(in.Report, selected)
-	unread := out.Unread
+	unread, related := out.Unread, scopeOf(in.Report.AboutChange(), selected).Notes
+	out.Change = &scorecard.Change{Changes: in.Report.Diff.Changes, Files: in.Report.Diff.Files,
+		UnrelatedNotes: lists.Filter(out.Notes, func(note string) bool { return !slices.Contains(related, note) })}
+	out.Notes = lists.Unique(slices.Concat(related, out.Notes))
 	out.Against, out.MergeBase, out.Unread = q.Against, in.Report.Diff.MergeBase, nil
 	out.Unchecked = lists.Filter(in.Report.Diff.AddedAdvisories, func(f findings.Finding) bool {
 		return f.Source != nil
@@ -111,7 +114,8 @@ func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, ch
 		if hasChanged || containsFinding(in.Report.Diff.Added, f) {
 			out.Unread = append(out.Unread, f)
 		} else {
-			out.Notes = append(out.Notes, "not tested, because it cannot be read: "+describeUnread(f))
+			note := "not tested, because it cannot be read: " + describeUnread(f)
+			out.Notes, out.Change.UnrelatedNotes = append(out.Notes, note), append(out.Change.UnrelatedNotes, note)
 		}
 	}
 	if q.addsObjectRows() {

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
@@ -128,7 +130,7 @@ func (d *draft) addRow(q Request, checked *findings.Report, same []*testedWorklo
 	w := same[0]
 	w.nameIgnoredFields()
 	w.findRejections()
-	row := draftRow{Workload: scorecard.Workload{WorkloadRef: w.Ref, Kind: w.GetKind()}}
+	row := draftRow{Workload: scorecard.Workload{WorkloadRef: w.Ref, Kind: w.GetKind(), Selector: w.QualifiedName()}}
 	for _, other := range same[1:] {
 		row.Equivalent = append(row.Equivalent, other.Ref)
 	}
@@ -159,7 +161,7 @@ func scopeOf(r *findings.Report, selected []*testedWorkload) scorecard.Scope {
 	if r.Settings != nil {
 		out.Settings, out.Notes = r.Settings, []string{"settings from " + r.Settings.String()}
 	}
-	out.Notes = append(out.Notes, r.SettingsNotes...)
+	out.Notes = append(out.Notes, lists.Filter(r.Notes, sets.New(r.SettingsNotes...).Has)...)
 	isRelevant := map[findings.Location]bool{} // by the manifest of each workload
 	for _, ref := range slices.Concat(r.Rollouts, r.Workloads) {
 		isRelevant[ref.Manifest] = false

@@ -113,7 +113,7 @@ func (f *Gate) oldRevision() (revision string, notes []string) {
 		return revision, nil
 	}
 	if base.Caveat != "" {
-		notes = append(notes, "Caveat: "+base.Caveat+".")
+		notes = append(notes, "Note: "+base.Caveat+".")
 	}
 	if base.IsMergeBase {
 		notes = append(notes, "The old side is "+findings.NameBase(revision, base.Commit)+".")

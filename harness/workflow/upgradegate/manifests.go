@@ -45,11 +45,11 @@ func (f *Gate) UserManifests(p *plan.Plan) map[string]string {
 func (f *Gate) DescribeManifests(p *plan.Plan) string {
 	own, all := len(f.UserManifests(p)), len(p.Cells)
 	if own == all {
-		return "Every cell uses your manifests."
+		return "Every test case uses your manifests."
 	}
-	out := fmt.Sprintf("Your manifests are used in %d of %d cells; the others use Reckon's samples.", own, all)
+	out := fmt.Sprintf("Your manifests are used in %d of %d test cases; the others use Reckon's samples.", own, all)
 	if own == 0 {
-		out = "No cell uses your manifests; all use Reckon's samples."
+		out = "No test case uses your manifests; all use Reckon's samples."
 	}
 	switch reference, _ := f.userRollouts(); {
 	case reference != "":

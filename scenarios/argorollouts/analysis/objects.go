@@ -135,11 +135,11 @@ func (p *Params) checkTemplates() error {
 	}
 	all, untested := metricsOf(p.UserObjects().OfKind(kindTemplate)...), p.alwaysPassingMetrics()
 	if len(all) == 0 && !p.HasInvalidAnalysis {
-		return p.untestable("the Rollout has no analysis; to test its steps, use the scenario rollout")
+		return p.untestable("the Rollout has no analysis; to test its steps, use reckon run rollout")
 	}
 	if len(all) == len(untested) && !p.HasInvalidAnalysis {
-		return p.untestable("Reckon cannot script results that pass and fail the conditions of %s; "+
-			"to test the Rollout's reaction, use the scenario rollout with the move \"analysis fails\"", listMetrics(untested))
+		return p.untestable("Reckon cannot simulate results that pass and fail the conditions of %s; "+
+			"to test the Rollout's reaction, use reckon run rollout with the move \"analysis fails\"", listMetrics(untested))
 	}
 	if missing := p.missingProvider(p.Case); missing != "" {
 		return scenario.NewFieldError("case", "%s needs %s, and the manifests have none; use case=errors",

@@ -36,11 +36,11 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	}
 	if untested := p.alwaysPassingMetrics(); len(untested) > 0 {
 		out.SkippedGuards = []judge.SkippedGuard{{ID: "other-providers", Title: "Metrics of other providers",
-			Reason: "only Prometheus is real, and these metrics were scripted to pass: " + listMetrics(untested)}}
+			Reason: "only Prometheus is real, and these metrics were set to pass: " + listMetrics(untested)}}
 	}
 	if slices.ContainsFunc(p.Cases(), Case.hasErrors) && p.scriptedOutcomeOf(CaseErrors) == measurementsFail {
 		out.SkippedGuards = append(out.SkippedGuards, judge.SkippedGuard{ID: "errors-noticed", Title: "Providers notice errors",
-			Reason: "the measurements of " + listMetrics(p.failableMetrics()) + " were scripted to fail, and no query looks at errors"})
+			Reason: "the measurements of " + listMetrics(p.failableMetrics()) + " were set to fail, and no query looks at errors"})
 	}
 	if k := p.SimulatedSecondsPerSecond(); k > 1 {
 		out.Notes = append(out.Notes,

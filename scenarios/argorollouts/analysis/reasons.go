@@ -33,7 +33,7 @@ var (
 	symptomLatency = symptom{"latency", regexp.MustCompile(`^[\w.]*(_bucket|_sum)\b|[{,]quantile=`)}
 	symptomCrashes = symptom{name: "crashes"}
 	// symptomScripted shows in every metric that is not of Prometheus.
-	symptomScripted = symptom{name: "scripted measurements"}
+	symptomScripted = symptom{name: "simulated measurements"}
 )
 
 func (s symptom) showsIn(selector promql.Selector) bool {

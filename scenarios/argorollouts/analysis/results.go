@@ -70,7 +70,7 @@ func (p *Params) describe(c Case, u *recordedUpdate) string {
 	if outcome == providersDown {
 		text = "while the metrics' providers are down, a " + noun
 	} else if outcome == measurementsFail && c != CaseRollback {
-		text = "a " + noun + " that fails every scripted measurement"
+		text = "a " + noun + " that fails every simulated measurement"
 	}
 	if steps := p.canarySteps(); c == CaseLateErrors {
 		text += fmt.Sprintf(" from weight %d %% on", steps.Percent(steps.WeightBefore(LateStep(steps)+1)))

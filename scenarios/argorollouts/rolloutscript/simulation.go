@@ -408,7 +408,7 @@ func (c *Simulation) advance(until *int, patience int) {
 		if !c.readyNextPod() && !c.passAnalysis() && !c.fireNextTimer(patience) {
 			if until != nil {
 				c.note(
-					"the canary weight stops at %d %%, below the weight that the script's \"until\" action waits for",
+					"the canary weight stops at %d %%, below the weight that the move \"until\" waits for",
 					c.ReachedCanaryWeight())
 			}
 			return

@@ -64,9 +64,9 @@ var (
 	reasonNoProvider = scenario.Deciding(judge.AspectAnalysis, "the metric does not have exactly one provider; it always passes",
 		"a metric of {object} always passed, because it does not have exactly one provider")()
 	reasonScriptedJob = scenario.Deciding(judge.AspectAnalysis, "the Job's pod is simulated, and ends at once without a retry",
-		"the Job of {object} did not run: its result was scripted")()
+		"the Job of {object} did not run: its result was simulated")()
 	reasonScriptedProvider = scenario.Deciding(judge.AspectAnalysis, "the script answers each measurement in place of the provider",
-		"a provider of {object} was not called: its measurements were scripted")()
+		"a provider of {object} was not called: its measurements were simulated")()
 )
 
 // redirectProviders removes every address and credential from the metrics of an AnalysisTemplate.

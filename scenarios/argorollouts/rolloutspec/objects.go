@@ -117,7 +117,7 @@ const scriptedMetricDelay = "24h"
 var scriptedProvider = fields{"web": fields{"url": "http://127.0.0.1:1/", "jsonPath": "{$.never}"}}
 
 var reasonNoMeasurements = scenario.Deciding(judge.AspectAnalysis, "analyses take no measurements; the script decides their outcome",
-	"{object} took no measurements: its result was scripted")()
+	"{object} took no measurements: its result was simulated")()
 
 // replaceProviders makes an AnalysisTemplate run until the script ends it.
 func replaceProviders(s *userobjects.Set, template *unstructured.Unstructured) {

@@ -21,9 +21,9 @@ import (
 // One that is terminated before it fails counts as successful.
 var analysisPatches = map[rollouts.MoveKind]string{
 	rollouts.MoveAnalysisPasses:       `{"spec":{"terminate":true}}`,
-	rollouts.MoveAnalysisFails:        `{"status":{"phase":"Failed","message":"failed by the Reckon script"}}`,
-	rollouts.MoveAnalysisErrors:       `{"status":{"phase":"Error","message":"error set by the Reckon script"}}`,
-	rollouts.MoveAnalysisInconclusive: `{"status":{"phase":"Inconclusive","message":"made inconclusive by the Reckon script"}}`,
+	rollouts.MoveAnalysisFails:        `{"status":{"phase":"Failed","message":"failed by Reckon"}}`,
+	rollouts.MoveAnalysisErrors:       `{"status":{"phase":"Error","message":"error set by Reckon"}}`,
+	rollouts.MoveAnalysisInconclusive: `{"status":{"phase":"Inconclusive","message":"made inconclusive by Reckon"}}`,
 }
 
 // positionByRunType maps the rollout-type label of an AnalysisRun to its position.

@@ -170,7 +170,7 @@ func (s *Executor) runSetUpPhase(ctx context.Context, stops []rollouts.MoveResul
 			return s.replay(ctx, stops[i+1:])
 		}
 		if err != nil {
-			return driver.SetUpError(fmt.Sprintf("setting up the scenario failed at %q", stops[i].Move), err)
+			return driver.SetUpError(fmt.Sprintf("setting up the run failed at %q", stops[i].Move), err)
 		}
 	}
 	return nil

@@ -130,7 +130,7 @@ func (b guardBuilder) demands(sizes []int) []int {
 	return out
 }
 
-const zeroReplicas = "the script asks for 0 replicas, so a moment without a ready pod is intended"
+const zeroReplicas = "the workload is scaled to 0 replicas, so a moment without a ready pod is intended"
 
 func (b guardBuilder) addPodGuards(out *judge.Prediction, window series.Window, lowestSize int, changesStrategy bool) {
 	floor, lower := b.minReady(lowestSize, b.in.Versions), 0
@@ -158,7 +158,7 @@ func (b guardBuilder) addPodGuards(out *judge.Prediction, window series.Window, 
 	if lowestSize == 0 {
 		skipOutage, skipShortfall = zeroReplicas, zeroReplicas
 	} else if changesStrategy {
-		skipShortfall = "the script changes the update strategy, which sets the limit"
+		skipShortfall = "the update strategy, which sets the limit, changes during the run"
 	}
 	add(judge.Guard{ID: workload.OutageGuard, Title: workload.OutageTitle, Impact: workload.OutageImpact,
 		Sentence: workload.OutageDescription}, 1, skipOutage)

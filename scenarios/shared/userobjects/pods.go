@@ -67,7 +67,7 @@ var (
 	reasonScheduler = scenario.Deciding(judge.AspectPlacement, "the test cluster has only the default scheduler",
 		"the default scheduler placed the pods of {object}, not the one that it names")()
 	reasonDevices = scenario.Deciding(judge.AspectPlacement, "the test cluster has no devices",
-		"the pods of {object} did not wait for the devices that they claim")()
+		"the pods of {object} did not wait for the devices that they request")()
 	reasonHostNetwork = judge.DecidesNothing("simulated pods need addresses of their own, so host ports replace the host's network")
 )
 
