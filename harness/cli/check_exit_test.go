@@ -33,13 +33,13 @@ spec:
 		code int
 		want string
 	}{
-		"ok.yaml remote.yaml":             {exit.CodePass, "; 1 source not rendered.\n"},
+		"ok.yaml remote.yaml":             {exit.CodePass, "; 1 source not checked.\n"},
 		"ok.yaml remote.yaml --strict":    {exit.CodeFail, "error  unchecked  Application"},
-		"ok.yaml broken.yaml":             {exit.CodeFail, "; 1 source not rendered, which fails the check.\n"},
+		"ok.yaml broken.yaml":             {exit.CodeFail, "; 1 source not checked, which fails the check.\n"},
 		"":                                {exit.CodeFail, "broken.yaml"}, // the current directory
 		"remote.yaml":                     {exit.CodeUsage, "no Rollout, Deployment or StatefulSet was checked"},
 		"remote.yaml -o junit":            {exit.CodeUsage, `errors="1"`},
-		"db.yaml":                         {exit.CodePass, "assumed: Deployment default/db: 1 replica"},
+		"db.yaml":                         {exit.CodePass, "1 more note"},
 		"db.yaml --fail-on warning":       {exit.CodeFail, "0 errors, 1 warning"},
 		"accepted.yaml --fail-on warning": {exit.CodePass, "0 errors, 2 accepted"},
 		"accepted.yaml":                   {exit.CodePass, "0 errors, 2 accepted"},

@@ -106,7 +106,7 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		output, has string
 	}{
 		"all": {files: two, args: ". --fix", code: exit.CodeFail, changed: []string{"a.yaml", "b.yaml"},
-			output: "Fixed 2 findings in 2 files."},
+			output: "Fixed 2 problems in 2 files."},
 		"named file":   {files: two, args: "a.yaml --fix", changed: []string{"a.yaml"}, has: "replicas: 3 # one for each zone\n"},
 		"workload":     {files: two, args: ". --fix --workload shop/b", code: exit.CodeFail, changed: []string{"b.yaml"}},
 		"rule":         {files: two, args: ". --fix --rule drain", code: exit.CodeFail, changed: []string{"mail.yaml"}, has: "replicas: 2", output: "Cost: one more pod"},
@@ -285,7 +285,7 @@ func TestFixHasNoLimitOnFindings(t *testing.T) {
 		files[fmt.Sprintf("%d.yaml", i/10)] += "---\n" + stoppingDeployment(fmt.Sprint("web-", i))
 	}
 	enterTree(t, files)
-	if code, stdout, stderr := inProcess(t, "check", ".", "--fix"); code != exit.CodePass || !strings.Contains(stdout, "Fixed 210 findings") {
+	if code, stdout, stderr := inProcess(t, "check", ".", "--fix"); code != exit.CodePass || !strings.Contains(stdout, "Fixed 210 problems") {
 		t.Errorf("exit code %d:\n%s%s", code, stdout, stderr)
 	}
 }

@@ -115,10 +115,10 @@ func TestCheckAgainstAnotherState(t *testing.T) {
 		want []string
 	}{
 		"worse": {unsafeRollout, exit.CodeFail, []string{
-			"error  rollback  shop/pay", "edited: shop/pay: spec.strategy.canary.steps changed from [5] to [5, 100]",
+			"error  rollback  shop/pay", "changed: shop/pay: steps [5] → [5, 100]",
 		}},
 		"no worse": {strings.Replace(safeRollout, "setWeight: 5", "setWeight: 4", 1), exit.CodePass,
-			[]string{"steps changed from [5] to [4]; the findings are unchanged"}},
+			[]string{"changed: shop/pay: steps [5] → [4]\n"}},
 		"the same": {safeRollout, exit.CodePass, []string{"0 new errors"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -92,7 +92,7 @@ func (a *app) applyFixes(ctx context.Context, f *checkFlags, selection fixer.Sel
 	if err != nil {
 		return nil, err
 	}
-	summary = fmt.Sprintf(summary, plural.Count(len(plan.Fixed), "finding"), plural.Count(len(plan.Files), "file"))
+	summary = fmt.Sprintf(summary, plural.Count(len(plan.Fixed), "problem"), plural.Count(len(plan.Files), "file"))
 	for _, note := range slices.Backward(plan.Notes) {
 		summary = report.Sanitize(note) + "\n" + summary
 	}

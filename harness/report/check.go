@@ -73,7 +73,7 @@ func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) 
 		p.opening = p.block(p.writeChanges)
 	}
 	p.addGroups(v.failing, "", true)
-	p.addGroups(v.warnings, "", o.Verbose || v.ComparesFiles())
+	p.addGroups(v.warnings, "", o.Verbose)
 	p.addGroups(v.resolved, labelResolved, false)
 	if o.Verbose {
 		p.addGroups(v.minor, "", true)
@@ -96,6 +96,7 @@ func newCheckPage(v checkView, exitCode int, o TextOptions, detail checkDetail) 
 }
 
 func (p *checkPage) writeChanges(t *textWriter) {
+	defer t.widenForLogs()()
 	limit := maxChangeItems
 	if p.o.Verbose {
 		limit = math.MaxInt

@@ -63,9 +63,9 @@ func TestCheckFormatsCarryTheSameFacts(t *testing.T) {
 		got := checkOutput(t, format, r)
 		for _, want := range []string{
 			"Harm to pay.", "pay.yaml", "remove the window", "slower rollbacks", "-  rollbackWindow", "Harm to cart.", "v1.10.0",
-			"its pauses are too short", "1 replica", "the chart is elsewhere",
+			"its pauses are too short", "the chart is elsewhere",
 			"Checked 3 of 4 Rollouts (1 only in part) against Argo Rollouts v1.9.2 (from argo.yaml)",
-			"1 error, 1 warning, 1 info; 1 source not rendered.",
+			"1 error, 1 warning, 1 info; 1 source not checked",
 		} {
 			if !strings.Contains(got, want) {
 				t.Errorf("%s is missing %q:\n%s", format, want, got)
@@ -94,7 +94,7 @@ func TestCheckTextIsShortAndStartsWithErrors(t *testing.T) {
 			}
 			got := short.String()
 			if strings.Count(got, "\n") > report.MaxCheckLines || !strings.HasPrefix(got, "error  e0  e0 and 29 more\n") ||
-				!strings.Contains(got, "Use -v") || !strings.Contains(got, "not rendered: e0") || !strings.HasSuffix(got, "rendered.\n") {
+				!strings.Contains(got, "Use -v") || !strings.Contains(got, "not checked: e0") || !strings.HasSuffix(got, "checked.\n") {
 				t.Errorf("%d rules, width %d:\n%s", rules, width, got)
 			}
 			if n := strings.Count(long.String(), "Reproduce:"); n != rules*60 {
@@ -188,10 +188,10 @@ func TestCheckEndsWithScopeAndTotals(t *testing.T) {
 	}{
 		"no Rollout": {deployments, nil, 0, "Checked 2 of 2 Deployments. Exit code 0: 0 errors.\n"},
 		"a broken source": {deployments, []findings.Risk{broken}, 1,
-			"Exit code 1: 0 errors in workloads; 1 source not rendered, which fails the check.\n"},
+			"Exit code 1: 0 errors in workloads; 1 source not checked, which fails the check.\n"},
 		"broken and external sources": {deployments, []findings.Risk{broken, broken, external}, 1,
-			"Exit code 1: 0 errors in workloads; 3 sources not rendered, of which 2 fail the check.\n"},
-		"nothing checked":           {nil, []findings.Risk{external}, 2, "was checked. Exit code 2: 0 errors; 1 source not rendered.\n"},
+			"Exit code 1: 0 errors in workloads; 3 sources not checked, of which 2 fail the check.\n"},
+		"nothing checked":           {nil, []findings.Risk{external}, 2, "was checked. Exit code 2: 0 errors; 1 source not checked.\n"},
 		"the last workload removed": {nil, nil, 0, "Checked no workloads. Exit code 0: 0 errors.\n"},
 	} {
 		r := checkReport()
@@ -227,6 +227,20 @@ func TestReproduceAsksForStandardInput(t *testing.T) {
 	f.Manifest.File = "stdin"
 	for _, format := range []string{"text", "markdown", "junit", "github"} {
 		if got := checkOutput(t, format, checkReport(f)); !strings.Contains(got, "Reproduce (pipe in the same input):") {
+			t.Errorf("%s:\n%s", format, got)
+		}
+	}
+}
+
+func TestAProblemIsRepeatedWithTest(t *testing.T) {
+	t.Parallel()
+	f := checkFinding(findings.SeverityError, "drain", "Deployment shop/api")
+	f.Question = "drain"
+	r := checkReport(f)
+	r.TestCommand = []string{"reckon", "test", "my app"}
+	const want = "reckon test 'my app' --workload shop/api --question drain"
+	for _, format := range []string{"text", "markdown", "sarif", "github"} {
+		if got := checkOutput(t, format, r); !strings.Contains(got, want) {
 			t.Errorf("%s:\n%s", format, got)
 		}
 	}

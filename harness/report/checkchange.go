@@ -1,7 +1,7 @@
 package report
 
 import (
-	"cmp"
+	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
@@ -14,12 +14,13 @@ const maxChangeItems = 4
 // changeLines says what a commit does, in lines such as "changed: Deployment shop/api: replicas 3 → 5". limit applies
 // to the lines, and to the names and fields in each.
 func changeLines(d *findings.ReportDiff, limit int) []string {
-	if len(d.Changes) == 0 && len(d.Files) == 0 {
-		return []string{"changed: no manifest, chart or values file"}
-	} else if len(d.Changes) == 0 {
-		return []string{"changed: " + text.JoinFirst(d.Files, limit, ", ") + ", but no object that Reckon can read"}
-	}
 	var out []string
+	read := lists.Filter(d.Files, func(file string) bool { return !slices.Contains(d.UnreadFiles, file) })
+	if len(d.Changes)+len(d.Files) == 0 {
+		out = append(out, "changed: no manifest, chart or values file")
+	} else if len(d.Changes) == 0 && len(read) > 0 {
+		out = append(out, "changed: "+text.JoinFirst(read, limit, ", ")+"; the rendered objects stay the same")
+	}
 	left, edits := 0, 0
 	for _, c := range d.Changes {
 		if c.Action == findings.ActionChanged {
@@ -34,6 +35,10 @@ func changeLines(d *findings.ReportDiff, limit int) []string {
 	if left > 0 {
 		out = append(out, "changed: "+count(left, "more object"))
 	}
+	if len(d.UnreadFiles) > 0 {
+		out = append(out, "changed, but not checked: "+text.JoinFirst(d.UnreadFiles, limit, ", ")+
+			" (excluded, or not used by anything that Reckon renders)")
+	}
 	return out
 }
 
@@ -44,7 +49,7 @@ func changeLine(c findings.Change, limit int) string {
 	}
 	line += ": " + text.JoinFirst(c.Details, limit, ", ")
 	if c.ReplacesPods {
-		line += "; this replaces the pods"
+		line += " (replaces the pods)"
 	}
 	if len(c.UsedBy) > 0 {
 		line += "; used by " + changedNames(c.UsedBy, max(1, limit/2))
@@ -58,7 +63,7 @@ func changedNames(all []findings.WorkloadRef, limit int) string {
 	return text.JoinFirst(lists.Map(byName, func(same []findings.WorkloadRef) string {
 		if len(same) > 1 {
 			return withNote(same[0].Name, "in "+count(len(same), "place"))
-		} else if namespace, _ := same[0].NamespaceAndName(); cmp.Or(namespace, "default") == "default" {
+		} else if namespace, _ := same[0].NamespaceAndName(); namespace == "default" {
 			return workloadLabel(same[0])
 		}
 		return same[0].Name

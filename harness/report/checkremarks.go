@@ -30,7 +30,11 @@ const (
 // remarks returns what limits the result, and then other notes. Unless each is set, sources and
 // workloads with the same cause share one remark.
 func (v checkView) remarks(each bool) []checkRemark {
-	out := slices.Concat(v.sourceRemarks(each, true), workloadRemarks(labelNotChecked, v.Coverage.Partial, each))
+	out := v.sourceRemarks(each, true)
+	for _, r := range workloadRemarks(labelNotChecked, v.Coverage.Partial, each) {
+		r.text = "some rules for " + r.text
+		out = append(out, r)
+	}
 	for _, c := range v.Caveats {
 		out = append(out, checkRemark{label: labelNote, text: c.Text, at: c.Location, limiting: true})
 	}
@@ -125,7 +129,7 @@ func (v checkView) minorText() string {
 	counts := lists.Map(byRule, func(same []findings.Problem) string {
 		return groupThousands(int64(len(same))) + " " + string(same[0].Rule)
 	})
-	return "minor warnings, in internal, third-party or undeployed workloads: " + strings.Join(counts, ", ")
+	return "minor warnings: " + strings.Join(counts, ", ") + " (internal, third-party or unused workloads)"
 }
 
 // hiddenParts names what a report for people only counts, given the number of such notes.

@@ -59,7 +59,7 @@ func (r *Report) AcceptAnnotated(in AcceptanceSources) {
 	}
 	for _, list := range s.all {
 		if unused := lists.Filter(slices.Sorted(maps.Keys(list.reasons)), func(id RuleID) bool { return !list.used[id] && in.WasEvaluated(id) }); len(unused) > 0 {
-			r.NoteSetting("%s: %s of %s matches no finding; remove it, or move it to the workload's manifest", list.source, AcceptAnnotation,
+			r.NoteSetting("%s: %s of %s matches no problem; remove it, or move it to the workload's manifest", list.source, AcceptAnnotation,
 				strings.Join(lists.Strings(unused), ", "))
 		}
 	}
@@ -184,7 +184,7 @@ func MatchAcceptances(bySource map[string]string, ids []string) (reasons map[str
 		for id, reason := range Acceptances(bySource[source]) {
 			switch {
 			case !slices.Contains(ids, id):
-				notes = append(notes, fmt.Sprintf("%s: the acceptance of %q matches no finding%s",
+				notes = append(notes, fmt.Sprintf("%s: the acceptance of %q matches no problem%s",
 					source, id, suggest.DidYouMean(id, ids)))
 			case reason == "":
 				notes = append(notes, fmt.Sprintf("%s: %s is not accepted because it gives no reason: write %q",

@@ -21,6 +21,8 @@ type ReportDiff struct {
 	// charts and values files that it edits.
 	Changes []Change `json:"changes,omitempty"`
 	Files   []string `json:"files,omitempty"`
+	// UnreadFiles lists those of Files that are excluded, or that hold no object and that nothing uses.
+	UnreadFiles []string `json:"unreadFiles,omitempty"`
 	// EditedRollouts lists the Rollouts whose manifests changed, and the other workloads that were removed.
 	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.

@@ -41,7 +41,7 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 			`annotation of shop/pay: reckon.dev/accept: rollback is ignored because it gives no reason: write "rollback: REASON"`},
 		"with an empty one":         {"", "# reckon.dev/accept: rollback:", "", "", "pay.yaml: reckon.dev/accept: rollback is ignored because it gives no reason"},
 		"of an unknown situation":   {"rolback: x", "", "", "", `unknown rule "rolback", did you mean "rollback"?`},
-		"of a rule without finding": {"", "# reckon.dev/accept: rollback, drain: x", "", "x", "pay.yaml: reckon.dev/accept of drain matches no finding"},
+		"of a rule without finding": {"", "# reckon.dev/accept: rollback, drain: x", "", "x", "pay.yaml: reckon.dev/accept of drain matches no problem"},
 		// not a comment, so it applies only to its object
 		"an annotation in a file":    {"", "reckon.dev/accept: 'rollback: x'", "", "", ""},
 		"a word in the middle of it": {"", "# see reckon.dev/accept for more", "", "", ""},

@@ -65,7 +65,7 @@ func (r *Report) AddUncheckedEdits(old *Report, strict bool) {
 			continue
 		}
 		f := s.Finding()
-		f.Summary = "This change edits a source that is not rendered, so the edit was not checked. " + f.Summary
+		f.Summary = "This change edits a source that Reckon cannot render, so it was not checked. " + f.Summary
 		if !strict {
 			f.Severity = SeverityWarning
 		}

@@ -18,14 +18,15 @@ type changeScope struct {
 	oldCaveats  sets.Set[Warning]
 }
 
-// SetChanges records what the step from the old report's revision does. Call it after Compare.
-func (r *Report) SetChanges(old *Report, changes []Change, files []string) {
-	scope := &changeScope{files: sets.New(files...), workloads: sets.New[WorkloadRef](), sources: r.ChangedSources(old),
-		oldWarnings: sets.New(lists.Map(old.Warnings, Warning.withoutLine)...), oldCaveats: sets.New(old.Caveats...)}
-	for _, c := range changes {
+// SetScope records what the step from the old report's revision touches. It needs the Changes and Files of r.Diff.
+func (r *Report) SetScope(old *Report) {
+	scope := &changeScope{files: sets.New(r.Diff.Files...), workloads: sets.New[WorkloadRef](),
+		sources: r.ChangedSources(old), oldCaveats: sets.New(old.Caveats...),
+		oldWarnings: sets.New(lists.Map(old.Warnings, Warning.withoutLine)...)}
+	for _, c := range r.Diff.Changes {
 		scope.workloads.Insert(c.Objects...).Insert(c.UsedBy...)
 	}
-	r.Diff.Changes, r.Diff.Files, r.Diff.scope = changes, files, scope
+	r.Diff.scope = scope
 }
 
 func (w Warning) withoutLine() Warning {

@@ -39,6 +39,28 @@ func (s *Result) IsForeign(o manifest.Object) bool {
 	return isForeign
 }
 
+// publicImage matches an image that anyone may have published, and captures its publisher. Without a publisher, it
+// needs a tag, because a bare name is usually a placeholder.
+var publicImage = regexp.MustCompile(`^(?:(?:docker|ghcr|quay|lscr|\w+\.k8s)\.io/)?` +
+	`(?:([\w-]+)/|[\w-]+:[\w.-]+(?:@|$))`)
+
+// IsForeignImage reports whether someone other than the owner of an object's repository publishes an image. It is
+// false if the repository has no remote.
+func (s *Result) IsForeignImage(o manifest.Object, image string) bool {
+	parts := publicImage.FindStringSubmatch(image)
+	if parts == nil {
+		return false
+	}
+	repo := s.charts.repositoryOf(o.File)
+	isInName := func(word string) bool {
+		const minLength = 4
+		known := strings.Join(repo.owners, " ")
+		return len(word) >= minLength && strings.Contains(known, word)
+	}
+	words := strings.Split(parts[1], "-")
+	return len(repo.owners) > 0 && !slices.Contains(repo.owners, parts[1]) && !slices.ContainsFunc(words, isInName)
+}
+
 // ForeignOrigin tells why the next update of a file would overwrite an edit, or returns "".
 func ForeignOrigin(file string, text []byte) string {
 	header := leadingComments.Find(text)

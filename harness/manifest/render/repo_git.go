@@ -18,6 +18,8 @@ type repository struct {
 	names []string
 	// branches are the branch that is checked out and the default branch, as far as they are known.
 	branches []string
+	// owners are the users or organizations in the URLs of the remotes.
+	owners []string
 	// mapped is set for a directory from Options.RepoMap.
 	mapped bool
 }
@@ -30,7 +32,8 @@ func (c *chartCache) repositoryOf(file string) repository {
 		return repository{root: c.rootWithoutGit(file)}
 	}
 	own, common := gitDirs(top)
-	return repository{root: c.repo.Rel(top), names: remotes(common), branches: []string{
+	names, owners := remotes(common)
+	return repository{root: c.repo.Rel(top), names: names, owners: owners, branches: []string{
 		refTarget(filepath.Join(own, "HEAD"), "refs/heads/"),
 		refTarget(filepath.Join(common, "refs/remotes/origin/HEAD"), "refs/remotes/origin/"),
 	}}
@@ -64,11 +67,10 @@ func (r repository) isAt(revision string) bool {
 	return r.mapped || slices.Contains([]string{"", "HEAD", "main", "master"}, revision) || slices.Contains(r.branches, revision)
 }
 
-// remotes returns the repository names of a clone's remotes. It does not keep the URLs, which may
+// remotes returns the repository names and the owners of a clone's remotes. It does not keep the URLs, which may
 // contain passwords.
-func remotes(git string) []string {
+func remotes(git string) (names, owners []string) {
 	config, _ := os.ReadFile(filepath.Join(git, "config")) // an unpacked archive may have none
-	var out []string
 	within := false
 	for lines := bufio.NewScanner(bytes.NewReader(config)); lines.Scan(); {
 		line := strings.TrimSpace(lines.Text())
@@ -76,10 +78,14 @@ func remotes(git string) []string {
 			within = strings.HasPrefix(line, "[remote ")
 		}
 		if name, address, ok := strings.Cut(line, "="); ok && within && strings.TrimSpace(name) == "url" {
-			out = append(out, repoName(strings.TrimSpace(address)))
+			address = strings.TrimRight(strings.TrimSpace(address), "/")
+			names = append(names, repoName(address))
+			if strings.Contains(address, ":") && !strings.HasPrefix(address, "file:") { // a local path has no owner
+				owners = append(owners, repoName(path.Dir(address)))
+			}
 		}
 	}
-	return out
+	return names, owners
 }
 
 // matchesURL reports whether a URL may refer to this repository. Without known remotes, every URL

@@ -115,7 +115,7 @@ func fileError(name string, err error) error { return fmt.Errorf("%s: %w", name,
 // oneLine returns the error of a parser or a renderer as one line, without the input that it quotes.
 func oneLine(err error) string { return redact.Message(strings.Join(strings.Fields(err.Error()), " ")) }
 
-var causeAddOn = cause{manifest.RiskNone, "the chart of a cluster add-on is in another repository, and is not checked", ""}
+var causeAddOn = cause{manifest.RiskNone, "the chart of a cluster add-on is in another repository", ""}
 
 // addOnCharts are public charts that install a controller or an agent, and none of the user's services.
 var addOnCharts = []string{

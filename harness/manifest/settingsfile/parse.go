@@ -96,7 +96,7 @@ func (f *File) checkMaps(rules []string) error {
 	for _, rule := range sortedKeys(f.Rules) {
 		at := f.node.Find("rules", rule)
 		if slices.Contains(fixedRules, rule) {
-			errs = append(errs, at.Errorf("the level of this rule is fixed; exclude the path, or accept the finding with a reason"))
+			errs = append(errs, at.Errorf("the level of this rule is fixed; exclude the path, or accept the problem with a reason"))
 		}
 		errs = append(errs, checkRule(at, rule, rules), checkOneOf(at, "level", string(f.Rules[rule]), levels))
 	}
@@ -108,7 +108,7 @@ func CheckLimit(guard string, limit float64) error {
 	lowest, highest, unit := limitRange(guard)
 	switch {
 	case !slices.Contains(Guards, guard):
-		return unknownError("guard", guard, Guards)
+		return unknownError("limit", guard, Guards)
 	case !(limit >= lowest && limit <= highest): // also true for NaN
 		return fmt.Errorf("expected %s from %g to %g, got %g", unit, lowest, highest, limit)
 	}
@@ -219,9 +219,9 @@ func (a *Acceptance) parse(at strictyaml.Node, rules []string) error {
 	a.Reason = strings.Join(strings.Fields(a.Reason), " ")
 	switch _, err := time.Parse(time.DateOnly, a.Expires); {
 	case a.Rule == "":
-		return at.FieldAt("rule").Errorf("the rule is missing; name the one whose findings you accept")
+		return at.FieldAt("rule").Errorf("the rule is missing; name the one whose problems you accept")
 	case a.Reason == "":
-		return at.FieldAt("reason").Errorf("the reason is missing; state why the findings are acceptable")
+		return at.FieldAt("reason").Errorf("the reason is missing; state why the problems are acceptable")
 	case err != nil && !at.Find("expires").IsZero():
 		return at.Find("expires").Errorf("expected a date as YYYY-MM-DD, got %q", a.Expires)
 	}

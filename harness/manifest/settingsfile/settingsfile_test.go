@@ -46,7 +46,7 @@ var mistakes = []struct {
 	{"rules: {drain: warn}", `:1: rules.drain: unknown level "warn", did you mean "warning"?`, true},
 	{"rules: {drain: false}", `:1: rules.drain: unknown level "false"; expected one of error, warning, info, off`, true},
 	{"rules: {unchecked: info}", ":1: rules.unchecked: the level of this rule is fixed", true},
-	{"limits: {overlaod: 2}", `:1: limits.overlaod: unknown guard "overlaod", did you mean "overload"?`, true},
+	{"limits: {overlaod: 2}", `:1: limits.overlaod: unknown limit "overlaod", did you mean "overload"?`, true},
 	{"limits: {overload: 0.5}", ":1: limits.overload: expected a multiple of a pod's normal load from 1", true},
 	{"versions: {argo-rollouts: ./fork@v1.9.2}", ":1: versions.argo-rollouts: expected a release", true},
 	{"versions: {argo: v1.9.2}", `:1: versions.argo: unknown component "argo", did you mean "argo-rollouts"?`, true},

@@ -34,7 +34,7 @@ func (q Request) acceptListed(r *findings.Report, v *revision, now time.Time) {
 		}
 		r.Settings.Accepted += r.AcceptMatching(matches, a.Reason)
 		if !slices.ContainsFunc(r.AcceptedFindings, matches) && q.evaluates(findings.RuleID(a.Rule)) && q.coversRepository() {
-			r.NoteSetting("%s: the acceptance of %s matches no finding; remove or correct it", at, a.Rule)
+			r.NoteSetting("%s: the acceptance of %s matches no problem; remove or correct it", at, a.Rule)
 		}
 	}
 }

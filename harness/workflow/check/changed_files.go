@@ -11,10 +11,11 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// An inputFile is a file that a check reads, or would read if it were not excluded.
+// An inputFile is a manifest, a values file or a part of a chart.
 type inputFile struct {
-	name       string
-	isExcluded bool
+	name string
+	// isRead is unset if the file is excluded, or holds no object and nothing uses it.
+	isRead bool
 }
 
 // changedFiles returns the input files that differ between two revisions, sorted by name.
@@ -23,6 +24,7 @@ func changedFiles(old, now *revision) (out []inputFile) {
 	textOf := func(v *revision, f inputFile) string { return strings.ReplaceAll(v.fileContent(f.name), "\r\n", "\n") }
 	for key, file := range is {
 		if before, existed := was[key]; !existed || textOf(old, before) != textOf(now, file) {
+			file.isRead = file.isRead || before.isRead
 			out = append(out, file)
 		}
 	}
@@ -43,7 +45,7 @@ func (v *revision) inputFiles() map[string]inputFile {
 		if len(v.paths) == 1 {
 			key, _ = filepath.Rel(v.paths[0], name) // --against takes only relative paths
 		}
-		out[key] = inputFile{name, in.IsExcluded}
+		out[key] = inputFile{name, out[key].isRead || in.State != manifest.InputIrrelevant || in.Kind != ""}
 	}
 	for _, in := range v.Objects.Inputs {
 		if info, err := os.Lstat(in.RealPath); err != nil || !info.IsDir() {

@@ -9,25 +9,24 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/workflow/check/fielddiff"
 	"reckon.dev/reckon/harness/workflow/check/rules"
 )
 
 // describeChange records in after what the step between two revisions does. before and after are their reports.
 func describeChange(old, now *revision, before, after *findings.Report) {
-	const maxNames = 3
-	var changes []findings.Change
-	var files []inputFile
-	if !old.isUnreadable { // a note says so
-		files, changes = changedFiles(old, now), changedObjects(old, now)
+	if old.isUnreadable { // a note says so, and everything counts as new
+		return
 	}
-	nameOf := func(f inputFile) string { return f.name }
-	after.SetChanges(before, changes, lists.Map(files, nameOf))
-	if excluded := lists.Filter(files, func(f inputFile) bool { return f.isExcluded }); len(excluded) > 0 {
-		after.AddCaveats(findings.Location{}, "this change edits excluded files, which are not checked: "+
-			text.JoinFirst(lists.Map(excluded, nameOf), maxNames, ", "))
+	old.FindBrokenFiles(before.ChangedSources(after))
+	after.Diff.Changes = changedObjects(old, now)
+	for _, f := range changedFiles(old, now) {
+		after.Diff.Files = append(after.Diff.Files, f.name)
+		if !f.isRead && (after.Settings == nil || f.name != after.Settings.File) {
+			after.Diff.UnreadFiles = append(after.Diff.UnreadFiles, f.name)
+		}
 	}
+	after.SetScope(before)
 }
 
 // showRegressions makes the new minor warnings of after full ones, unless they are routine and the workload had no
@@ -58,7 +57,10 @@ func changedObjects(old, now *revision) []findings.Change {
 	}
 	var all []entry
 	users := usersByObject(now.Objects)
-	for _, p := range differingObjects(old.Objects, now.Objects) {
+	objectsOf := func(v *revision) []manifest.Object {
+		return lists.Unique(slices.Concat(v.Objects.Objects(), v.Objects.Unindexed))
+	}
+	for _, p := range differingObjects(objectsOf(old), objectsOf(now)) {
 		c, o := findings.Change{Action: findings.ActionChanged}, p.now
 		switch {
 		case p.now.Unstructured == nil && now.Hides(p.was), p.was.Unstructured == nil && old.Hides(p.now):
@@ -100,7 +102,7 @@ func changedObjects(old, now *revision) []findings.Change {
 
 // differingObjects pairs the objects of two revisions by name, and returns the pairs that differ. Among namesakes, it
 // prefers those from the same place, and then those that were only moved.
-func differingObjects(old, now *manifest.Set) (out []objectPair) {
+func differingObjects(old, now []manifest.Object) (out []objectPair) {
 	nameOf := func(o manifest.Object) manifest.Reference {
 		name := rules.ReferenceTo(o)
 		if name.Kind == "ConfigMap" || name.Kind == "Secret" {
@@ -108,8 +110,8 @@ func differingObjects(old, now *manifest.Set) (out []objectPair) {
 		}
 		return name
 	}
-	previous := lists.IndexBy(old.Objects(), nameOf)
-	for _, current := range lists.GroupBy(now.Objects(), nameOf) {
+	previous := lists.IndexBy(old, nameOf)
+	for _, current := range lists.GroupBy(now, nameOf) {
 		name := nameOf(current[0])
 		for _, isSame := range []func(was, is manifest.Object) bool{
 			func(was, is manifest.Object) bool { return was.DeployedAs == is.DeployedAs && was.File == is.File },
@@ -131,7 +133,7 @@ func differingObjects(old, now *manifest.Set) (out []objectPair) {
 	out = slices.DeleteFunc(out, func(p objectPair) bool {
 		return p.was.Unstructured != nil && p.was.HasSameContent(p.now)
 	})
-	for _, same := range lists.GroupBy(old.Objects(), nameOf) {
+	for _, same := range lists.GroupBy(old, nameOf) {
 		for _, was := range previous[nameOf(same[0])] {
 			out = append(out, objectPair{was: was})
 		}

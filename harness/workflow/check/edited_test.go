@@ -1,29 +1,33 @@
 package check_test
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/redact"
 	"reckon.dev/reckon/harness/workflow/check"
 )
 
-// editedLines returns what a check prints about the edits between two states.
-func editedLines(t *testing.T, before, after fileTree) string {
+// checkChange checks the step between two states.
+func checkChange(t *testing.T, before, after fileTree) *findings.Report {
 	t.Helper()
 	old, now := t.TempDir(), t.TempDir()
 	before.replace(t, old)
 	after.replace(t, now)
-	var out bytes.Buffer
-	if err := report.WriteCheckText(&out, checkRepository(t, now, check.Request{Against: old}), 0, report.TextOptions{Width: 1000}); err != nil {
-		t.Fatal(err)
+	return checkRepository(t, now, check.Request{Against: old})
+}
+
+// editedFields returns the fields that JSON lists as edited, as "PATH: OLD > NEW".
+func editedFields(t *testing.T, before, after fileTree) string {
+	t.Helper()
+	var out []string
+	for _, edit := range checkChange(t, before, after).Diff.EditedRollouts {
+		for _, c := range edit.Fields {
+			out = append(out, strings.ReplaceAll(c.Path, "spec.template.spec.", "")+": "+c.Old+" > "+c.New)
+		}
 	}
-	_, edited, _ := strings.Cut(out.String(), "edited: shop/cart")
-	edited, _, _ = strings.Cut(edited, "\n")
-	_, edited, _ = strings.Cut(edited, ": ")
-	return strings.ReplaceAll(edited, "spec.template.spec.", "")
+	return strings.Join(out, "; ")
 }
 
 func TestEditsNameTheChangedField(t *testing.T) {
@@ -31,26 +35,26 @@ func TestEditsNameTheChangedField(t *testing.T) {
 	const app, proxy = `{name: app, image: "cart:1"}`, `{name: proxy, image: "proxy:1"}`
 	with := func(fields string) string { return `{name: app, image: "cart:1", ` + fields + "}" }
 	for _, c := range []struct{ before, after, want string }{
-		{with("readinessProbe: {tcpSocket: {port: 80}}"), app, `containers[app].readinessProbe was removed: {"tcpSocket":{"port":80}}`},
-		{app, proxy + ", " + app, `containers[proxy] was added: {"image":"proxy:1","name":"proxy"}`},
-		{app + ", " + proxy, proxy + ", " + app, "the order of containers changed from app, proxy to proxy, app"},
+		{with("readinessProbe: {tcpSocket: {port: 80}}"), app, `containers[app].readinessProbe: {"tcpSocket":{"port":80}} > `},
+		{app, proxy + ", " + app, `containers[proxy]:  > {"image":"proxy:1","name":"proxy"}`},
+		{app + ", " + proxy, proxy + ", " + app, "the order of containers: app, proxy > proxy, app"},
 		{with("env: [{name: A, value: a}]"), with("env: [{name: A, value: b}]"),
-			"containers[app].env[A].value changed from " + redact.Placeholder("a") + " to " + redact.Placeholder("b")},
+			"containers[app].env[A].value: " + redact.Placeholder("a") + " > " + redact.Placeholder("b")},
 		{with("ports: [{name: a, protocol: TCP}, {name: a}]"), with("ports: [{name: a, protocol: UDP}, {name: a}]"),
-			"containers[app].ports[0].protocol changed from TCP to UDP"},
+			"containers[app].ports[0].protocol: TCP > UDP"},
 		{with("args: [a, b, c]"), with("args: [a, x, b, c]"),
-			"containers[app].args[1] was added: " + redact.Placeholder("x")},
-		{with("args: [pause]"), app, `containers[app].args was removed: ["` + redact.Placeholder("pause") + `"]`},
+			"containers[app].args[1]:  > " + redact.Placeholder("x")},
+		{with("args: [pause]"), app, `containers[app].args: ["` + redact.Placeholder("pause") + `"] > `},
 		{with("workingDir: a b"), with("workingDir: a  b"),
-			`containers[app].workingDir changed from "a b" to "a \u0020b"`},
-		{with("resources: {limits: {cpu: 1}}"), with("resources: {limits: {cpu: '1'}}"), `containers[app].resources.limits.cpu changed from 1 to "1"`},
+			`containers[app].workingDir: "a b" > "a \u0020b"`},
+		{with("resources: {limits: {cpu: 1}}"), with("resources: {limits: {cpu: '1'}}"), `containers[app].resources.limits.cpu: 1 > "1"`},
 		{app, with("securityContext: {seLinuxOptions: {user: " + strings.Repeat("é", 70) + "}}"),
-			`containers[app].securityContext was added: {"seLinuxOptions":{"user":"` + strings.Repeat("é", 33) + "…"},
+			`containers[app].securityContext:  > {"seLinuxOptions":{"user":"` + strings.Repeat("é", 33) + "…"},
 	} {
 		tree := func(containers string) fileTree {
 			return fileTree{"app.yaml": strings.Replace(cartWorkload("Rollout", "replicas: 2", "strategy: {canary: {}}"), app, containers, 1)}
 		}
-		if got := editedLines(t, tree(c.before), tree(c.after)); got != c.want+"; the findings are unchanged" {
+		if got := editedFields(t, tree(c.before), tree(c.after)); got != c.want {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}
@@ -61,8 +65,8 @@ func TestAnEditThatTheShortFormOfStepsHidesIsNamed(t *testing.T) {
 	tree := func(template string) fileTree {
 		return fileTree{"app.yaml": cartWorkload("Rollout", "strategy: {canary: {steps: [{analysis: {templates: [{templateName: "+template+"}]}}]}}")}
 	}
-	const want = "spec.strategy.canary.steps[0].analysis.templates[0].templateName changed from a to b"
-	if got := editedLines(t, tree("a"), tree("b")); !strings.HasPrefix(got, want) {
+	const want = "spec.strategy.canary.steps[0].analysis.templates[0].templateName: a > b"
+	if got := editedFields(t, tree("a"), tree("b")); !strings.HasPrefix(got, want) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -78,12 +82,15 @@ func TestARolloutThatIsNotRenderedIsNotCalledRemoved(t *testing.T) {
 		before, after fileTree
 		want          string
 	}{
-		"broken":   {chart, broken, "the Rollout cannot be compared: it may be in a source that is not rendered"},
-		"repaired": {broken, chart, "the Rollout cannot be compared: it may have been in a source that was not rendered"},
-		"removed":  {chart.with(unrelated), none.with(unrelated), "the Rollout was removed; the findings are unchanged"},
+		"broken":   {chart, broken, "the Rollout: there > not rendered"},
+		"repaired": {broken, chart, "the Rollout: not rendered > there"},
+		"removed":  {chart.with(unrelated), none.with(unrelated), "the Rollout: there > "},
 	} {
-		if got := editedLines(t, c.before, c.after); got != c.want {
+		if got := editedFields(t, c.before, c.after); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+		if got := checkChange(t, c.before, c.after).Diff.Changes; (len(got) > 0) != (name == "removed") {
+			t.Errorf("%s: got the changes %+v", name, got)
 		}
 	}
 }

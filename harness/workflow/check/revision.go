@@ -56,7 +56,7 @@ func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, er
 	}
 	if err != nil && ctx.Err() == nil {
 		old = &revision{Revision: rules.Revision{Objects: &manifest.Set{}}, isUnreadable: true,
-			notes: []string{fmt.Sprintf("all findings count as new, because %s cannot be read: %v", q.Against, err)}}
+			notes: []string{fmt.Sprintf("all problems count as new, because %s cannot be read: %v", q.Against, err)}}
 	} else if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (v *revision) check(q Request, version string, fixSource *render.Result) *f
 		ArgoRollouts: cmp.Or(selected.pinned, selected.version)}
 	if v.Source != nil {
 		o.LocateField, o.ReferenceTo = v.Source.FieldOrigin, v.Source.ReferenceTo
-		o.TraefikGroups, o.IsForeign = v.Source.TraefikGroups, v.Source.IsForeign
+		o.TraefikGroups, o.Source = v.Source.TraefikGroups, v.Source
 	}
 	v.verifier = verify.New(rules.Evaluate(v.Objects, o), fixSource)
 	if !q.DefersFixes {

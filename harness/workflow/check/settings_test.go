@@ -31,9 +31,9 @@ func TestSettingsChangeTheResult(t *testing.T) {
 		errors, effect, notes string
 	}{
 		"empty":             {errors: both, effect: "nothing is switched off"},
-		"off":               {settings: "rules: {rollback: off}", effect: "2 findings switched off"},
+		"off":               {settings: "rules: {rollback: off}", effect: "2 problems switched off"},
 		"no file":           {settings: "rules: {rollback: off}", request: check.Request{SettingsFile: "none"}, errors: both},
-		"warning":           {settings: "rules: {rollback: warning}", effect: "2 findings lowered"},
+		"warning":           {settings: "rules: {rollback: warning}", effect: "2 problems lowered"},
 		"limit":             {settings: "limits: {overload: 100}", effect: "limit of overload is 100"},
 		"limit from a flag": {settings: "limits: {overload: 100}", request: check.Request{Limits: map[string]float64{"overload": 2}}, errors: both, effect: "is 2"},
 		"excluded overlay":  {settings: "exclude: [stage]", errors: "rollback prod", effect: "1 path excluded"},
@@ -45,11 +45,11 @@ func TestSettingsChangeTheResult(t *testing.T) {
 		"excluded but named":  {settings: "exclude: [stage]", request: check.Request{Paths: []string{"stage"}}, errors: "rollback stage", effect: "nothing"},
 		"excluded by a flag":  {settings: "exclude: [stage]", request: check.Request{Render: render.Options{Exclude: []string{"pro*"}}}, errors: "rollback stage", effect: "1 path"},
 		"values and no chart": {settings: "values: [base/rollout.yaml]", errors: both, effect: "nothing"},
-		"accepted":            {settings: "accept: [{rule: rollback, paths: [stage], reason: x}]", errors: "rollback prod", effect: "1 finding accepted"},
+		"accepted":            {settings: "accept: [{rule: rollback, paths: [stage], reason: x}]", errors: "rollback prod", effect: "1 problem accepted"},
 		"expired": {settings: "accept: [{rule: rollback, reason: x, expires: 2020-01-01}]", errors: both, effect: "nothing",
 			notes: ".reckon.yaml:1: the acceptance of rollback expired on 2020-01-01"},
 		"unused": {settings: "accept:\n- {rule: rollback, workloads: [other], reason: x}", errors: both, effect: "nothing",
-			notes: ".reckon.yaml:2: the acceptance of rollback matches no finding"},
+			notes: ".reckon.yaml:2: the acceptance of rollback matches no problem"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,7 +106,7 @@ func TestCommentsWithoutEffectGetANote(t *testing.T) {
 		"stage/kustomization.yaml": "# reckon.dev/accept: rollback: only stage; dran: x\nresources: [../base]\n", "stage/.reckon.yaml": "",
 	}).replace(t, dir)
 	got := strings.Join(checkRepository(t, dir, check.Request{}).SettingsNotes, "\n")
-	for _, want := range []string{"stage/kustomization.yaml: reckon.dev/accept of rollback matches no finding",
+	for _, want := range []string{"stage/kustomization.yaml: reckon.dev/accept of rollback matches no problem",
 		`unknown rule "dran", did you mean "drain"?`, "stage/.reckon.yaml is not read"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("notes %q, want %q", got, want)

@@ -78,7 +78,7 @@ func describeField(c findings.FieldChange) string {
 	switch {
 	case path != c.Path:
 		return "order of " + name
-	case a.hasValues && !strings.ContainsAny(c.Old+c.New, "{[\n"): // these start a mapping, a list or a text
+	case a.hasValues && !strings.ContainsAny(c.Old+c.New, "{\"\n"): // a mapping or a text may hold anything
 		return name + " " + transition(cmp.Or(c.Old, "unset"), cmp.Or(c.New, "unset"))
 	case isWhole && c.Old == "":
 		return name + " added"

@@ -86,7 +86,7 @@ func (x *planner) run(ctx context.Context) (_ *Result, err error) {
 			return x.area.plan(history[i].files, fixed[:history[i].fixed], refused), nil
 		}
 	}
-	return nil, exit.UsageError(fmt.Errorf("the fixes still cause new findings after %d rounds, so no file was changed; "+
+	return nil, exit.UsageError(fmt.Errorf("the fixes still cause new problems after %d rounds, so no file was changed; "+
 		"select fewer with --rule or --workload", maxFixRounds))
 }
 
@@ -221,7 +221,7 @@ func (r *fixRound) admit(ctx context.Context, next *checkedState, added []*candi
 	if err := r.selection.regression(r.now, next, added); err != nil {
 		return nil, err
 	}
-	futile := workloadHarm{errors.New("the finding remains with it"), map[findings.WorkloadRef]string{}}
+	futile := workloadHarm{errors.New("the problem remains with it"), map[findings.WorkloadRef]string{}}
 	for _, c := range added {
 		if next.counts[c.kind] >= r.start.counts[c.kind] {
 			futile.reasons[c.kind.workload] = futile.Error()

@@ -130,7 +130,7 @@ func (s Selection) choose(v *verify.Verifier, c *candidate) {
 		}
 		return
 	}
-	c.Obstacle = fmt.Sprintf("the finding has no fix %d; fixes that work: %d", number, offered)
+	c.Obstacle = fmt.Sprintf("the problem has no fix %d; fixes that work: %d", number, offered)
 }
 
 // describeEdits returns the fields that edits change.
@@ -147,16 +147,16 @@ func describeEdits(edits []render.Edit) (out []findings.ObjectEdit) {
 // explainIdleRules tells for each named rule without an outcome why it had nothing to fix.
 func (s Selection) explainIdleRules(in *checkedState, outcomes []findings.FixOutcome) (notes []string) {
 	for _, id := range slices.Sorted(maps.Keys(s.Rules)) {
-		reason := "it has no finding"
+		reason := "it has no problem"
 		switch {
 		case slices.ContainsFunc(outcomes, func(o findings.FixOutcome) bool { return o.Rule == id }):
 			continue
 		case in.Settings().Rules[string(id)] == settingsfile.LevelOff:
 			reason = "it is off in " + in.Settings().Name
 		case slices.ContainsFunc(in.shown(), func(f findings.Finding) bool { return f.Rule == id }):
-			reason = "no selected finding has a fix that edits a file"
+			reason = "no selected problem has a fix that edits a file"
 		case slices.ContainsFunc(in.Verifier().Found, func(f rules.Finding) bool { return f.Rule == id }):
-			reason = "its findings are accepted"
+			reason = "its problems are accepted"
 		}
 		notes = append(notes, fmt.Sprintf("--rule %s fixes nothing, because %s.", id, reason))
 	}

@@ -17,7 +17,7 @@ type Revision struct {
 	Objects *manifest.Set
 	// Source is nil for an older revision that has none of the paths, or cannot be read.
 	Source *render.Result
-	// brokenFiles holds the files of the sources that a change breaks. It is set for the newer revision.
+	// brokenFiles holds the files of the sources that fail to render only in this revision.
 	brokenFiles []string
 }
 
@@ -119,7 +119,7 @@ func (v *Revision) FindBrokenFiles(changed []findings.UnrenderedSource) {
 	}
 }
 
-// Hides reports whether an object of the older revision is unknown in this one, rather than removed,
+// Hides reports whether an object of the other revision is unknown in this one, rather than absent,
 // because its source fails to render.
 func (v *Revision) Hides(was manifest.Object) bool {
 	switch {

@@ -41,8 +41,8 @@ type Options struct {
 	// ReferenceTo returns the value of --rollout or --deployment that selects a workload. Without it,
 	// findings have no command that reproduces them.
 	ReferenceTo func(o manifest.Object) render.WorkloadReference
-	// IsForeign, if not nil, reports whether the manifest of an object is written by another project.
-	IsForeign func(o manifest.Object) bool
+	// Source, if not nil, tells which manifests and images come from other projects.
+	Source *render.Result
 	// AssumptionsByWorkload, if not nil, returns what the settings file states about a workload.
 	AssumptionsByWorkload func(o manifest.Object) settingsfile.Assumptions
 	// Limits replaces the default limits of guards, by ID.

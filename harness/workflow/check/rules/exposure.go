@@ -5,6 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/prestop"
 	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -30,6 +31,17 @@ func (w *reportBuilder) markRoutine(set *manifest.Set, f *Finding, o podOwner) {
 	f.IsRoutine = true
 	isDescribed := w.assumptions(o.Object) != settingsfile.Assumptions{}
 	if f.Severity == findings.SeverityWarning && !isDescribed {
-		f.IsCommon = !o.takesOutsideTraffic(set) || w.IsForeign != nil && w.IsForeign(o.Object)
+		f.IsCommon = !o.takesOutsideTraffic(set) || w.isThirdParty(o)
 	}
+}
+
+// isThirdParty reports whether another project wrote a workload's manifest, or the image of its only pod. A team that
+// runs several pods wants updates without errors, whoever wrote the application.
+func (w *reportBuilder) isThirdParty(o podOwner) bool {
+	if w.Source == nil {
+		return false
+	}
+	isSingle := o.intParam("replicas") <= 1 && !o.isAutoscaled && o.GetKind() != "Rollout"
+	image := o.PodSpec.Containers[prestop.ServingContainer(o.PodSpec)].Image
+	return w.Source.IsForeign(o.Object) || isSingle && w.Source.IsForeignImage(o.Object, image)
 }

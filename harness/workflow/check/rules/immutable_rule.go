@@ -105,10 +105,10 @@ func updateFindings(was, now manifest.Object, locate func(field string) render.O
 		field = yamlpos.JoinPath(append(slices.Clone(first.Path[:len(first.Path)-1]), "type"))
 		out.Summary = fmt.Sprintf("Applying this %s does not remove the existing %s (%s), so %s.", kind,
 			first.Field(), first.Message, outcome)
-		out.Fixes[0].Description = removalRemedy(now, first.Path) + ", and accept this finding"
+		out.Fixes[0].Description = removalRemedy(now, first.Path) + ", and accept this problem"
 	} else if kind == "StatefulSet" {
 		out.Fixes = append(out.Fixes, findings.Fix{Cost: "existing claims keep their size and class", Unverified: true,
-			Description: "just before this change is applied, run kubectl delete --cascade=orphan on the StatefulSet, and accept this finding"})
+			Description: "just before this change is applied, run kubectl delete --cascade=orphan on the StatefulSet, and accept this problem"})
 	}
 	SetOrigin(&out.Finding, locate(field))
 	return []Finding{out}

@@ -87,7 +87,7 @@ func (c workloadChange) safeRemovals(isServerSide bool) (out []findings.Fix) {
 	if isServerSide {
 		first = "apply only spec.replicas with kubectl apply --server-side and another --field-manager"
 	}
-	const accept = ", and accept this finding"
+	const accept = ", and accept this problem"
 	// Helm compares with its own record of the release, and a replace compares with nothing.
 	if isServerSide || o.Flux == nil && !manifest.SyncPolicyOf(o).Replaces {
 		out = append(out, findings.Fix{Description: "just before this change is applied, " + first + accept, Unverified: true})

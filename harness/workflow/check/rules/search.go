@@ -57,7 +57,7 @@ func (w *reportBuilder) searchFindings(groups []*specGroup) (out []Finding) {
 			fmt.Sprintf("--deep: %s is too short for a single move", w.FaultSearchDuration))}}
 	}
 	w.report.Notes = append(w.report.Notes,
-		fmt.Sprintf("searched: all scripts of up to %d moves, at up to %d replicas", moves, maxSearchReplicas))
+		fmt.Sprintf("searched: all sequences of up to %d moves, at up to %d replicas", moves, maxSearchReplicas))
 	for _, d := range jobs {
 		reported := map[string]bool{}
 		for _, f := range d.result.Faults {
