@@ -215,7 +215,7 @@ func (a *app) check(cmd *cobra.Command, paths []string, f *checkFlags) error {
 	if err := a.writeOutputs(outputs, render); err != nil {
 		return err
 	}
-	return exitWith(code, a.pointToTest(cmd, paths, outputs, r))
+	return exitWith(code, a.pointToTest(outputs, r))
 }
 
 // checkExitCode returns the exit code for a report. A check that examined nothing does not pass.

@@ -121,7 +121,7 @@ func TestFixChangesOnlyWhatIsSelectedAndSafe(t *testing.T) {
 		"pipe":         {files: two, args: "- --fix", code: exit.CodeUsage, output: "piped input"},
 		"diff as JSON": {files: two, args: ". --diff -o json", code: exit.CodeUsage, output: "FORMAT=FILE"},
 		"accepted": {files: map[string]string{"a.yaml": "# reckon.dev/accept: restart: it runs at night\n" + stoppingDeployment("a")},
-			args: ". --fix --rule restart", output: "its findings are accepted"},
+			args: ". --fix --rule restart", output: "its problems are accepted"},
 		"link in the repository": {files: map[string]string{"a.yaml": "-> real/a.txt", "real/a.txt": stoppingDeployment("a")},
 			args: ". --fix", changed: []string{"real/a.txt"}},
 		"link to an allowed directory": {

@@ -52,32 +52,16 @@ func testCommandFor(cmd *cobra.Command, paths []string, compares bool) []string 
 	return words
 }
 
-// testPointerLead returns the words that introduce "reckon test" after a check, or "" if that
-// command would have nothing to add.
-func testPointerLead(r *findings.Report) string {
-	isReproducible := func(f findings.Finding) bool { return len(f.ReproduceArgs) > 0 }
-	failing := r.Failing()
-	switch {
-	case slices.ContainsFunc(failing, isReproducible):
-		return "To confirm this on real controllers: "
-	case len(failing) > 0 || r.Diff != nil || r.NothingChecked():
-		return "" // fix the input first; a comparison may have no changed workload
-	case len(r.Rollouts) > 0:
-		return "To test the Rollouts on real controllers: "
-	}
-	return ""
-}
-
-// pointToTest ends a check's text report with a line that suggests "reckon test". It does so only on
-// a terminal, because scripts read the totals from the last line.
-func (a *app) pointToTest(cmd *cobra.Command, paths []string, outputs []output, r *findings.Report) error {
-	lead := testPointerLead(r)
+// pointToTest ends the text report of Rollouts without errors with a line that suggests "reckon test". It does so only
+// on a terminal, because scripts read the totals from the last line.
+func (a *app) pointToTest(outputs []output, r *findings.Report) error {
 	showsText := slices.Contains(outputs, output{format: "text"}) && a.writesToTerminal() && !a.quiet
-	words := testCommandFor(cmd, paths, true)
-	if lead == "" || !showsText || a.system() != "linux" || words == nil {
+	helps := len(r.Rollouts) > 0 && len(r.Failing()) == 0 && r.Diff == nil && !r.NothingChecked()
+	if !helps || !showsText || a.system() != "linux" || r.TestCommand == nil {
 		return nil
 	}
 	page := report.NewPrinter(a.Out, 0) // one line, so that the command can be copied
-	page.PrintParagraph(lead, strings.Join(lists.Map(words, findings.ShellQuote), " "))
+	command := strings.Join(lists.Map(r.TestCommand, findings.ShellQuote), " ")
+	page.PrintParagraph("To test the Rollouts on real controllers: ", command)
 	return page.Err()
 }

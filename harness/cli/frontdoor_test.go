@@ -184,16 +184,16 @@ func TestCheckPointsToTestWhereThatHelps(t *testing.T) {
 		onTerminal bool
 		want       string
 	}{
-		"an error": {[]string{unsafe, "-n", "shop", "--repo", "a=.", "--repo", "b=.", "--strict"}, true,
-			"To confirm this on real controllers: reckon test '" + unsafe + "' --namespace shop --repo a=. --repo b=.\n"},
-		"no error":            {[]string{safe}, true, "To test the Rollouts on real controllers: reckon test '" + safe + "'\n"},
-		"an invalid manifest": {[]string{invalid}, true, ""},
-		"a script":            {[]string{unsafe}, false, ""},
-		"quiet":               {[]string{unsafe, "-q"}, true, ""},
-		"JSON":                {[]string{unsafe, "-o", "json"}, true, ""},
+		"no error": {[]string{safe, "-n", "shop", "--repo", "a=.", "--repo", "b=.", "--strict"}, true,
+			"To test the Rollouts on real controllers: reckon test '" + safe + "' --namespace shop --repo a=. --repo b=.\n"},
+		"an error, which has its own command": {[]string{unsafe}, true, ""},
+		"an invalid manifest":                 {[]string{invalid}, true, ""},
+		"a script":                            {[]string{safe}, false, ""},
+		"quiet":                               {[]string{safe, "-q"}, true, ""},
+		"JSON":                                {[]string{safe, "-o", "json"}, true, ""},
 	} {
 		out, _ := execute(t, c.onTerminal, append([]string{"check"}, c.args...)...) // findings are an error
-		if out == "" || !strings.HasSuffix(out, c.want) || c.want == "" && strings.Contains(out, "reckon test") {
+		if out == "" || !strings.HasSuffix(out, c.want) || c.want == "" && strings.Contains(out, "To test") {
 			t.Errorf("%s: want the ending %q, got:\n%s", name, c.want, out)
 		}
 	}

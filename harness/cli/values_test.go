@@ -263,7 +263,7 @@ func TestTheMarkersAreNextToFixes(t *testing.T) {
 	report := m.run("check", "plain", "-v", "--against", "HEAD") + m.run("check", ".", "-v")
 	for _, want := range []string{"+++ b/chart/values.yaml", "+++ b/deploy/file-values.yaml", "+++ b/deploy/apps.yaml",
 		"+++ b/overlay/kustomization.yaml", "+++ b/plain/rollout.yaml", "+++ b/plain/workloads.yaml",
-		"env[PASSWORD].value"} {
+		"variable PASSWORD"} {
 		if !strings.Contains(report, want) {
 			t.Errorf("the reports lack %q", want)
 		}

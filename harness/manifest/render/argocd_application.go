@@ -40,6 +40,8 @@ var (
 type argoState struct {
 	expander    *appset.Expander
 	renderAgain func(manifest.Object, replacedFiles) ([]manifest.Object, error)
+	// written is the value of Result.Applications.
+	written []manifest.Object
 	// pendingSets are the ApplicationSets that are not expanded yet.
 	pendingSets []manifest.Object
 	clusters    []appset.Cluster
@@ -154,9 +156,9 @@ func (p *planner) addObjects(objects []manifest.Object) {
 		p.observe(o)
 		switch {
 		case isArgo(o, "Application"):
-			all = append(all, o)
+			all, p.argo.written = append(all, o), append(p.argo.written, o)
 		case isArgo(o, "ApplicationSet"):
-			p.argo.pendingSets = append(p.argo.pendingSets, o)
+			p.argo.pendingSets, p.argo.written = append(p.argo.pendingSets, o), append(p.argo.written, o)
 		default:
 			p.found.Objects = append(p.found.Objects, o)
 		}

@@ -81,6 +81,9 @@ type Result struct {
 	// NoWorkloadErr is the error that Options.AllowsNoWorkload has suppressed, or nil.
 	NoWorkloadErr error
 	Objects       *manifest.Set
+	// Applications holds the Applications and ApplicationSets that are written in the files, once for each time that
+	// they were found.
+	Applications []manifest.Object
 	// ControllerPins lists where the files fix the version of Argo Rollouts, oldest version first.
 	ControllerPins []ControllerPin
 	// TraefikGroups lists the values that the files give to the --traefik-api-group of Argo Rollouts.
@@ -220,7 +223,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	if err != nil && !o.AllowsNoWorkload {
 		return nil, err
 	}
-	s.NoWorkloadErr = err
+	s.NoWorkloadErr, s.Applications = err, p.argo.written
 	markAddOns(f.Unrendered)
 	objects := slices.Concat(found.Objects, p.plannedApplications())
 	f.Unrendered = append(f.Unrendered, s.unparsableObjects(objects, f.Problems)...)

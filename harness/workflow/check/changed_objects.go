@@ -57,10 +57,7 @@ func changedObjects(old, now *revision) []findings.Change {
 	}
 	var all []entry
 	users := usersByObject(now.Objects)
-	objectsOf := func(v *revision) []manifest.Object {
-		return lists.Unique(slices.Concat(v.Objects.Objects(), v.Objects.Unindexed))
-	}
-	for _, p := range differingObjects(objectsOf(old), objectsOf(now)) {
+	for _, p := range differingObjects(old.allObjects(), now.allObjects()) {
 		c, o := findings.Change{Action: findings.ActionChanged}, p.now
 		switch {
 		case p.now.Unstructured == nil && now.Hides(p.was), p.was.Unstructured == nil && old.Hides(p.now):
@@ -98,6 +95,18 @@ func changedObjects(old, now *revision) []findings.Change {
 		out.UsedBy = lists.Unique(out.UsedBy)
 		return out
 	})
+}
+
+// allObjects returns the objects of every kind, including Argo CD's.
+func (v *revision) allObjects() []manifest.Object {
+	out := append(v.Objects.Objects(), lists.Filter(v.Objects.Unindexed, manifest.OwnsPods)...)
+	if v.Source != nil {
+		keyOf := func(o manifest.Object) string { return manifest.DigestOf(o.Location(), o.Object) }
+		for _, copies := range lists.GroupBy(v.Source.Applications, keyOf) {
+			out = append(out, copies[0])
+		}
+	}
+	return out
 }
 
 // differingObjects pairs the objects of two revisions by name, and returns the pairs that differ. Among namesakes, it

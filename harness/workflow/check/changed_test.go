@@ -49,7 +49,7 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 		"a limit":    {"api.yaml", "1Gi", "2Gi", "changed: Deployment default/api: memory limit 1Gi → 2Gi (replaces"},
 		"a variable": {"api.yaml", "hunter2", "hunter3", "changed: Deployment default/api: variable A (replaces the pods)\n"},
 		"a Secret": {"db.yaml", "hunter2", "hunter3",
-			"changed: Secret default/db: key PASSWORD; used by Deployment default/api\n"},
+			"changed: Secret db: key PASSWORD; used by Deployment default/api\n"},
 		"a port": {"port.yaml", "port: 80", "port: 81",
 			"changed: Service default/api: port 80 → 81; used by Deployment default/api\n"},
 		"a probe": {"api.yaml", probe, "",

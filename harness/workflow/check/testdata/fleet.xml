@@ -4,7 +4,7 @@
     <properties>
       <property name="version argo-rollouts" value="v1.8.2"></property>
       <property name="summary" value="Checked 6 of 6 Rollouts (1 only in part) against Argo Rollouts v1.8.2 (the default of --version): 5 errors, 12 warnings."></property>
-      <property name="note" value="not checked: default/mail (base with services/mail/values.yaml): minPodsPerReplicaSet: a minimum of 2 pods exceeds the replicas (1), so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later"></property>
+      <property name="note" value="not checked: some rules for default/mail (base with services/mail/values.yaml): minPodsPerReplicaSet: a minimum of 2 pods exceeds the replicas (1), so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later"></property>
     </properties>
     <testcase name="default/cart" classname="services/cart/values.yaml">
       <failure message="A rollback sends 100 % of traffic to 1 of 20 pods (20x the normal load)." type="rollback"><![CDATA[error rollback at base/values.yaml:11
