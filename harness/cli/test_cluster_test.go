@@ -70,6 +70,33 @@ func TestAChangeIsTestedOnARealAPIServer(t *testing.T) {
 	}
 }
 
+// The quota leaves no room for a surge in either state, which only a run of the old one shows.
+func TestTheOldStateRunsAfterHarmAndResumes(t *testing.T) {
+	tier.Long.SkipUnlessEnabled(t)
+	t.Parallel()
+	const quota = "---\n{apiVersion: v1, kind: ResourceQuota, metadata: {name: pods, namespace: shop}, " +
+		"spec: {hard: {pods: '2'}}}\n"
+	p, repo := newSandbox(t), t.TempDir()
+	commitFiles(t, repo, map[string]string{"web.yaml": smallDeployment + quota})
+	changed := strings.Replace(smallDeployment, "image: web:1", "image: web:2, args: [-v]", 1)
+	saveFile(t, filepath.Join(repo, "web.yaml"), changed+quota)
+	cmd := exec.Command(p.reckon, "test", ".", "--against", "main", "-o", "json", "--results", p.results,
+		"--clusters", p.clusters)
+	cmd.Dir = repo
+	first := p.startCommand(cmd)
+	first.await("running the old state")
+	first.signal(syscall.SIGINT)
+	first.expectExit(exit.CodeAborted)
+
+	second := p.start("test", "--resume", "--results", p.results, "-o", "json")
+	second.await("1 of 2 runs are done")
+	second.expectExit(exit.CodePass)
+	if got := answersIn(t, second.stdout.String()); !strings.HasPrefix(got, "known not-applicable") {
+		t.Errorf("the resumed test answers %q", got)
+	}
+	p.expectNoLeaks(nil)
+}
+
 const waitingPreview = `apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata: {name: web, namespace: shop}

@@ -228,6 +228,40 @@ func TestMergeReportAndHistoryGiveTheAnswersOfATest(t *testing.T) {
 	}
 }
 
+// deferredTest is like recordedTest, but shop/checkout is the only row, and the other cell is its old state, which
+// has not been selected or run.
+func deferredTest(t *testing.T, guard string) string {
+	t.Helper()
+	planned := rollbackSheet(func(run *scorecard.PlannedRun) { run.OldCell, run.Guards = ordersRollback, []string{guard} })
+	planned.Rows = planned.Rows[:1]
+	results := recordedTest(t, planned, 1)
+	m, err := campaign.Find(results, campaign.LatestAlias)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.ShardInfo = &campaign.ShardInfo{Shard: plan.Shard{Number: 1, Total: 1}, AllCellNames: m.SelectedCells}
+	text, _ := json.Marshal(m) // it was decoded from JSON
+	saveFile(t, filepath.Join(m.Dir(results), campaign.ManifestFile), string(text))
+	return results
+}
+
+func TestTheOldStateIsMissingOnlyAfterHarm(t *testing.T) {
+	t.Parallel()
+	for guard, want := range map[string]struct {
+		answer string
+		code   int
+	}{"stuck": {"safe", exit.CodePass}, "overload": {"not-tested", exit.CodeInconclusive}} {
+		results := deferredTest(t, guard)
+		if _, stdout, _ := inProcess(t, "report", results, "-o", "json"); answersIn(t, stdout) != want.answer {
+			t.Errorf("%s: report answers %q, want %q", guard, answersIn(t, stdout), want.answer)
+		}
+		code, stdout, stderr := inProcess(t, "merge", results, "--results", t.TempDir(), "-o", "json")
+		if got := answersIn(t, stdout); got != want.answer || code != want.code {
+			t.Errorf("%s: merge answers %q with exit code %d, want %v\n%s", guard, got, code, want, stderr)
+		}
+	}
+}
+
 func TestPrintDrillGivesADrillThatCanBePlanned(t *testing.T) {
 	t.Parallel()
 	file := saveFile(t, filepath.Join(t.TempDir(), "web.yaml"), smallDeployment)

@@ -185,10 +185,10 @@ func (v scorecardView) scope() string {
 		out += fmt.Sprintf("; %d not selected by --workload", v.NotSelected)
 	case v.baseline() != "": // a comparison always has --all, and an upgrade concerns only Rollouts
 		out += fmt.Sprintf("; %d not selected", v.NotSelected)
-	default:
+	case v.Choice == "":
 		out += fmt.Sprintf("; %d not selected (see --all)", v.NotSelected)
 	}
-	return out + "."
+	return strings.TrimSpace(out + ". " + v.Choice)
 }
 
 // fidelity says what every answer rests on, or returns "" if there is none.

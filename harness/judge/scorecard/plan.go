@@ -84,6 +84,8 @@ type Scope struct {
 	Unchanged   int `json:"unchanged,omitempty"`
 	// IsSelectedByName reports that the user named the workloads to test.
 	IsSelectedByName bool `json:"selectedByName,omitempty"`
+	// Choice is the sentence that says how Reckon chose the workloads or the questions, if it left out any.
+	Choice string `json:"choice,omitempty"`
 	// FailOn is Caution if that answer fails the test too.
 	FailOn Answer `json:"failOn,omitempty"`
 	// Unread lists what check could not read. Each item fails the test, as it fails check.

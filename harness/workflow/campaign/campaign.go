@@ -43,7 +43,8 @@ const (
 )
 
 // Manifest is a campaign's plan, stored in campaign.json. It is written before anything is built,
-// and only a chaos sweep and the reruns of a gate extend it. Results are in the run directories.
+// and only a chaos sweep, the reruns of a gate and the old state of a test extend it. Results are in the run
+// directories.
 type Manifest struct {
 	Format string `json:"format"`
 	ID     string `json:"id"`

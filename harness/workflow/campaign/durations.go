@@ -86,9 +86,9 @@ type UnfinishedRun struct {
 	Elapsed time.Duration
 }
 
-// EstimateRemaining predicts how long the runs take at the given parallelism. The result is never
+// EstimateRemaining predicts how long the runs take at a mean parallelism above 0. The result is never
 // less than the longest run.
-func (d *DurationHistory) EstimateRemaining(runs []UnfinishedRun, parallel int) DurationEstimate {
+func (d *DurationHistory) EstimateRemaining(runs []UnfinishedRun, parallel float64) DurationEstimate {
 	var sum, longest DurationEstimate
 	for _, r := range runs {
 		of := d.Estimate(r.Cell)
@@ -97,9 +97,9 @@ func (d *DurationHistory) EstimateRemaining(runs []UnfinishedRun, parallel int) 
 		longest = DurationEstimate{max(longest.LowerQuartile, of.LowerQuartile), max(longest.Median, of.Median),
 			max(longest.UpperQuartile, of.UpperQuartile)}
 	}
-	n := time.Duration(max(1, parallel))
-	return DurationEstimate{max(longest.LowerQuartile, sum.LowerQuartile/n), max(longest.Median, sum.Median/n),
-		max(longest.UpperQuartile, sum.UpperQuartile/n)}
+	spread := func(d time.Duration) time.Duration { return time.Duration(float64(d) / parallel) }
+	return DurationEstimate{max(longest.LowerQuartile, spread(sum.LowerQuartile)),
+		max(longest.Median, spread(sum.Median)), max(longest.UpperQuartile, spread(sum.UpperQuartile))}
 }
 
 // historySize is the number of recent runs that LoadDurations reads.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/interrupt"
@@ -109,6 +110,7 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 	first := inputs[0]
 	var wrong []string
 	has := map[string]string{} // cell name to the input that has it
+	planned := sets.New(first.allCells()...)
 	for _, p := range inputs {
 		if p.PlanHash != first.PlanHash {
 			wrong = append(wrong, describePlanMismatch(first, p))
@@ -123,7 +125,7 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 			continue
 		}
 		for _, cell := range p.SelectedCells {
-			if other, twice := has[cell]; twice {
+			if other, twice := has[cell]; twice && (p.ShardInfo == nil || planned.Has(cell)) { // else both needed it
 				wrong = append(wrong, fmt.Sprintf("%s and %s both contain %s", other, p.name(), p.describeCell(cell)))
 				break
 			}
@@ -207,7 +209,8 @@ func (p MergeInput) allCells() []string {
 	if p.ShardInfo != nil {
 		return p.ShardInfo.AllCellNames
 	}
-	return plan.CellNames(p.Plan.Cells)
+	deferred := p.DeferredCells()
+	return slices.DeleteFunc(plan.CellNames(p.Plan.Cells), deferred.Has)
 }
 
 // Merge combines compatible shards into one campaign below results. It judges their runs again and
@@ -218,7 +221,11 @@ func Merge(ctx context.Context, results string, inputs []MergeInput, began time.
 	first := inputs[0]
 	m := Manifest{StartTime: began, ReckonVersion: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan,
 		Test: first.Test, Gate: first.Gate}
-	cells := first.Plan.CellsNamed(first.allCells())
+	names := slices.Clone(first.allCells())
+	for _, p := range inputs { // a shard of a test may have added runs of the old state
+		names = append(names, p.SelectedCells...)
+	}
+	cells := first.Plan.CellsNamed(names)
 	if m.Gate != nil { // each shard has added its own reruns
 		cells = slices.DeleteFunc(cells, plan.Cell.IsRerun)
 		for _, p := range inputs {

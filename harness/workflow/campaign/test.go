@@ -1,8 +1,11 @@
 package campaign
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/judge/scorecard"
 )
@@ -86,4 +89,23 @@ func nounFor(subcommand string) string {
 		return "test"
 	}
 	return "campaign"
+}
+
+// DeferredCells returns the cells of a test that run only to explain harm, and have not been selected for that.
+// Tests of older versions of Reckon have selected them from the start, perhaps for another shard.
+func (m *Manifest) DeferredCells() sets.Set[string] {
+	if m.Test == nil {
+		return nil
+	}
+	out := m.Test.Scorecard.DeferredCells().Delete(m.SelectedCells...)
+	if m.ShardInfo != nil {
+		out.Delete(m.ShardInfo.AllCellNames...)
+	}
+	return out
+}
+
+// Select adds cells of its plan to a test, and saves its manifest.
+func (c *Campaign) Select(results string, names []string) error {
+	c.SelectedCells = append(c.SelectedCells, names...)
+	return c.write(filepath.Join(c.Dir(results), ManifestFile))
 }

@@ -173,8 +173,8 @@ func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun,
 		parallel = c.Job.Shards * x.runsPerPod()
 	}
 	x.progress.BeginCampaign(c.RunCount(), left, parallel, campaign.LoadDurations(x.flags.ResultsDir))
-	if n, ok := remaining.PacedRuns(); ok && c.Job == nil {
-		x.progress.FollowPace(n)
+	if c.Job == nil && (c.Test != nil || remaining.Batches()[0].IsPaced) {
+		x.progress.FollowPace(remaining.Pace())
 	}
 	if c.Gate != nil && c.Gate.Cases != nil {
 		x.progress.OmitSteps()
@@ -182,7 +182,11 @@ func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun,
 	if c.Test != nil {
 		x.progress.ShowAnswers(func(cell string, v judge.Verdict) string { return labelForRun(c.Test.Scorecard, cell, v) })
 	}
-	x.progress.Printf("%s %s: %s", c.Noun(), c.ID, x.progress.Summary())
+	summary := x.progress.Summary()
+	if len(left) == c.RunCount() && len(c.DeferredCells()) > 0 {
+		summary += "; a problem adds a run of the old state"
+	}
+	x.progress.Printf("%s %s: %s", c.Noun(), c.ID, summary)
 }
 
 // absDrillPath returns the absolute path of a drill file. Other drill names are returned unchanged.

@@ -90,7 +90,19 @@ func (x *Executor) runInJob(ctx context.Context, access *trust.Access, left []ca
 	if err != nil {
 		return err
 	}
-	return x.report(results, codes...)
+	old, err := x.addOldRuns(results)
+	if err != nil {
+		return err
+	}
+	if len(old) == 0 || len(codes) > 0 {
+		return x.report(results, codes...)
+	}
+	x.announceOldRuns(old, 0)
+	more, codes, err := x.collectFromJob(ctx, access, old, 0)
+	if err != nil {
+		return err
+	}
+	return x.report(append(results, more...), codes...)
 }
 
 // collectFromJob runs the runs in a Job, and returns their results and the exit codes for the Job

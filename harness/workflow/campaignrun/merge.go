@@ -27,6 +27,9 @@ func (x *Executor) merge(ctx context.Context, pieces []campaign.MergeInput, lack
 	}
 	defer c.Unlock()
 	x.campaign, x.done = c, done
+	if _, err := x.addOldRuns(nil); err != nil { // if a shard was killed before it added them, they are missing
+		return err
+	}
 	for _, what := range lacks {
 		progress.PrintError(x.Stderr, what+" is missing")
 	}

@@ -102,6 +102,12 @@ func (x *Executor) loadRuns(ctx context.Context, c *campaign.Campaign, parallel 
 	if err != nil {
 		return nil, err
 	}
+	x.campaign = c
+	old, err := x.addOldRuns(nil) // the test may have been killed before it added them
+	if err != nil {
+		return nil, err
+	}
+	left = append(left, old...)
 	x.setCampaign(c, left, parallel)
 	if now := x.engine.ReckonVersion; c.ReckonVersion != now {
 		x.progress.Printf("the %s was started by reckon %s and continues with %s; its plan, predictions and results are unchanged",

@@ -68,13 +68,21 @@ func LoadTest(results string, m *campaign.Manifest) (*TestResult, error) {
 			t.results = append(t.results, scheduler.Result{Cell: c, Outcome: &engine.RunResult{Dir: dirs[i], Run: run}})
 		}
 	}
+	t.manifest = new(*m) // if the test was killed, it may not have added the runs of the old state
+	t.manifest.SelectedCells = slices.Concat(m.SelectedCells, t.neededOldCells())
 	return t, nil
 }
 
 // Scorecard returns the answers. Its links to the reports of runs are relative to dir.
 func (t *TestResult) Scorecard(dir string) scorecard.Scorecard {
-	var runs []scorecard.Run
-	pending := t.pendingCells()
+	planned := t.manifest.Test.Scorecard
+	card := testplan.Fill(planned, t.runs(dir, t.pendingCells()))
+	t.addVersionDifferences(&card, planned)
+	return card
+}
+
+// runs returns the results with links relative to dir. pending replaces those of some cells with a reason.
+func (t *TestResult) runs(dir string, pending map[string]string) (runs []scorecard.Run) {
 	for cell, reason := range pending {
 		runs = append(runs, scorecard.Run{Cell: cell, NotRun: reason})
 	}
@@ -91,10 +99,7 @@ func (t *TestResult) Scorecard(dir string) scorecard.Scorecard {
 		}
 		runs = append(runs, run)
 	}
-	planned := t.manifest.Test.Scorecard
-	card := testplan.Fill(planned, runs)
-	t.addVersionDifferences(&card, planned)
-	return card
+	return runs
 }
 
 // hasEnded reports whether a run came to an end of its own, with a verdict or an error.
@@ -119,10 +124,13 @@ func (t *TestResult) pendingCells() map[string]string {
 		ended[r.Cell.Name]++
 	}
 	reasons, selected := map[string]string{}, sets.New(t.manifest.SelectedCells...)
+	deferred := t.manifest.DeferredCells()
 	for _, c := range t.manifest.Plan.Cells {
-		if !selected.Has(c.Name) {
+		switch {
+		case deferred.Has(c.Name):
+		case !selected.Has(c.Name):
 			reasons[c.Name] = "it runs in another shard"
-		} else if ended[c.Name] < c.Repetitions {
+		case ended[c.Name] < c.Repetitions:
 			reasons[c.Name] = "the test did not finish"
 		}
 	}

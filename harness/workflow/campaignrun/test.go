@@ -7,6 +7,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -19,6 +20,9 @@ func (x *Executor) RunTest(ctx context.Context, m campaign.Manifest) error {
 	cells, err := x.selectTestCells(&m)
 	if err != nil {
 		return exit.UsageError(fmt.Errorf("--shard: %w", err))
+	}
+	if choice := m.Test.Scorecard.Choice; choice != "" && len(cells) > 0 {
+		x.progress.Printf("%s", choice)
 	}
 	switch {
 	case len(cells) == 0:
@@ -34,13 +38,14 @@ func (x *Executor) RunTest(ctx context.Context, m campaign.Manifest) error {
 	}
 	s := x.newSuite(&plan.Plan{Drill: m.Plan.Drill, Parallel: m.Plan.Parallel, Cells: cells})
 	s.Prepare = x.beginAndPrepare(m)
-	return x.runAndReport(ctx, s.RunWithoutGinkgo)
+	return x.runAndReport(ctx, x.thenOldState(s, m.Plan))
 }
 
-// selectTestCells returns the cells that this machine runs, and notes the shard in m. Shards beyond the
+// selectTestCells returns the cells that this machine runs first, and notes the shard in m. Shards beyond the
 // number of cells are empty.
 func (x *Executor) selectTestCells(m *campaign.Manifest) ([]plan.Cell, error) {
-	all := m.Plan.Cells
+	deferred := m.DeferredCells()
+	all := lists.Filter(m.Plan.Cells, func(c plan.Cell) bool { return !deferred.Has(c.Name) })
 	if x.flags.Shard == "" {
 		return all, nil
 	}
@@ -83,7 +88,7 @@ func (x *Executor) ResumeTest(ctx context.Context, name string) error {
 		c.Unlock()
 		return exit.WrapResumeError(err)
 	}
-	return x.finish(ctx, left, x.remainingSuite(&p, left).RunWithoutGinkgo)
+	return x.finish(ctx, left, x.thenOldState(x.remainingSuite(&p, left), &p))
 }
 
 // resumeRealImageTest plans the stored drill again, because the stored plan lacks the values that the pods need. It
@@ -102,7 +107,7 @@ func (x *Executor) resumeRealImageTest(ctx context.Context, c *campaign.Campaign
 		c.Unlock()
 		return exit.WrapResumeError(err)
 	}
-	return x.finish(ctx, left, x.remainingSuite(p, left).RunWithoutGinkgo)
+	return x.finish(ctx, left, x.thenOldState(x.remainingSuite(p, left), p))
 }
 
 // reportTest stores and prints the scorecard. all holds the results of every run of the campaign.

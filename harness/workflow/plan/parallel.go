@@ -2,8 +2,10 @@ package plan
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"sync"
+	"time"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -129,15 +131,35 @@ func repeatableQueues(cells []Cell, m machine.Resources) []Queue {
 // ConcurrentRuns returns the largest number of runs that execute at once.
 func (p *Plan) ConcurrentRuns() int { return p.Batches()[0].ConcurrentRuns() }
 
-// pacedRunMilliCPU is the CPU time for each run in progress, once pacing has filled the machine. It includes
-// the clusters, and the share that pacing leaves idle.
-const pacedRunMilliCPU = 220
+// busyRunMilliCPU is what a run uses that sends requests or does not wait between its moves. It includes a share
+// of the clusters, and what pacing leaves idle.
+const busyRunMilliCPU = 300
 
-// PacedRuns returns how many runs are likely to execute at once on an idle machine. ok is false if runs do
-// not wait for idle CPU time, so that ConcurrentRuns applies.
-func (p *Plan) PacedRuns() (n int, ok bool) {
-	first := p.Batches()[0]
-	return min(first.ConcurrentRuns(), max(1, int(1000*thisMachine().CPUs/pacedRunMilliCPU))), first.IsPaced
+// cpuBoundOn returns the time that a batch needs for its CPU time alone, or 0 if the user chose its parallelism.
+func (b Batch) cpuBoundOn(m machine.Resources) time.Duration {
+	if !b.BacksOff {
+		return 0
+	}
+	var busy time.Duration
+	for _, q := range b.Queues {
+		for _, c := range q.Cells {
+			var params struct{ Fast bool }
+			_ = json.Unmarshal(c.Params, &params) // LoadScenario reports invalid parameters
+			if b.IsPaced || params.Fast {
+				busy += c.ExpectedDuration() * time.Duration(c.Repetitions)
+			}
+		}
+	}
+	return time.Duration(float64(busy) * busyRunMilliCPU / 1000 / m.CPUs)
+}
+
+// Pace returns the total time of the runs divided by ExpectedDuration: how many execute at once on average.
+func (p *Plan) Pace() float64 {
+	var total float64
+	for _, c := range p.Cells {
+		total += c.ExpectedDurationSec * float64(c.Repetitions)
+	}
+	return max(total, 1) / max(p.ExpectedDuration().Seconds(), 1)
 }
 
 // runsThatFit returns the largest number of concurrent runs that fit on m, in whichever order they start.

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
@@ -94,6 +95,17 @@ func TestRunsWithRequestsOverlapAndShareACluster(t *testing.T) {
 		}
 		if got != want || !b.IsPaced {
 			t.Errorf("%d GiB: got %q, paced: %t; want %q, paced", memory>>30, got, b.IsPaced, want)
+		}
+	}
+}
+
+func TestBusyRunsAreLimitedByTheCPUs(t *testing.T) {
+	t.Parallel()
+	for params, want := range map[string]time.Duration{`{"fast": true}`: 63 * time.Second, `{}`: 0} {
+		cell := Cell{Params: []byte(params), ExpectedDurationSec: 30, Repetitions: 14}
+		b := Batch{Queues: []Queue{{Cells: []Cell{cell}, ConcurrentRuns: 14}}, BacksOff: true}
+		if got := b.cpuBoundOn(machine.Resources{CPUs: 2}); got != want {
+			t.Errorf("%s: got %s, want %s", params, got, want)
 		}
 	}
 }

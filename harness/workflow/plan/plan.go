@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutproblem"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/machine"
 )
 
 // Plan lists the cells that running a drill will execute.
@@ -130,10 +131,12 @@ func (p *Plan) Hash() string {
 
 // ExpectedDuration estimates how long the plan takes on this machine. It is never less than
 // the longest run.
-func (p *Plan) ExpectedDuration() time.Duration {
+func (p *Plan) ExpectedDuration() time.Duration { return p.durationOn(thisMachine()) }
+
+func (p *Plan) durationOn(m machine.Resources) time.Duration {
 	var expected time.Duration
-	for _, b := range p.Batches() {
-		var longest time.Duration
+	for _, b := range p.batchesOn(m) {
+		longest := b.cpuBoundOn(m)
 		for _, q := range b.Queues {
 			var total time.Duration
 			for _, c := range q.Cells {

@@ -3,7 +3,6 @@ package progress
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -234,7 +233,7 @@ func FormatDuration(d time.Duration) string {
 // A pace measures how many runs overlap if idle CPU time limits them rather than a fixed number.
 type pace struct {
 	// expected is the number to assume at first.
-	expected int
+	expected float64
 	// since is the start of the first run, and ended the total duration of the runs that have ended.
 	since time.Time
 	ended time.Duration
@@ -245,17 +244,17 @@ const rampUp = time.Minute
 
 // FollowPace makes the estimate assume the expected number of concurrent runs at first, and then the number
 // that it observes. Call it before any run starts.
-func (p *Tracker) FollowPace(expected int) {
+func (p *Tracker) FollowPace(expected float64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.pace = &pace{expected: expected}
 }
 
 // concurrentRuns returns the number of runs that will execute at once.
-func (p *Tracker) concurrentRuns(now time.Time) int {
+func (p *Tracker) concurrentRuns(now time.Time) float64 {
 	switch {
 	case p.pace == nil || len(p.waiting) == 0:
-		return p.parallel
+		return float64(max(1, p.parallel))
 	case p.pace.since.IsZero() || now.Sub(p.pace.since) < rampUp:
 		return p.pace.expected
 	}
@@ -263,5 +262,5 @@ func (p *Tracker) concurrentRuns(now time.Time) int {
 	for _, u := range p.active {
 		total += now.Sub(u.since)
 	}
-	return int(math.Round(float64(total) / float64(now.Sub(p.pace.since))))
+	return max(1, float64(total)/float64(now.Sub(p.pace.since)))
 }

@@ -97,11 +97,12 @@ func (c change) syncRuns() []draftRun {
 		t.Caveat = joinPhrases(t.Caveat, "not reverted, because a volume cannot shrink again; its storage class must allow it to grow")
 	}
 	t.Premises = append(t.Premises, c.removedServicePremises()...)
+	if !isReal && slices.ContainsFunc(c.fields, isImage) {
+		t.Caveat = "the new image did not run, and may not exist or start; " + t.Caveat
+	}
 	switch {
-	case c.changesOnlyImages() && isReal:
-		t.oldRun = t.run
 	case c.changesOnlyImages():
-		t.oldRun, t.Caveat = t.run, "the new image did not run, and may not exist or start; "+t.Caveat
+		t.oldRun = t.run
 	case c.startsUpdate():
 		t.oldRun = c.old.commitRun(c.old, c.old.commitScript(rolloutscript.ScriptMove{Keyword: moves.Update}, true))
 		c.old.placePods(&draftRun{run: t.oldRun}, c.old.MinReplicas, true)

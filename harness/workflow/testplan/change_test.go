@@ -70,7 +70,7 @@ func TestChange(t *testing.T) {
 		"an image, no steps":   {stepless, bump(stepless), "shop/web change: [" + sync + ", abort at once, retry, revert] all known"},
 		"a Deployment's image": {deployment, bump(deployment), "Deployment shop/web change: [" + sync + ", revert] all known"},
 		"a variable": {deployment, strings.Replace(deployment, "name: app,", "name: app, env: [{name: A}],", 1),
-			"Deployment shop/web change: [" + sync + ", revert] paired and more"},
+			"Deployment shop/web change: [" + sync + ", revert] paired"},
 		"weights per mille":            {perMille(100), bump(perMille(100)), abortsAtHalf},
 		"a weight below 100 per mille": {perMille(30), bump(perMille(30)), abortsAtHalf},
 		"no update": {canary, canary + service,

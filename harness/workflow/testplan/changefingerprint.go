@@ -79,28 +79,14 @@ func (c change) resizesClaim() bool {
 
 // changesOnlyImages reports whether the two sides differ in images, and in nothing else.
 func (c change) changesOnlyImages() bool {
-	if c.old == nil || c.changesVersion() || c.now.simulatedFingerprint() != c.old.simulatedFingerprint() || len(c.added) > 0 ||
-		!c.startsUpdate() && !c.mapsNewImage {
-		return false
-	}
-	return reflect.DeepEqual(c.old.objectsWithoutImages(), c.now.objectsWithoutImages())
-}
-
-func (w *testedWorkload) objectsWithoutImages() map[string]map[string]any {
-	out := w.renderedObjects()
-	for _, o := range out {
-		pod := tree.MapAt(o, "spec", "template", "spec")
-		for _, container := range slices.Concat(tree.MapsAt(pod, "containers"), tree.MapsAt(pod, "initContainers")) {
-			delete(container, "image")
-		}
-	}
-	return out
+	return !c.changesVersion() && len(c.added) == 0 && (len(c.fields) > 0 || c.mapsNewImage) &&
+		lists.Count(c.fields, isImage) == len(c.fields)
 }
 
 // stepFingerprint covers what the fingerprints of the two sides leave out: how the change gets from one to the other.
 func (c change) stepFingerprint() [sha256.Size]byte {
 	parts := []any{c.changesOnlyImages(), c.startsUpdate(), len(c.editedAddresses()),
-		manifest.SyncPolicyOf(c.now.Object)}
+		len(c.fields) == 0, sets.List(c.questionsOfFields()), manifest.SyncPolicyOf(c.now.Object)}
 	for _, sides := range [][2]*testedWorkload{{c.old, c.now}, {c.now, c.old}} {
 		other := sides[1].renderedObjects()
 		for _, o := range sides[0].manifests.ObjectsDeployedWith(sides[0].Object) {

@@ -23,20 +23,6 @@ func (d *draft) addChange(q Request, c change, row *draftRow) {
 	row.questions = slices.Insert(row.questions, 0, e)
 }
 
-// skipQuestions adds the questions that are not asked of a workload in which only an image changed.
-func (d *draft) skipQuestions(q Request, row *draftRow) {
-	why, note := "which cannot change this answer", "an image cannot change the other answers"
-	if q.Overrides.RealImages {
-		why, note = "which the question change tests", "it starts and stops the pods of both images"
-	}
-	for _, question := range lists.Filter(questions, q.asks) {
-		e := scorecard.PlannedQuestion{Question: question.Question, NotApplicable: "only an image changed, " + why}
-		row.questions = append(row.questions, draftQuestion{PlannedQuestion: e})
-	}
-	d.scope.Notes = lists.Unique(append(d.scope.Notes, "where only an image changed, only the question change was asked, "+
-		"because "+note+"; --question asks the others anyway"))
-}
-
 // asksChange reports whether the request selects the question change.
 func (r Request) asksChange() bool {
 	return r.Against != "" && (len(r.Questions) == 0 || slices.Contains(r.Questions, scorecard.QuestionChange))
@@ -76,8 +62,8 @@ func (d *draft) noteUntestedEdits(c change, row *draftRow) {
 				shown = append(shown, *t.Predicted)
 			}
 			if len(edited) > 0 && isAboutTraffic && !t.run.isReal {
-				e.runs[i].Caveat = joinPhrases(t.Caveat, "the change edits a port, host or path of "+
-					strings.Join(edited, " and ")+", which simulated pods do not test")
+				e.runs[i].Caveat = joinPhrases(t.Caveat, "a port, host or path of "+strings.Join(edited, " and ")+
+					" changed, which simulated pods do not test")
 			}
 		}
 	}

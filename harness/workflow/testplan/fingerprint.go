@@ -11,36 +11,21 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
-	"reckon.dev/reckon/scenarios/shared/userobjects"
 )
 
-// fingerprint is equal for workloads whose runs would be the same apart from names. No two applications are.
+// fingerprint is equal for workloads whose runs would be the same apart from names. No two applications are. It
+// covers the workload, the objects that are deployed with it, and its findings.
 func (w *testedWorkload) fingerprint() [sha256.Size]byte {
-	if w.runsRealImages {
-		return sha256.Sum256(fmt.Append(nil, w.Ref))
-	}
-	return w.simulatedFingerprint()
-}
-
-// simulatedFingerprint covers the workload, the objects that are deployed with it, and its findings.
-func (w *testedWorkload) simulatedFingerprint() [sha256.Size]byte {
-	if w.Problem != "" {
+	if w.runsRealImages || w.Problem != "" {
 		return sha256.Sum256(fmt.Append(nil, w.Ref))
 	}
 	deployed := w.manifests.ObjectsDeployedWith(w.Object)
-	peers, hasAllPeers := w.manifests.PeersOf(w.Object, deployed)
 	hasPodSecurity := slices.ContainsFunc(deployed, func(o manifest.Object) bool { return o.GetKind() == "Namespace" })
-	parts := []any{w.MinReplicas, w.MaxReplicas, w.PDBPods, w.PartialReason, w.Assumptions, w.unmetNeeds(), hasAllPeers,
-		w.manifests.QuotaShares(w.Object, nil), w.manifests.ForeignPolicies(w.Object),
-		userobjects.OmittedContainers(w.manifests, w.Object, userobjects.SimulatedPods),
-		len(userobjects.OmittedPods(w.manifests, w.Object, deployed, peers))}
+	parts := []any{w.PartialReason, w.graphFacts()}
 	for _, o := range append(deployed, w.Object) {
 		if !isMutableConfig(o) {
 			parts = append(parts, relevantContent(o, hasPodSecurity))
 		}
-	}
-	for _, peer := range peers {
-		parts = append(parts, peer.SharedKind, peer.Replicas)
 	}
 	for _, f := range w.findings {
 		parts = append(parts, f.Rule, f.Severity, f.AcceptReason)

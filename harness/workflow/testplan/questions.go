@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
@@ -186,4 +187,9 @@ func (w *testedWorkload) whyNoAnalysis() string {
 // Fill answers the questions of a plan from the runs of its cells.
 func Fill(plan scorecard.Plan, runs []scorecard.Run) scorecard.Scorecard {
 	return scorecard.Fill(plan.WithTraits(rules.TraitsOf), Columns(), runs)
+}
+
+// NeededOldCells returns the cells of the old state that decide whether the harm in some runs is new.
+func NeededOldCells(plan scorecard.Plan, runs []scorecard.Run) sets.Set[string] {
+	return scorecard.NeededOldCells(plan.WithTraits(rules.TraitsOf), runs)
 }

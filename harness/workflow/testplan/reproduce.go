@@ -13,7 +13,7 @@ import (
 
 // askFindings reproduces each error that check predicts, once for each cause.
 func (w *testedWorkload) askFindings() (e draftQuestion) {
-	for _, p := range findings.MergeByCause(lists.Filter(w.findings, isError)) {
+	for _, p := range findings.MergeByCause(w.errorsToReproduce()) {
 		f := p.Finding
 		switch t, isReused := w.runThatShows(f); {
 		case f.Rule == findings.RuleIDUnchecked:

@@ -32,6 +32,8 @@ type change struct {
 	now, old *testedWorkload
 	// added holds the workload's findings that check reports as new or worse.
 	added []findings.Finding
+	// fields holds the result of changedFields, unless old is nil.
+	fields []string
 	// mapsNewImage is set if the new side runs another image than its manifest names, and the old side does not.
 	mapsNewImage bool
 }
@@ -40,7 +42,6 @@ type change struct {
 // the old revision or version.
 func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 	all := q.workloadsOf(in)
-	q.All = true // a change can cause harm that check does not predict
 	selected, err := q.selectFrom(all, in.Report)
 	if err != nil {
 		return nil, exit.UsageError(err)
@@ -62,17 +63,13 @@ func buildComparison(q Request, in *check.Inspection) (*draft, error) {
 	}
 	d.scope.NotSelected, d.scope.Unchanged = len(all)-len(selected), len(selected)-len(changes)
 	for _, same := range lists.GroupBy(changes, change.fingerprints) {
-		c, asked := same[0], q
-		skipsOthers := len(q.Questions) == 0 && c.changesOnlyImages()
-		if skipsOthers {
-			asked.Questions = []scorecard.Question{scorecard.QuestionChange}
+		c := same[0]
+		if len(q.Questions) == 0 {
+			c.limitQuestions()
 		}
-		row := d.addRow(asked, in.Report, lists.Map(same, func(c change) *testedWorkload { return c.now }))
+		row := d.addRow(q, in.Report, lists.Map(same, func(c change) *testedWorkload { return c.now }))
 		for i := range row.questions {
 			c.compare(&row.questions[i])
-		}
-		if skipsOthers {
-			d.skipQuestions(q, row)
 		}
 		if q.asksChange() {
 			d.addChange(q, c, row)
@@ -160,6 +157,9 @@ func (q Request) changesOf(in *check.Inspection, workloads []*testedWorkload) (o
 		var isMapped bool
 		isMapped, c.mapsNewImage = q.images.Replaces(w.manifests.PodTemplate(w.Object))
 		if c.old == nil || isMapped || len(c.added) > 0 || c.changesVersion() || c.changesObjects() {
+			if c.old != nil {
+				c.fields = changedFields(c.old, w)
+			}
 			out = append(out, c)
 		}
 	}
@@ -215,7 +215,7 @@ func (c change) markKnownProblems(e *draftQuestion) {
 
 // compare gives a question what it needs to tell known harm from new harm.
 func (c change) compare(e *draftQuestion) {
-	if c.old == nil {
+	if c.old == nil || c.now.isUnaffected(e.Question) {
 		return
 	}
 	c.old.findRejections()
@@ -263,6 +263,7 @@ func (d *draft) addOldRuns(c change, row *draftRow) {
 		for _, t := range e.runs {
 			if t.oldRun != nil && t.oldRun.label == "" { // a run gets its label when it is added
 				t.oldRun.label = c.now.label(t.oldRun.topic + oldLabelSuffix)
+				t.oldRun.isDeferred = !c.changesVersion()
 				d.runs = append(d.runs, t.oldRun)
 			}
 		}

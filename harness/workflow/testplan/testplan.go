@@ -26,7 +26,7 @@ import (
 type Request struct {
 	check.Request
 	// Workloads holds patterns for NAME or NAMESPACE/NAME. Without any, and unless All is set, a test covers
-	// Rollouts, and the other workloads that have an error or a warning. If there are none, it covers all.
+	// those with the most at stake. With real images it covers all, because check cannot know what those do.
 	Workloads []string
 	All       bool
 	// Questions defaults to those that are not optional.
@@ -117,8 +117,12 @@ func build(q Request, in *check.Inspection) (*draft, error) {
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
+	var choice string
+	if len(q.Workloads) == 0 && !q.All && !q.Overrides.RealImages {
+		selected, choice = chooseByStake(all)
+	}
 	d := &draft{scope: scopeOf(in.Report, selected)}
-	d.scope.NotSelected = len(all) - len(selected)
+	d.scope.NotSelected, d.scope.Choice = len(all)-len(selected), choice
 	for _, same := range lists.GroupBy(selected, (*testedWorkload).fingerprint) {
 		d.addRow(q, in.Report, same)
 	}
@@ -135,7 +139,14 @@ func (d *draft) addRow(q Request, checked *findings.Report, same []*testedWorklo
 		row.Equivalent = append(row.Equivalent, other.Ref)
 	}
 	for _, question := range lists.Filter(questions, q.asks) {
-		row.questions = append(row.questions, w.ask(question.Question))
+		e := draftQuestion{PlannedQuestion: scorecard.PlannedQuestion{Question: question.Question}}
+		if w.isUnaffected(e.Question) {
+			e.NotApplicable = "not asked, because the change cannot affect it"
+			d.scope.Choice = "Only the questions that the change can affect are asked; --question asks any other."
+		} else {
+			e = w.ask(e.Question)
+		}
+		row.questions = append(row.questions, e)
 	}
 	w.reportRejections(row.questions)
 	row.RouterDelay = w.routerDelay().Seconds()

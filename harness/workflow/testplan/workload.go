@@ -7,14 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/util/tree"
-	"reckon.dev/reckon/harness/util/wildcard"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/check/rules"
 )
@@ -37,7 +37,11 @@ type testedWorkload struct {
 	hasNamesake bool
 	// runsRealImages is set if some questions are also asked of the user's own images.
 	runsRealImages bool
-	runs           []*run
+	// affected holds the questions that a change can affect, and isNew tells its findings from existing ones. Both
+	// are nil if all questions are asked.
+	affected sets.Set[scorecard.Question]
+	isNew    func(findings.Finding) bool
+	runs     []*run
 }
 
 func (q Request) workloadsOf(in *check.Inspection) []*testedWorkload {
@@ -58,45 +62,6 @@ func (q Request) workloadsOf(in *check.Inspection) []*testedWorkload {
 		return &testedWorkload{Workload: w, manifests: in.Manifests, version: r.ArgoRolloutsVersion, findings: found[w.Ref],
 			limits: in.Limits, hasNamesake: namesakes[w.QualifiedName()] > 1, runsRealImages: q.Overrides.RealImages}
 	})
-}
-
-// selectFrom returns the workloads that the request selects. Each pattern must match one.
-func (q Request) selectFrom(all []*testedWorkload, checked *findings.Report) ([]*testedWorkload, error) {
-	if len(q.Workloads) == 0 {
-		if selected := lists.Filter(all, (*testedWorkload).isSelectedByDefault); !q.All && len(selected) > 0 {
-			return selected, nil
-		}
-		return all, nil
-	}
-	isSelected := map[*testedWorkload]bool{}
-	for _, pattern := range q.Workloads {
-		matches, name := wildcard.Compile(pattern, wildcard.Braces), func(w *testedWorkload) string { return w.GetName() }
-		if strings.Contains(pattern, "/") {
-			name = func(w *testedWorkload) string { return w.QualifiedName() }
-		}
-		found := lists.Filter(all, func(w *testedWorkload) bool { return matches(name(w)) })
-		if len(found) == 0 {
-			return nil, noMatchError(pattern, lists.Unique(lists.Map(all, name)), checked)
-		}
-		for _, w := range found {
-			isSelected[w] = true
-		}
-	}
-	return lists.Filter(all, func(w *testedWorkload) bool { return isSelected[w] }), nil
-}
-
-// isSelectedByDefault covers all workloads if their images run, because check cannot know what those do.
-func (w *testedWorkload) isSelectedByDefault() bool {
-	return w.runsRealImages || w.isRollout() || slices.ContainsFunc(w.findings, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })
-}
-
-// noMatchError names an unreadable input if there is one, because the workload may be in it.
-func noMatchError(pattern string, names []string, checked *findings.Report) error {
-	text := fmt.Sprintf("--workload %s: no workload matches", pattern)
-	if i := slices.IndexFunc(checked.Findings, isAboutInput); i >= 0 {
-		return fmt.Errorf("%s, perhaps because of %s", text, describeUnread(checked.Findings[i]))
-	}
-	return fmt.Errorf("%s%s; the files contain %s", text, suggest.DidYouMean(pattern, names), cmp.Or(suggest.List(names, 8), "none"))
 }
 
 func describeUnread(f findings.Finding) string {

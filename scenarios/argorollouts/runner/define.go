@@ -77,7 +77,17 @@ func DefaultGuardDescriptions() map[string]string { return defaultGuards.Descrip
 
 // ExpectedDuration returns how long the planned moves take.
 func ExpectedDuration[P DrillParams](p P) time.Duration {
-	return p.Plan(NewEnvironment(scenario.PredictionInput{})).EstimateDuration()
+	plan := p.Plan(NewEnvironment(scenario.PredictionInput{}))
+	d, isPaused := plan.EstimateDuration(), false
+	if user, ok := any(p).(TimerUser); ok && user.TimerNeeds().SkipsPauses { // the simulation waits for them
+		for stop := range plan.allStops {
+			if isPaused {
+				d -= plan.moveDuration(stop.Move)
+			}
+			isPaused = stop.FinalRow.Paused
+		}
+	}
+	return d
 }
 
 // check rejects parameters that the controller would reject or whose run could not be judged.
