@@ -133,7 +133,7 @@ func TestAnswersAboutAChange(t *testing.T) {
 		want, unwanted string
 	}{
 		"a path": {servedYAML, served("path: /,", "path: /a,"), update,
-			"port, host or path of Ingress web,", "Service web"},
+			"port, host or path of Ingress web changed", "Service web"},
 		"two ports":     {servedYAML, served("8080", "9090"), change, "of Deployment web and Service web,", "Ingress"},
 		"an image":      {servedYAML, served("web:1", "web:2"), change, ": safe", "port, host or path"},
 		"a new finding": {servedYAML + config, missingKey + config, change, "/missing-config", "not tested"},
