@@ -221,6 +221,10 @@ func (r *reader) readDirectory(name string) error {
 		r.skip(name, "the directory holds results of Reckon")
 		return err
 	}
+	if r.skipCharts && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "pyvenv.cfg" }) {
+		r.skip(name, reasonPackages) // a virtual environment of Python, which links to the system's interpreter
+		return err
+	}
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return slices.Contains(kustomizationFiles, e.Name()) }) {
 		r.kustomizations = append(r.kustomizations, filepath.ToSlash(name))
 	}
@@ -292,7 +296,10 @@ func isChartPart(file string) bool {
 	return strings.HasPrefix(file, chartFile) || strings.HasPrefix(file, "values")
 }
 
-const reasonExtension = "the name does not end with .yaml, .yml or .json"
+const (
+	reasonExtension = "the name does not end with .yaml, .yml or .json"
+	reasonPackages  = "the directory holds installed packages"
+)
 
 // visit reads an entry of the directory with the real path realDir. It follows links and reads nothing twice.
 func (r *reader) visit(name, realDir string, entry fs.DirEntry) {
@@ -337,7 +344,7 @@ func (r *reader) readEntry(name, real string, info fs.FileInfo) error {
 	case info.IsDir() && strings.HasPrefix(base, "."):
 		r.skip(name, "the directory is hidden")
 	case r.skipCharts && base == "node_modules": // packages bring example manifests
-		r.skip(name, "the directory holds installed packages")
+		r.skip(name, reasonPackages)
 	case info.IsDir():
 		r.seen[real] = true
 		return r.readDirectory(name)

@@ -145,9 +145,9 @@ func problemKind(text []byte, err error) ProblemKind {
 }
 
 var (
-	// templateLine matches an action of Go templates, Jinja, ERB or Terraform in a place where it breaks
-	// YAML: at the start of a line or of an unquoted value.
-	templateLine = regexp.MustCompile(`(^[ -]*|^[ -]*[\w./-]+: +)(\{\{|\{%|<%|%\{)|^ *\$\{`)
+	// templateLine matches an action of Go templates, Jinja, ERB, Terraform or ytt in a place where it breaks
+	// a manifest: at the start of a line or of an unquoted value.
+	templateLine = regexp.MustCompile(`(^[ -]*|^[ -]*[\w./-]+: +)(\{\{|\{%|<%|%\{|#@ )|^ *\$\{`)
 	// blockScalarStart matches a line after which a block scalar begins.
 	blockScalarStart = regexp.MustCompile(`(:|^[ -]*-) +[|>][-+\d]*\s*(#.*\s*)?$`)
 )

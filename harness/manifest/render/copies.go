@@ -39,26 +39,23 @@ func (s *Result) IsForeign(o manifest.Object) bool {
 	return isForeign
 }
 
-// publicImage matches an image that anyone may have published, and captures its publisher. Without a publisher, it
-// needs a tag, because a bare name is usually a placeholder.
-var publicImage = regexp.MustCompile(`^(?:(?:docker|ghcr|quay|lscr|\w+\.k8s)\.io/)?` +
-	`(?:([\w-]+)/|[\w-]+:[\w.-]+(?:@|$))`)
+// publicImage matches an image on a registry that publishes the images of many projects, or of a vendor. Without a
+// publisher, it needs a tag, because a bare name is usually a placeholder.
+var publicImage = regexp.MustCompile(`^(((ghcr|quay|lscr|\w+\.k8s)\.io|docker\.[\w.]+)/)?([\w-]+/|[\w-]+:[\w.-]+(@|$))`)
 
-// IsForeignImage reports whether someone other than the owner of an object's repository publishes an image. It is
-// false if the repository has no remote.
+// IsForeignImage reports whether an image is public, and its name does not mention the owner of an object's repository.
+// It is false if the repository has no remote.
 func (s *Result) IsForeignImage(o manifest.Object, image string) bool {
-	parts := publicImage.FindStringSubmatch(image)
-	if parts == nil {
+	const minWordLength = 4
+	if !publicImage.MatchString(image) {
 		return false
 	}
-	repo := s.charts.repositoryOf(o.File)
-	isInName := func(word string) bool {
-		const minLength = 4
-		known := strings.Join(repo.owners, " ")
-		return len(word) >= minLength && strings.Contains(known, word)
+	owners := s.charts.repositoryOf(o.File).owners
+	isMentioned := func(owner string) bool {
+		isInImage := func(word string) bool { return len(word) >= minWordLength && strings.Contains(image, word) }
+		return strings.Contains(image, owner+"/") || slices.ContainsFunc(strings.Split(owner, "-"), isInImage)
 	}
-	words := strings.Split(parts[1], "-")
-	return len(repo.owners) > 0 && !slices.Contains(repo.owners, parts[1]) && !slices.ContainsFunc(words, isInName)
+	return len(owners) > 0 && !slices.ContainsFunc(owners, isMentioned)
 }
 
 // ForeignOrigin tells why the next update of a file would overwrite an edit, or returns "".

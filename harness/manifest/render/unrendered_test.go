@@ -134,6 +134,8 @@ func TestChartsThatNothingDeploys(t *testing.T) {
 			files: map[string]string{
 				"kind.yaml": "kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n", "tsconfig.json": "{ // comment\n", "ci.yaml": "a: b: c\n",
 				"node_modules/x/r.yaml": plain("x"), "Chart.dev.yaml": chartNamed("dev"),
+				"venv/pyvenv.cfg": "home = /usr/bin", "venv/lib/r.yaml": plain("y"),
+				"ytt.yaml":      "apiVersion: v1\nkind: Namespace\nmetadata:\n  name: #@ ns\n",
 				"board.jsonnet": "{title: 'Latency'}", "results/runs/1/plan.json": "{}", "results/runs/1/seen.yaml": plain("seen"),
 			},
 			want: []string{defaults},

@@ -90,18 +90,20 @@ func TestRoutineWarningsAreMinorUnlessMuchIsAtStake(t *testing.T) {
 		files   fileTree
 		isMinor bool
 	}{
-		"internal":           {fileTree{"a.yaml": internal}, true},
-		"behind an Ingress":  {fileTree{"a.yaml": public}, false},
-		"a load balancer":    {fileTree{"a.yaml": strings.Replace(internal, "ports:", "type: LoadBalancer, ports:", 1)}, false},
-		"inside the mesh":    {fileTree{"a.yaml": mesh("mesh")}, true},
-		"behind a gateway":   {fileTree{"a.yaml": mesh("edge")}, false},
-		"a copied manifest":  {fileTree{"third_party/a.yaml": public}, true},
-		"the team's image":   {fileTree{"a.yaml": single("acme/api:1")}, false},
-		"a private registry": {fileTree{"a.yaml": single("images.example.com/x/api:1")}, false},
-		"a placeholder":      {fileTree{"a.yaml": single("api")}, false},
-		"a public image":     {fileTree{"a.yaml": single("grafana/grafana:12")}, true},
-		"an official image":  {fileTree{"a.yaml": single("redis:8")}, true},
-		"several pods":       {fileTree{"a.yaml": strings.Replace(public, "image: x", "image: 'redis:8'", 1)}, false},
+		"internal":            {fileTree{"a.yaml": internal}, true},
+		"behind an Ingress":   {fileTree{"a.yaml": public}, false},
+		"a load balancer":     {fileTree{"a.yaml": strings.Replace(internal, "ports:", "type: LoadBalancer, ports:", 1)}, false},
+		"inside the mesh":     {fileTree{"a.yaml": mesh("mesh")}, true},
+		"behind a gateway":    {fileTree{"a.yaml": mesh("edge")}, false},
+		"a copied manifest":   {fileTree{"third_party/a.yaml": public}, true},
+		"the team's image":    {fileTree{"a.yaml": single("acme/api:1")}, false},
+		"a private registry":  {fileTree{"a.yaml": single("images.example.com/x/api:1")}, false},
+		"a placeholder":       {fileTree{"a.yaml": single("api")}, false},
+		"a public image":      {fileTree{"a.yaml": single("grafana/grafana:12")}, true},
+		"a vendor's registry": {fileTree{"a.yaml": single("docker.example.com/kibana/kibana:9")}, true},
+		"the team's registry": {fileTree{"a.yaml": single("docker.acme.example/shop/api:9")}, false},
+		"an official image":   {fileTree{"a.yaml": single("redis:8")}, true},
+		"several pods":        {fileTree{"a.yaml": strings.Replace(public, "image: x", "image: 'redis:8'", 1)}, false},
 		"described in the settings": {
 			fileTree{"a.yaml": internal, ".reckon.yaml": "assume: [{workloads: [api], startupTime: 5s}]"}, false},
 	} {
