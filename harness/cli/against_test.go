@@ -46,7 +46,7 @@ func TestABranchIsNotBlamedForBeingBehind(t *testing.T) {
 }
 
 func TestAnEditOfARemoteChartFailsOnlyWithStrict(t *testing.T) {
-	const warning = "so the edit was not checked"
+	const warning = "is not in this repository"
 	application := func(chart, version string) string {
 		return "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: forum, namespace: argocd}\n" +
 			"spec: {destination: {namespace: forum}, source: {repoURL: 'https://charts.example.com', chart: " + chart +

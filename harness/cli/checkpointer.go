@@ -16,7 +16,8 @@ import (
 // The flags on which an answer of test depends, apart from those for rendering. The first decide what is a problem, and
 // the second whether it is new.
 var (
-	stateFlags      = []string{"version", "guard", "kubernetes", "plugin", "real-time", realImagesFlag, "map-image", "with"}
+	stateFlags = []string{"version", "guard", "kubernetes", "plugin", "real-time", realImagesFlag,
+		"map-image", "with"}
 	comparisonFlags = []string{"from", "against", "known-findings", "baseline"}
 )
 

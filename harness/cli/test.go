@@ -106,7 +106,8 @@ func (f *testFlags) addPlanFlags(cmd *cobra.Command) {
 	flags.BoolVar(&f.all, "all", false, "test every workload")
 	flags.StringSliceVar(&f.questions, "question", nil, "ask only these questions, separated by commas (default: all but zone and load)")
 	complete(cmd, "question", questionIDs())
-	flags.StringVar(&f.failOn, "fail-on", string(scorecard.Unsafe), "mildest answer that fails the test: unsafe or warning")
+	flags.StringVar(&f.failOn, "fail-on", string(scorecard.Unsafe),
+		"mildest answer that fails the test: unsafe or warning")
 	complete(cmd, "fail-on", failingAnswers)
 	f.addRenderFlags(cmd)
 	kubernetes := toolchain.ComponentByName(scenario.Kubernetes)

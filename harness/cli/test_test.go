@@ -303,12 +303,41 @@ func TestBothNamesOfAWarningFailATest(t *testing.T) {
 	other := strings.ReplaceAll(smallDeployment, "web", "api")
 	commitFiles(t, ".", map[string]string{"web.yaml": smallDeployment, "api.yaml": other})
 	saveFile(t, "api.yaml", "# removed\n")
-	for failOn, want := range map[string]int{"unsafe": exit.CodePass, "warning": exit.CodeFail, "caution": exit.CodeFail} {
+	for failOn, want := range map[string]int{"unsafe": exit.CodePass, "warning": exit.CodeFail,
+		"caution": exit.CodeFail} {
 		code, stdout, stderr := inProcess(t, "test", "--against", "HEAD", "--fail-on", failOn, "--results", t.TempDir())
 		if code != want || !strings.Contains(stdout, "Reproduce: reckon test . --against HEAD --question change\n") {
 			t.Errorf("--fail-on %s: exit code %d, want %d and a command\n%s%s", failOn, code, want, stdout, stderr)
 		}
 		plainwords.Check(t, stdout, stderr)
+	}
+}
+
+func TestAScorecardIsAboutTheChange(t *testing.T) {
+	t.Chdir(t.TempDir())
+	remote := func(name, version string) string {
+		return "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: " + name +
+			", namespace: argocd}\n" +
+			"spec: {destination: {namespace: shop}, source: {repoURL: 'https://charts.example.com', chart: " + name +
+			", targetRevision: " + version + "}}\n"
+	}
+	commitFiles(t, ".", map[string]string{"web.yaml": smallDeployment, "forum.yaml": remote("forum", "1.0.0"),
+		"api.yaml": strings.ReplaceAll(smallDeployment, "web", "api"), "wiki.yaml": remote("wiki", "1.0.0")})
+	saveFile(t, "api.yaml", "# removed\n")
+	saveFile(t, "forum.yaml", remote("forum", "2.0.0"))
+	results := t.TempDir()
+	_, text, _ := inProcess(t, "test", "--against", "HEAD", "--results", results)
+	inOrder := regexp.MustCompile(`(?s)1 new warning.*removed: Deployment shop/api.*warning 1.*` +
+		`not tested: [^*]*argocd/forum.*Not shown: 1 note about unchanged files`)
+	const unrelated = "2 sources that cannot be rendered"
+	for format, isListed := range map[string]bool{"text": false, "markdown": false, "html": true, "json": true} {
+		_, got, _ := inProcess(t, "report", results, "-o", format)
+		if strings.Contains(unwrap(got), unrelated) != isListed || !isListed && !inOrder.MatchString(unwrap(got)) {
+			t.Errorf("%s: want the change first, and the other note listed: %t\n%s", format, isListed, got)
+		}
+	}
+	if _, verbose, _ := inProcess(t, "report", results, "-v"); !strings.Contains(unwrap(verbose), unrelated) {
+		t.Errorf("-v does not add the note:\n%s\nto\n%s", verbose, text)
 	}
 }
 
@@ -326,7 +355,8 @@ func TestThePrintedCommandsSelectTheSameRuns(t *testing.T) {
 		}
 		return strings.Split(strings.TrimSpace(runs), "\n    - name: ")
 	}
-	whole := strings.Fields("test . --all --question update,drain -n prod --exclude old.yaml --guard overload=3 --real-time")
+	whole := strings.Fields("test . --all --question update,drain -n prod --exclude old.yaml " +
+		"--guard overload=3 --real-time")
 	_, stdout, _ := inProcess(t, append(whole, "--shard", "99/99", "-o", "junit", "--results", t.TempDir())...)
 	var got []string
 	for _, command := range regexp.MustCompile(`Reproduce: reckon ([^\]<\n]+)`).FindAllStringSubmatch(stdout, -1) {

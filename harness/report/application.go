@@ -51,7 +51,8 @@ func applicationRemarks(v judge.Verdict) (out []remark) {
 	}
 	for _, c := range v.Application.Causes {
 		if c.Failed > 0 {
-			out = append(out, remark{"Problem", fmt.Sprintf("%s That lost %s.", c.Sentence, count(int(c.Failed), "request"))})
+			out = append(out, remark{"Problem",
+				fmt.Sprintf("%s That lost %s.", c.Sentence, count(int(c.Failed), "request"))})
 		} else {
 			out = append(out, remark{"Warning", c.Sentence})
 		}

@@ -104,7 +104,8 @@ func (t *scorecardWriter) writeTable() {
 		counts := lists.Map(lists.GroupBy(hidden, worst), func(same []scorecard.Scores) string {
 			return fmt.Sprintf("%d %s", len(same), worst(same[0]))
 		})
-		t.paragraph(indent, fmt.Sprintf("... %s, by their worst answer: %s", count(len(hidden), "more row"), strings.Join(counts, ", ")))
+		t.paragraph(indent, fmt.Sprintf("... %s, by their worst answer: %s",
+			count(len(hidden), "more row"), strings.Join(counts, ", ")))
 	}
 }
 
@@ -156,12 +157,13 @@ func (t *scorecardWriter) writeGrid(rows []scorecard.Scores, widths []int) {
 			grid.line(&b, indent, []int{t.o.Width - len(indent)}, []string{name}, nil)
 			name = ""
 		}
-		grid.line(&b, indent, widths, append([]string{name}, lists.Map(results, t.view.resultLabel)...), func(column int, _, padded string) string {
-			if column == 0 || results[column-1].Answer == scorecard.NotApplicable {
-				return padded
-			}
-			return t.colored(string(answerTone(results[column-1].Answer)), padded)
-		})
+		grid.line(&b, indent, widths, append([]string{name}, lists.Map(results, t.view.resultLabel)...),
+			func(column int, _, padded string) string {
+				if column == 0 || results[column-1].Answer == scorecard.NotApplicable {
+					return padded
+				}
+				return t.colored(string(answerTone(results[column-1].Answer)), padded)
+			})
 	}
 	t.print("%s", b.String())
 }
@@ -175,9 +177,9 @@ func (t *scorecardWriter) writeList(rows []scorecard.Scores) {
 		})
 		slices.SortStableFunc(results, func(a, b scorecard.Result) int { return compareAnswers(a.Answer, b.Answer) })
 		for _, same := range lists.GroupBy(results, t.view.resultLabel) {
+			names := lists.Map(same, func(r scorecard.Result) string { return questionName(r.Question) })
 			label := indent + indent + t.view.resultLabel(same[0]) + ": "
-			t.hanging(t.colored(string(answerTone(same[0].Answer)), label), len(label),
-				strings.Join(lists.Map(same, func(r scorecard.Result) string { return questionName(r.Question) }), ", "))
+			t.hanging(t.colored(string(answerTone(same[0].Answer)), label), len(label), strings.Join(names, ", "))
 		}
 	}
 }
@@ -215,7 +217,7 @@ func (t *scorecardWriter) writeAdvice(f problemView) {
 }
 
 func (t *scorecardWriter) writeNotes() {
-	groups := [][]string{lists.Map(t.view.Unread, unreadText), lists.Map(t.view.Unchecked, unreadText)}
+	groups := [][]string{lists.Map(t.view.Unread, unreadText), lists.Map(t.view.Unchecked, uncheckedText)}
 	labels := []string{"not read:", "not tested:"}
 	for _, same := range lists.GroupBy(t.view.notes(), func(n scoreNote) string { return n.Label }) {
 		groups = append(groups, lists.Map(same, func(n scoreNote) string { return n.sentence(t.limit(len(n.Places), t.detail.places)) }))

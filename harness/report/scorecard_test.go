@@ -158,9 +158,10 @@ func TestScorecardExplainsItsCounts(t *testing.T) {
 
 func TestTheLeadTheTableAndTheLastLineCountTheSameProblems(t *testing.T) {
 	certain := func(q scorecard.Question, rules ...findings.RuleID) scorecard.PlannedQuestion {
-		return scorecard.PlannedQuestion{Question: q, CertainProblems: lists.Map(rules, func(id findings.RuleID) findings.Finding {
-			return findings.Finding{Rule: id, Summary: "It has " + string(id) + ".", IsCaution: id == "mild"}
-		})}
+		return scorecard.PlannedQuestion{Question: q,
+			CertainProblems: lists.Map(rules, func(id findings.RuleID) findings.Finding {
+				return findings.Finding{Rule: id, Summary: "It has " + string(id) + ".", IsCaution: id == "mild"}
+			})}
 	}
 	existing := certain(scorecard.QuestionAbort, "old")
 	existing.HasKnownProblems = true
@@ -175,7 +176,8 @@ func TestTheLeadTheTableAndTheLastLineCountTheSameProblems(t *testing.T) {
 		"no question shows an error of check": {[]findings.RuleID{"first", "second"}, []string{
 			"UNSAFE 3 new problems in 1 of 1 workload: 2 unsafe, 1 warning",
 			"DRAIN ERRORS shop/cart UNSAFE 1 UNSAFE 1 existing warning 3 UNSAFE 1,2 ",
-			"UNSAFE 2 shop/cart (other errors)", "reckon test . --against main --workload shop/cart --question findings",
+			"UNSAFE 2 shop/cart (other errors)",
+			"reckon test . --against main --workload shop/cart --question findings",
 			"Exit code 1: 2 new unsafe problems, 1 new warning."}},
 	} {
 		row := sheetRow("shop/cart", "cart.yaml", certain(scorecard.QuestionUpdate, "first"),
@@ -197,6 +199,30 @@ func TestTheLeadTheTableAndTheLastLineCountTheSameProblems(t *testing.T) {
 	}
 }
 
+func TestAMinorWarningIsOnlyCountedUnlessItFailsTheTest(t *testing.T) {
+	row := func(name string, isCommon bool) scorecard.Row {
+		f := findings.Finding{Rule: findings.RuleIDShutdownDelay, Summary: name + " stops early.", IsCaution: true,
+			IsCommon: isCommon, Traits: findings.Traits{IsCommon: true}}
+		return sheetRow(name, name+".yaml",
+			scorecard.PlannedQuestion{Question: scorecard.QuestionUpdate, CertainProblems: []findings.Finding{f}})
+	}
+	planned := scorecard.Plan{Rows: []scorecard.Row{row("cache", true), row("web", false)}}
+	for failOn, wants := range map[scorecard.Answer][]string{
+		"": {"1 warning in 1 of 2 workloads", "cache minor web warning 1 ",
+			"Not shown: 1 minor warning (shutdown-delay)"},
+		scorecard.Caution: {"2 warnings in 2 of 2 workloads", "cache warning 2 web warning 1 ", "cache stops early"},
+	} {
+		planned.FailOn = failOn
+		card := scorecard.Fill(planned, scorecardColumns, nil)
+		got := strings.Join(strings.Fields(renderScorecard(t, "txt", card, 0)), " ")
+		for _, want := range wants {
+			if !strings.Contains(got, want) {
+				t.Errorf("--fail-on %q: want %q in\n%s", failOn, want, got)
+			}
+		}
+	}
+}
+
 func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 	safe := asking(scorecard.QuestionUpdate, scorecard.PlannedRun{Cell: "safe"})
 	untested := scorecard.PlannedQuestion{Question: scorecard.QuestionDrain, NotTested: "no nodes"}
@@ -210,7 +236,8 @@ func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 	}{
 		"SAFE  no problem in 1 workload":                          {entries: []scorecard.PlannedQuestion{safe}},
 		"PASSED  no problem in 1 workload; 1 question not tested": {entries: []scorecard.PlannedQuestion{safe, untested}},
-		"UNSAFE  1 new problem in 1 of 1 workload":                {scorecard.Scope{Against: "main"}, []scorecard.PlannedQuestion{drain("large")}, 1},
+		"UNSAFE  1 new problem in 1 of 1 workload": {scorecard.Scope{Against: "main"},
+			[]scorecard.PlannedQuestion{drain("large")}, 1},
 		"INCOMPLETE":   {scorecard.Scope{Unread: mixedScorecard("").Unread}, []scorecard.PlannedQuestion{safe}, 1},
 		"INVALID":      {entries: []scorecard.PlannedQuestion{safe, drain("error")}, code: 4},
 		"INCONCLUSIVE": {entries: []scorecard.PlannedQuestion{safe, drain("missing")}, code: 3},

@@ -56,10 +56,18 @@ func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) er
 	m.scorecardList("## More problems", lists.Map(problems[detailed:], func(f problemView) string {
 		return fmt.Sprintf("%s %d: %s at %s: %s", answerLabel(f.Answer), f.Number, f.Place, f.Location, f.Affected[0].Sentence)
 	}))
-	m.scorecardList("## Not tested", slices.Concat(
-		lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }),
-		lists.Map(v.Unchecked, func(f findings.Finding) string { return "changed: " + unreadText(f) })))
-	notes := lists.Map(v.notes(), func(n scoreNote) string { return notePrefix(n.Label) + " " + n.sentence(maxMarkdownPlaces) })
+	gaps := slices.Concat(lists.Map(v.Unread, func(f findings.Finding) string { return "not read: " + unreadText(f) }),
+		lists.Map(v.Unchecked, func(f findings.Finding) string { return "not tested: " + uncheckedText(f) }))
+	var notes []string
+	for _, n := range v.notes() {
+		item := notePrefix(n.Label) + " " + n.sentence(maxMarkdownPlaces)
+		if n.isGap {
+			gaps = append(gaps, item)
+		} else {
+			notes = append(notes, item)
+		}
+	}
+	m.scorecardList("## Without an answer", gaps)
 	for _, note := range v.generalNotes(maxMarkdownPlaces) {
 		notes = append(notes, labelNote+": "+note)
 	}
@@ -172,7 +180,7 @@ func (v scorecardView) coverageSuite() junitSuite {
 	}
 	for i, f := range v.Unchecked {
 		suite.addCase(junitCase{Name: xmlLines("edit " + strconv.Itoa(i+1) + ": " + subjectOf(f)), Class: suite.Name,
-			Skipped: &junitSkip{Message: xmlLines("not tested: " + unreadText(f))}})
+			Skipped: &junitSkip{Message: xmlLines("not tested: " + uncheckedText(f))}})
 	}
 	return suite
 }
@@ -199,5 +207,6 @@ func (v scorecardView) junitCase(w findings.WorkloadRef, r scorecard.Result) jun
 	case scorecard.Safe:
 		return junitCase{SystemOut: &junitText{message.Text}}
 	}
-	return junitCase{Skipped: &junitSkip{r.Answer.Words() + ": " + message.Message}, SystemOut: &junitText{message.Text}}
+	return junitCase{Skipped: &junitSkip{r.Answer.Words() + ": " + message.Message},
+		SystemOut: &junitText{message.Text}}
 }

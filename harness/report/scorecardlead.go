@@ -42,14 +42,16 @@ func (v scorecardView) lead() lead {
 		out = lead{Label: "UP TO DATE", Tone: WordSafe,
 			Sentence: "the old and the new version of Argo Rollouts are both " + v.From}
 	case len(v.Rows) == 0 && v.Against != "":
-		out = lead{Label: "UNCHANGED", Tone: WordSafe, Sentence: "no workload to test has changed since " + v.baseline()}
+		out = lead{Label: "UNCHANGED", Tone: WordSafe,
+			Sentence: "no workload to test has changed since " + v.baseline()}
 		if len(v.Unchecked) > 0 {
 			out = v.passedLead(out.Sentence)
 		}
 	case !v.HasAnswer():
 		out.Label, out.Sentence = "NOT TESTED", "no question got an answer"
 	case v.isUnfinished():
-		out.Label, out.Sentence = string(WordInconclusive), "the test did not finish; its runs so far found nothing unsafe"
+		out.Label = string(WordInconclusive)
+		out.Sentence = "the test did not finish; its runs so far found nothing unsafe"
 	case warnings > 0:
 		out = v.passedLead("nothing unsafe, but " + warned)
 	case len(v.Problems) > 0:

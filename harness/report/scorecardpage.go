@@ -65,7 +65,7 @@ func WriteScorecardHTML(w io.Writer, s scorecard.Scorecard, exitCode int) error 
 	p := scorecardPage{
 		Lead: v.lead(), Background: v.background(),
 		Notes:  lists.GroupBy(v.notes(), func(n scoreNote) string { return n.Label }),
-		Unread: lists.Map(v.Unread, unreadText), Unchecked: lists.Map(v.Unchecked, unreadText),
+		Unread: lists.Map(v.Unread, unreadText), Unchecked: lists.Map(v.Unchecked, uncheckedText),
 		GeneralNotes: v.listedNotes(), UnrelatedNotes: v.unrelatedNotes(), Changes: v.changeLines(math.MaxInt),
 		Fidelity:      v.fidelity(),
 		SettingsIntro: settingsIntro, Settings: strings.Join(lists.Map(v.settingsLines(), Sanitize), "\n"),

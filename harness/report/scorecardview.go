@@ -41,20 +41,26 @@ func newScorecardView(s scorecard.Scorecard, exitCode int) scorecardView {
 		}
 	}
 	if !slices.ContainsFunc(s.Rows, hasOtherErrors) {
-		v.Questions = lists.Filter(v.Questions, func(q scorecard.Question) bool { return q != scorecard.QuestionFindings })
+		v.Questions = lists.Filter(v.Questions, func(q scorecard.Question) bool {
+			return q != scorecard.QuestionFindings
+		})
 	}
 	return v
 }
 
 // hasOtherErrors reports whether a row's answer about the errors of check does more than repeat its other answers.
 func hasOtherErrors(row scorecard.Scores) bool {
-	i := slices.IndexFunc(row.Results, func(r scorecard.Result) bool { return r.Question == scorecard.QuestionFindings })
+	i := slices.IndexFunc(row.Results, func(r scorecard.Result) bool {
+		return r.Question == scorecard.QuestionFindings
+	})
 	if i < 0 || row.Results[i].Answer == scorecard.NotApplicable {
 		return false
 	}
 	own, isRepeated := row.Results[i], false
 	for _, other := range slices.Concat(row.Results[:i], row.Results[i+1:]) {
-		own.Problems = lists.Filter(own.Problems, func(number int) bool { return !slices.Contains(other.Problems, number) })
+		own.Problems = lists.Filter(own.Problems, func(number int) bool {
+			return !slices.Contains(other.Problems, number)
+		})
 		isRepeated = isRepeated || other.Answer == own.Answer
 	}
 	return !isRepeated || len(own.Problems) > 0
@@ -207,6 +213,8 @@ type scoreNote struct {
 	Label, Text string
 	// heading replaces Label as the title of the page's section, unless it is empty.
 	heading string
+	// isGap is set if the note says why there is no clear answer.
+	isGap bool
 	// Places has one item for each workload, with its questions.
 	Places []string
 }
@@ -242,7 +250,9 @@ func (v scorecardView) notes() []scoreNote {
 		places := lists.Map(lists.GroupBy(same, func(i item) findings.WorkloadRef { return i.workload }), func(row []item) string {
 			return v.place(row[0].workload, lists.Map(row, func(i item) scorecard.Question { return i.result.Question }))
 		})
-		return scoreNote{Label: same[0].Label, Text: same[0].Text, heading: same[0].heading, Places: places}
+		out := same[0].scoreNote
+		out.Places, out.isGap = places, slices.Contains(order[:len(unclearAnswers)], out.Label)
+		return out
 	})
 }
 
@@ -293,7 +303,9 @@ func (n scoreNote) sentence(limit int) string {
 
 // listedNotes returns the notes on the whole test, without those that are only counted.
 func (v scorecardView) listedNotes() []string {
-	return lists.Filter(v.Notes, func(note string) bool { return v.showsAll || !slices.Contains(v.unrelatedNotes(), note) })
+	return lists.Filter(v.Notes, func(note string) bool {
+		return v.showsAll || !slices.Contains(v.unrelatedNotes(), note)
+	})
 }
 
 func (v scorecardView) unrelatedNotes() []string {
@@ -424,4 +436,13 @@ func unreadText(f findings.Finding) string {
 		return fmt.Sprintf("%s at %s: %s", subject, at, strings.Join(sentences, " "))
 	}
 	return fmt.Sprintf("%s: %s", at, strings.Join(sentences, " "))
+}
+
+// uncheckedText describes a changed source that Reckon cannot render.
+func uncheckedText(f findings.Finding) string {
+	out := fmt.Sprintf("%s: %s.", f.Source.Cause, sourceText(*f.Source))
+	if f.Source.Remedy != "" {
+		out += " " + asSentence(f.Source.Remedy)
+	}
+	return out
 }

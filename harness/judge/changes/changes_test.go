@@ -131,7 +131,8 @@ func TestDescribe(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"ReplicaSet v2|spec.replicas|2|1; ReplicaSet v2|status.replicas|2|1; guards|overload|unset|2 x": "" +
-			"the safety measure overload is 2 x instead of within its limit; ReplicaSet v2 has spec.replicas 1 instead of 2",
+			"the safety measure overload is 2 x instead of within its limit; " +
+			"ReplicaSet v2 has spec.replicas 1 instead of 2",
 		"AnalysisRun a||present|absent; controller|event RolloutAborted|present|unset": "" +
 			"AnalysisRun a is missing; the controller no longer emits the event RolloutAborted",
 		"Rollout app|status.message|a b c d e|a b c d f": `Rollout app has status.message "... c d f" instead of ` +

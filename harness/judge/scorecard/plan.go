@@ -65,7 +65,7 @@ func (p Plan) Runs() (out []PlannedRun) {
 
 // Scope says what a test covers, and what it leaves out.
 type Scope struct {
-	// Command holds the words of the test's command, without the flags that select workloads and questions or name outputs.
+	// Command holds the words of the test's command, apart from its outputs and what it selects.
 	Command []string `json:"command,omitempty"`
 	// Version is the Argo Rollouts version, or empty if no Rollout is tested. VersionSource is the
 	// file or flag that sets it, or empty for the default.

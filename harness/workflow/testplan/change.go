@@ -94,7 +94,8 @@ func (c change) syncRuns() []draftRun {
 	} else if c.now.MaxReplicas == 0 {
 		t.Caveat = joinPhrases(t.Caveat, "not reverted, because the change scales it to 0")
 	} else if resizesClaim {
-		t.Caveat = joinPhrases(t.Caveat, "not reverted, because a volume cannot shrink again; its storage class must allow it to grow")
+		t.Caveat = joinPhrases(t.Caveat,
+			"not reverted, because a volume cannot shrink again; its storage class must allow it to grow")
 	}
 	t.Premises = append(t.Premises, c.removedServicePremises()...)
 	if !isReal && slices.ContainsFunc(c.fields, isImage) {

@@ -1,6 +1,7 @@
 package testplan
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -51,13 +52,14 @@ func (d *draft) addObjectRows(in *check.Inspection) {
 // noteUntestedEdits names what a change edits and no run tests, and the new findings that no answer would show.
 func (d *draft) noteUntestedEdits(c change, row *draftRow) {
 	edited := c.editedAddresses()
-	var shown []findings.Finding
+	var shown, explained []findings.Finding
 	for _, e := range row.questions {
 		if len(e.runs) > 0 || e.NotTested == "" {
 			shown = append(shown, e.CertainProblems...)
 		}
 		isAboutTraffic := slices.Contains(questionOf(e.Question).DecidedBy, judge.AspectTraffic)
 		for i, t := range e.runs {
+			explained = append(explained, t.Findings...)
 			if t.Predicted != nil {
 				shown = append(shown, *t.Predicted)
 			}
@@ -68,7 +70,12 @@ func (d *draft) noteUntestedEdits(c change, row *draftRow) {
 		}
 	}
 	for _, f := range c.newFindings() {
-		if !containsFinding(shown, f) {
+		switch {
+		case containsFinding(shown, f):
+		case containsFinding(explained, f): // a run may show it, or may miss it
+			d.scope.Notes = append(d.scope.Notes,
+				fmt.Sprintf("check reports a new problem for %s: %s", f.WorkloadName, f.Sentence()))
+		default:
 			d.scope.Notes = append(d.scope.Notes, describeUntested(f))
 		}
 	}

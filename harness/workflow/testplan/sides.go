@@ -98,14 +98,15 @@ func upgradeScope(in *check.Inspection, selected []*testedWorkload) scorecard.Sc
 // changeScope is like scopeOf, but input that was unreadable before fails the test only if it has changed.
 func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, changes []change) scorecard.Scope {
 	out := scopeOf(in.Report, selected)
-	unread, related := out.Unread, scopeOf(in.Report.AboutChange(), selected).Notes
-	out.Change = &scorecard.Change{Changes: in.Report.Diff.Changes, Files: in.Report.Diff.Files,
-		UnrelatedNotes: lists.Filter(out.Notes, func(note string) bool { return !slices.Contains(related, note) })}
-	out.Notes = lists.Unique(slices.Concat(related, out.Notes))
+	unread := out.Unread
 	out.Against, out.MergeBase, out.Unread = q.Against, in.Report.Diff.MergeBase, nil
 	out.Unchecked = lists.Filter(in.Report.Diff.AddedAdvisories, func(f findings.Finding) bool {
 		return f.Source != nil
 	})
+	related := notesOnChange(in.Report, selected)
+	out.Change = &scorecard.Change{Changes: in.Report.Diff.Changes, Files: in.Report.Diff.Files,
+		UnrelatedNotes: lists.Filter(out.Notes, func(note string) bool { return !slices.Contains(related, note) })}
+	out.Notes = lists.Unique(slices.Concat(related, out.Notes))
 	for _, f := range unread {
 		hasChanged := slices.ContainsFunc(changes, func(c change) bool { return c.now.Ref == f.Workload() })
 		if hasChanged || containsFinding(in.Report.Diff.Added, f) {
@@ -126,6 +127,15 @@ func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, ch
 			findings.NameBase(q.Against, out.MergeBase), suggest.List(gone, 8)))
 	}
 	return out
+}
+
+// notesOnChange returns the notes that concern the changed files, apart from the sources that have a finding.
+func notesOnChange(r *findings.Report, selected []*testedWorkload) []string {
+	about, added := *r.AboutChange(), slices.Concat(r.Diff.Added, r.Diff.AddedAdvisories)
+	about.Coverage.Unrendered = lists.Filter(about.Coverage.Unrendered, func(s findings.UnrenderedSource) bool {
+		return !slices.ContainsFunc(added, func(f findings.Finding) bool { return f.Source != nil && *f.Source == s })
+	})
+	return scopeOf(&about, selected).Notes
 }
 
 func containsFinding(all []findings.Finding, f findings.Finding) bool {

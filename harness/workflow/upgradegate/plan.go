@@ -298,7 +298,8 @@ const gateSearchMoves = 4
 // cells to the plans of both.
 func (f *Gate) addSearchCells(ctx context.Context, p GatePlan) error {
 	if f.Component != scenario.ArgoRollouts || f.MaxSearchedScripts < 0 {
-		return fmt.Errorf("--search needs a positive number of test cases, and works only for %s", scenario.ArgoRollouts)
+		return fmt.Errorf("--search needs a positive number of test cases, and works only for %s",
+			scenario.ArgoRollouts)
 	}
 	o := plan.Overrides{RolloutPath: f.RolloutPath, KubernetesVersion: f.KubernetesVersion, Repetitions: f.Repetitions,
 		RealTime: f.RealTime, Plugins: f.Plugins, Resolver: f.Resolver}

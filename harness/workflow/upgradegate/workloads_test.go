@@ -107,7 +107,8 @@ func TestAUsersCaseIsSmallAndHasNoValueOrAddress(t *testing.T) {
 func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 	t.Parallel()
 	for spec, want := range map[string][]string{
-		paused:   {"PASSED", "shop/a, shop/b: no change in its test case.", "none of your Rollouts uses", "rollbackWindow"},
+		paused: {"PASSED", "shop/a, shop/b: no change in its test case.",
+			"none of your Rollouts uses", "rollbackWindow"},
 		windowed: {"FAILED", "shop/b: affected by rollout-a-", "shop/a: no change in the script.", "Affects: shop/b"},
 	} {
 		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", spec))

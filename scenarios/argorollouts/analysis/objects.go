@@ -139,7 +139,8 @@ func (p *Params) checkTemplates() error {
 	}
 	if len(all) == len(untested) && !p.HasInvalidAnalysis {
 		return p.untestable("Reckon cannot simulate results that pass and fail the conditions of %s; "+
-			"to test the Rollout's reaction, use reckon run rollout with the move \"analysis fails\"", listMetrics(untested))
+			"to test the Rollout's reaction, use reckon run rollout with the move \"analysis fails\"",
+			listMetrics(untested))
 	}
 	if missing := p.missingProvider(p.Case); missing != "" {
 		return scenario.NewFieldError("case", "%s needs %s, and the manifests have none; use case=errors",

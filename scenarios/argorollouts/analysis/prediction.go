@@ -40,7 +40,8 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	}
 	if slices.ContainsFunc(p.Cases(), Case.hasErrors) && p.scriptedOutcomeOf(CaseErrors) == measurementsFail {
 		out.SkippedGuards = append(out.SkippedGuards, judge.SkippedGuard{ID: "errors-noticed", Title: "Providers notice errors",
-			Reason: "the measurements of " + listMetrics(p.failableMetrics()) + " were set to fail, and no query looks at errors"})
+			Reason: "the measurements of " + listMetrics(p.failableMetrics()) +
+				" were set to fail, and no query looks at errors"})
 	}
 	if k := p.SimulatedSecondsPerSecond(); k > 1 {
 		out.Notes = append(out.Notes,

@@ -7,9 +7,11 @@ import (
 )
 
 var (
-	terms = regexp.MustCompile(`(?i)\b(script(ed)?|scenario|cell|guard|claim|campaign|caution|caveat)s?\b|partly tested`)
+	terms = regexp.MustCompile(`(?i)\b(script(ed)?|scenario|cell|guard|claim|campaign|caution|caveat)s?\b|` +
+		`partly tested`)
 	// exempt matches the claims of Kubernetes, and markup and values for programs.
-	exempt = regexp.MustCompile(`(ReadWriteOnce(Pod)?|volume) claim|(?s:<style>.*?</style>)|type="[a-z-]+"|"\w+":|"caution"`)
+	exempt = regexp.MustCompile(`(ReadWriteOnce(Pod)?|volume) claim|(?s:<style>.*?</style>)|` +
+		`type="[a-z-]+"|"\w+":|"caution"`)
 )
 
 // Check fails the test if an output of "reckon test" has such a term.
