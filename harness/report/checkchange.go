@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -19,7 +20,11 @@ func changeLines(d *findings.ReportDiff, limit int) []string {
 	if len(d.Changes)+len(d.Files) == 0 {
 		out = append(out, "changed: no manifest, chart or values file")
 	} else if len(d.Changes) == 0 && len(read) > 0 {
-		out = append(out, "changed: "+text.JoinFirst(read, limit, ", ")+"; the rendered objects stay the same")
+		effect := "; the objects cannot be compared, because one of the two states does not render"
+		if d.IsComplete {
+			effect = "; the rendered objects stay the same"
+		}
+		out = append(out, "changed: "+text.JoinFirst(read, limit, ", ")+effect)
 	}
 	left, edits := 0, 0
 	for _, c := range d.Changes {
@@ -37,13 +42,13 @@ func changeLines(d *findings.ReportDiff, limit int) []string {
 	}
 	if len(d.UnreadFiles) > 0 {
 		out = append(out, "changed, but not checked: "+text.JoinFirst(d.UnreadFiles, limit, ", ")+
-			" (excluded, or not used by anything that Reckon renders)")
+			" (excluded, or not rendered by Reckon)")
 	}
 	return out
 }
 
 func changeLine(c findings.Change, limit int) string {
-	line := string(c.Action) + ": " + changedNames(c.Objects, max(1, limit-len(c.Details)))
+	line := string(c.Action) + ": " + changedNames(c.Objects, c.HasNamesakes, max(1, limit-len(c.Details)))
 	if c.Action != findings.ActionChanged {
 		return line
 	}
@@ -52,20 +57,19 @@ func changeLine(c findings.Change, limit int) string {
 		line += " (replaces the pods)"
 	}
 	if len(c.UsedBy) > 0 {
-		line += "; used by " + changedNames(c.UsedBy, max(1, limit/2))
+		line += "; used by " + changedNames(c.UsedBy, false, max(1, limit/2))
 	}
 	return line
 }
 
-// changedNames names some objects. It tells what deploys an object only if its name does not show the environment.
-func changedNames(all []findings.WorkloadRef, limit int) string {
+// changedNames names some objects, each name once. With places, it also tells what deploys them.
+func changedNames(all []findings.WorkloadRef, places bool, limit int) string {
 	byName := lists.GroupBy(all, func(o findings.WorkloadRef) string { return o.Name })
 	return text.JoinFirst(lists.Map(byName, func(same []findings.WorkloadRef) string {
-		if len(same) > 1 {
-			return withNote(same[0].Name, "in "+count(len(same), "place"))
-		} else if namespace, _ := same[0].NamespaceAndName(); namespace == "default" {
-			return workloadLabel(same[0])
+		if !places {
+			return same[0].Name
 		}
-		return same[0].Name
+		where := lists.Map(same, func(o findings.WorkloadRef) string { return cmp.Or(o.DeployedAs, o.Manifest.File) })
+		return withNote(same[0].Name, text.JoinFirst(lists.Unique(where), max(1, limit-1), ", "))
 	}), limit, ", ")
 }

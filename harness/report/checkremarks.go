@@ -70,16 +70,16 @@ func (v checkView) isGap(s findings.UnrenderedSource) bool {
 		slices.ContainsFunc(v.unread, func(p findings.Problem) bool { return *p.Source == s })
 }
 
-// sourceRemarks describes the unrendered sources that are gaps, or the others, except those that fail the check.
+// sourceRemarks describes the unrendered sources that are gaps, or the others, except those shown as problems.
 func (v checkView) sourceRemarks(each, areGaps bool) []checkRemark {
-	failing := map[findings.UnrenderedSource]bool{}
-	for _, p := range v.failing {
+	shown := map[findings.UnrenderedSource]bool{}
+	for _, p := range slices.Concat(v.failing, v.warnings) {
 		if p.Source != nil {
-			failing[*p.Source] = true
+			shown[*p.Source] = true
 		}
 	}
 	sources := lists.Filter(v.Coverage.Unrendered, func(s findings.UnrenderedSource) bool {
-		return v.isGap(s) == areGaps && !failing[s]
+		return v.isGap(s) == areGaps && !shown[s]
 	})
 	groups := lists.GroupBy(sources, func(s findings.UnrenderedSource) string { return s.Cause })
 	slices.SortStableFunc(groups, func(a, b []findings.UnrenderedSource) int { return cmp.Compare(len(b), len(a)) })

@@ -40,9 +40,9 @@ func newCheckView(r *findings.Report) checkView {
 			v.failing = append(v.failing, p)
 		case p.Severity != findings.SeverityWarning:
 			v.infos = append(v.infos, p)
-		case p.Source != nil:
+		case p.Source != nil && (r.Diff == nil || p.Source.IsRemote()): // otherwise, the change has broken it
 			v.unread = append(v.unread, p)
-		case p.IsCommon:
+		case p.IsMinor:
 			v.minor = append(v.minor, p)
 		default:
 			v.warnings = append(v.warnings, p)
@@ -329,10 +329,13 @@ func (v checkView) problemLines(p findings.Problem) []string {
 }
 
 // commandFor returns the quoted words of the command that reproduces a problem, or nil. That is "reckon test", unless
-// it cannot read the input or has no question for the problem.
+// it cannot read the input or has no question for an error.
 func (v checkView) commandFor(p findings.Problem) []string {
-	if p.Question == "" || v.TestCommand == nil {
+	switch {
+	case v.TestCommand == nil, p.Question == "" && p.Severity == findings.SeverityError:
 		return p.CommandWords()
+	case p.Question == "":
+		return nil
 	}
 	selection := []string{"--workload", p.Workload().QualifiedName(), "--question", p.Question}
 	return lists.Map(slices.Concat(v.TestCommand, selection), findings.ShellQuote)

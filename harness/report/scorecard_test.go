@@ -200,9 +200,9 @@ func TestTheLeadTheTableAndTheLastLineCountTheSameProblems(t *testing.T) {
 }
 
 func TestAMinorWarningIsOnlyCountedUnlessItFailsTheTest(t *testing.T) {
-	row := func(name string, isCommon bool) scorecard.Row {
+	row := func(name string, isMinor bool) scorecard.Row {
 		f := findings.Finding{Rule: findings.RuleIDShutdownDelay, Summary: name + " stops early.", IsCaution: true,
-			IsCommon: isCommon, Traits: findings.Traits{IsCommon: true}}
+			IsMinor: isMinor, Traits: findings.Traits{IsCommon: true}}
 		return sheetRow(name, name+".yaml",
 			scorecard.PlannedQuestion{Question: scorecard.QuestionUpdate, CertainProblems: []findings.Finding{f}})
 	}

@@ -85,7 +85,7 @@ func (v scorecardView) ifNew(noun string) string {
 
 // isOpen reports whether a problem needs attention. The others are only counted, unless all details are shown.
 func (v scorecardView) isOpen(p scorecard.Problem) bool {
-	return v.FailsOn(p.Answer) || p.Answer == scorecard.Caution && !p.IsCommon
+	return v.FailsOn(p.Answer) || p.Answer == scorecard.Caution && !p.IsMinor
 }
 
 func (v scorecardView) hasOpenProblem(r scorecard.Result) bool {

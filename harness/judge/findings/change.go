@@ -21,8 +21,10 @@ type ReportDiff struct {
 	// charts and values files that it edits.
 	Changes []Change `json:"changes,omitempty"`
 	Files   []string `json:"files,omitempty"`
-	// UnreadFiles lists those of Files that are excluded, or that hold no object and that nothing uses.
+	// UnreadFiles lists those of Files that are excluded, cannot be rendered, or hold nothing that is used.
 	UnreadFiles []string `json:"unreadFiles,omitempty"`
+	// IsComplete is unset if a source that the step edits is not rendered in one of the revisions.
+	IsComplete bool `json:"-"`
 	// EditedRollouts lists the Rollouts whose manifests changed, and the other workloads that were removed.
 	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
@@ -36,6 +38,8 @@ type ReportDiff struct {
 type Change struct {
 	Action  Action        `json:"action"`
 	Objects []WorkloadRef `json:"objects"`
+	// HasNamesakes is set if a name does not tell which environment is meant.
+	HasNamesakes bool `json:"-"`
 	// Details names the changed fields in plain words. It has no value that may be a credential.
 	Details []string `json:"details,omitempty"`
 	// ReplacesPods is set if the objects are workloads whose pod template changes.

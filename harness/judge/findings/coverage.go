@@ -113,10 +113,11 @@ func (c Coverage) Hiding() []UnrenderedSource {
 
 // HasRemoteSources reports whether some workloads may be in another repository, or need another tool.
 func (c Coverage) HasRemoteSources() bool {
-	return slices.ContainsFunc(c.Unrendered, func(s UnrenderedSource) bool {
-		return s.Risk == RiskExternal || s.IsAddOn
-	})
+	return slices.ContainsFunc(c.Unrendered, UnrenderedSource.IsRemote)
 }
+
+// IsRemote reports whether the source needs another repository or another tool.
+func (s UnrenderedSource) IsRemote() bool { return s.Risk == RiskExternal || s.IsAddOn }
 
 func joinNonEmpty(separator string, parts ...string) string {
 	var out []string

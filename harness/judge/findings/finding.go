@@ -66,9 +66,9 @@ type Finding struct {
 	ReproduceArgs []string      `json:"run,omitempty"`
 	// Question is the question of "reckon test" that reproduces the finding, or "".
 	Question string `json:"-"`
-	// IsCommon is set for a warning that reports for people only count: one that almost every workload has, about a
+	// IsMinor is set for a warning that reports for people only count: one that almost every workload has, about a
 	// workload with little at stake, and any about a workload that nothing deploys.
-	IsCommon bool `json:"minor,omitempty"`
+	IsMinor bool `json:"minor,omitempty"`
 	// Precondition is a manifest change that the finding depends on. If it is set, the workload is
 	// not affected yet.
 	Precondition string `json:"behind,omitempty"`

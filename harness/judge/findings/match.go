@@ -15,7 +15,7 @@ func (r *Report) Compare(old *Report, from, to string) {
 	pairs := r.PairWorkloads(old)
 	known, sources := newKnownFindings(old, pairs), newKnownSources(old.Coverage.Hiding(), r.Coverage.Hiding())
 	// Another version can offer a fix for the same harm, which turns a warning into an error.
-	known.ignoreSeverity = old.ArgoRolloutsVersion != r.ArgoRolloutsVersion
+	known.ignoreSeverity, known.countsStakes = old.ArgoRolloutsVersion != r.ArgoRolloutsVersion, true
 	isNew := func(f Finding) bool {
 		if f.Source != nil {
 			return !sources.take(*f.Source)
@@ -109,6 +109,8 @@ type knownFindings struct {
 	// unused holds the findings that take has not matched yet. byFile holds all, without line numbers.
 	unused, byFile                  map[WorkloadRef][]Finding
 	ignoreSeverity, ignoreMagnitude bool
+	// countsStakes makes a warning new if it is no longer minor, as when its workload gets outside traffic.
+	countsStakes bool
 }
 
 func newKnownFindings(r *Report, pairs map[WorkloadRef]WorkloadRef) *knownFindings {
@@ -162,6 +164,8 @@ func (k *knownFindings) covers(known, f Finding) bool {
 		return false
 	case k.ignoreMagnitude:
 		return true
+	case k.countsStakes && known.IsMinor && !f.IsMinor && known.Severity == f.Severity:
+		return false
 	case k.ignoreSeverity || known.Severity.Compare(f.Severity) <= 0:
 		return f.Magnitude() <= known.Magnitude()
 	}

@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"path"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -13,7 +14,7 @@ type changeScope struct {
 	files     sets.Set[string]
 	workloads sets.Set[WorkloadRef]
 	sources   []UnrenderedSource
-	// oldWarnings holds the Warnings of the older revision, without their lines.
+	// oldWarnings holds the Warnings of the older revision, without their directories and lines.
 	oldWarnings sets.Set[Warning]
 	oldCaveats  sets.Set[Warning]
 }
@@ -22,15 +23,15 @@ type changeScope struct {
 func (r *Report) SetScope(old *Report) {
 	scope := &changeScope{files: sets.New(r.Diff.Files...), workloads: sets.New[WorkloadRef](),
 		sources: r.ChangedSources(old), oldCaveats: sets.New(old.Caveats...),
-		oldWarnings: sets.New(lists.Map(old.Warnings, Warning.withoutLine)...)}
+		oldWarnings: sets.New(lists.Map(old.Warnings, Warning.withoutPlace)...)}
 	for _, c := range r.Diff.Changes {
 		scope.workloads.Insert(c.Objects...).Insert(c.UsedBy...)
 	}
 	r.Diff.scope = scope
 }
 
-func (w Warning) withoutLine() Warning {
-	w.Location.Line = 0
+func (w Warning) withoutPlace() Warning {
+	w.Location = Location{File: path.Base(w.Location.File)} // two directories may hold the revisions
 	return w
 }
 
@@ -52,7 +53,7 @@ func (r *Report) AboutChange() *Report {
 	out.Coverage.Assumed = lists.Filter(r.Coverage.Assumed, isNoteTouched)
 	out.Coverage.Undeployed = lists.Filter(r.Coverage.Undeployed, isNoteTouched)
 	out.AcceptedFindings = lists.Filter(r.AcceptedFindings, isTouched)
-	out.Warnings = lists.Filter(r.Warnings, func(w Warning) bool { return !s.oldWarnings.Has(w.withoutLine()) })
+	out.Warnings = lists.Filter(r.Warnings, func(w Warning) bool { return !s.oldWarnings.Has(w.withoutPlace()) })
 	out.Caveats = lists.Filter(r.Caveats, func(c Warning) bool {
 		if c.Location.File == "" { // both revisions have those about the controller's version
 			return touchesRollout || !s.oldCaveats.Has(c)

@@ -166,9 +166,9 @@ func notTested(reasons ...string) Result { return Result{Answer: NotTested, Unte
 // mergeByCause returns one problem for each cause, and adds its number to the results that show it.
 func mergeByCause(harms []harm) []Problem {
 	type key struct {
-		cause    cause
-		answer   Answer
-		isCommon bool
+		cause   cause
+		answer  Answer
+		isMinor bool
 	}
 	slices.SortStableFunc(harms, func(a, b harm) int {
 		return cmp.Or(cmp.Compare(a.answer.rank(), b.answer.rank()), cmp.Compare(b.urgency(), a.urgency()))
@@ -181,7 +181,7 @@ func mergeByCause(harms []harm) []Problem {
 		if h.isMeasured && h.answer == Caution { // a run that won the race shows the same problem as one that lost it
 			return key{h.cause, first[h.cause], false}
 		}
-		return key{h.cause, h.answer, h.isCommon()}
+		return key{h.cause, h.answer, h.isMinor()}
 	}
 	out := []Problem{}
 	for _, same := range lists.GroupBy(harms, keyOf) {
@@ -207,7 +207,7 @@ func mergeByCause(harms []harm) []Problem {
 // newProblem describes the cause of the harms, of which the worst comes first.
 func newProblem(number int, same []harm) Problem {
 	out := Problem{Number: number, Answer: same[0].answer, Location: cmp.Or(same[0].cause.at, same[0].Workload.Manifest),
-		Assumption: same[0].assumption, IsCommon: same[0].isCommon()}
+		Assumption: same[0].assumption, IsMinor: same[0].isMinor()}
 	for _, h := range same {
 		if f := h.finding; f != nil && out.Rule == "" && out.Fixes == nil {
 			out.Rule, out.Location, out.Fixes = f.Rule, locationOf(*f), f.Fixes

@@ -47,13 +47,13 @@ func (h harm) kind() findings.Harm {
 
 // urgency orders the harms that have the same answer.
 func (h harm) urgency() int {
-	if h.isCommon() {
+	if h.isMinor() {
 		return -1
 	}
 	return int(h.kind())
 }
 
-func (h harm) isCommon() bool { return h.answer == Caution && h.finding != nil && h.finding.IsCommon }
+func (h harm) isMinor() bool { return h.answer == Caution && h.finding != nil && h.finding.IsMinor }
 
 func (h harm) traits() findings.Traits {
 	if h.finding == nil {

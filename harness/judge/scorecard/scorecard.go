@@ -144,8 +144,8 @@ type Problem struct {
 	Number int `json:"number"`
 	// Answer is Unsafe, Caution, Known or Accepted.
 	Answer Answer `json:"answer"`
-	// IsCommon marks a warning as in findings.Finding.
-	IsCommon bool `json:"minor,omitempty"`
+	// IsMinor marks a warning as in findings.Finding.
+	IsMinor bool `json:"minor,omitempty"`
 	// Rule is the rule of check that explains the harm, if any.
 	Rule findings.RuleID `json:"rule,omitempty"`
 	// Location is the line that causes the harm, or else the start of the manifest.

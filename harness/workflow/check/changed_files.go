@@ -14,7 +14,7 @@ import (
 // An inputFile is a manifest, a values file or a part of a chart.
 type inputFile struct {
 	name string
-	// isRead is unset if the file is excluded, or holds no object and nothing uses it.
+	// isRead is unset if the file is excluded, cannot be rendered, or holds no object and nothing uses it.
 	isRead bool
 }
 
@@ -24,7 +24,6 @@ func changedFiles(old, now *revision) (out []inputFile) {
 	textOf := func(v *revision, f inputFile) string { return strings.ReplaceAll(v.fileContent(f.name), "\r\n", "\n") }
 	for key, file := range is {
 		if before, existed := was[key]; !existed || textOf(old, before) != textOf(now, file) {
-			file.isRead = file.isRead || before.isRead
 			out = append(out, file)
 		}
 	}
@@ -45,11 +44,12 @@ func (v *revision) inputFiles() map[string]inputFile {
 		if len(v.paths) == 1 {
 			key, _ = filepath.Rel(v.paths[0], name) // --against takes only relative paths
 		}
-		out[key] = inputFile{name, out[key].isRead || in.State != manifest.InputIrrelevant || in.Kind != ""}
+		out[key] = inputFile{name, out[key].isRead || in.State == manifest.InputUsed || in.Kind != ""}
 	}
 	for _, in := range v.Objects.Inputs {
 		if info, err := os.Lstat(in.RealPath); err != nil || !info.IsDir() {
-			if in.State != manifest.InputIrrelevant || hasManifestExtension(in.File) {
+			isTemplate := hasManifestExtension(strings.TrimSuffix(in.File, path.Ext(in.File))) // such as app.yaml.j2
+			if in.State != manifest.InputIrrelevant || hasManifestExtension(in.File) || isTemplate {
 				add(in, in.File)
 			}
 		} else if in.IsExcluded {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
@@ -18,7 +20,9 @@ func describeChange(old, now *revision, before, after *findings.Report) {
 	if old.isUnreadable { // a note says so, and everything counts as new
 		return
 	}
-	old.FindBrokenFiles(before.ChangedSources(after))
+	hidden := before.ChangedSources(after)
+	old.FindBrokenFiles(hidden)
+	after.Diff.IsComplete = len(hidden)+len(after.ChangedSources(before)) == 0
 	after.Diff.Changes = changedObjects(old, now)
 	for _, f := range changedFiles(old, now) {
 		after.Diff.Files = append(after.Diff.Files, f.name)
@@ -29,25 +33,35 @@ func describeChange(old, now *revision, before, after *findings.Report) {
 	after.SetScope(before)
 }
 
-// showRegressions makes the new minor warnings of after full ones, unless they are routine and the workload had no
-// Service before. The change then removed no probe or delay on which requests depended.
+// showRegressions makes the new minor warnings of after full ones, unless they are routine and the change has removed
+// no probe or hook.
 func showRegressions(old *revision, before, after *findings.Report) {
 	pairs, previous := after.PairWorkloads(before), rules.ByReference(rules.WorkloadsOf(old.Objects))
 	had := lists.IndexBy(slices.Concat(before.Findings, before.Advisories), findings.Finding.Workload)
 	for i, f := range after.Advisories {
 		from := pairs[f.Workload()]
 		isSame := func(other findings.Finding) bool { return other.Rule == f.Rule }
-		if !f.IsCommon || slices.ContainsFunc(had[from], isSame) {
+		if !f.IsMinor || slices.ContainsFunc(had[from], isSame) {
 			continue
 		}
 		was, existed := previous[from]
-		hadService := existed && len(old.Objects.Graph().ServicesOf(was)) > 0
-		after.Advisories[i].IsCommon = rules.RuleOf(f).NeedsService && !hadService
+		hadSafeguard := func(c corev1.Container) bool {
+			if f.Rule == rules.RuleReadinessProbe {
+				return c.ReadinessProbe != nil || c.StartupProbe != nil
+			}
+			return c.Lifecycle != nil && c.Lifecycle.PreStop != nil
+		}
+		isRemoved := existed && slices.ContainsFunc(old.Objects.Graph().PodsOf(was).Typed().Spec.Containers, hadSafeguard)
+		after.Advisories[i].IsMinor = rules.RuleOf(f).NeedsService && !isRemoved
 	}
 }
 
 // An objectPair is an object in two revisions. One of the two is the zero value if the other is new or gone.
-type objectPair struct{ was, now manifest.Object }
+type objectPair struct {
+	was, now manifest.Object
+	// hasNamesakes is set if a revision has the object in several places.
+	hasNamesakes bool
+}
 
 // changedObjects returns the changes of all objects: removals first, and within an action workloads first.
 func changedObjects(old, now *revision) []findings.Change {
@@ -58,7 +72,7 @@ func changedObjects(old, now *revision) []findings.Change {
 	var all []entry
 	users := usersByObject(now.Objects)
 	for _, p := range differingObjects(old.allObjects(), now.allObjects()) {
-		c, o := findings.Change{Action: findings.ActionChanged}, p.now
+		c, o := findings.Change{Action: findings.ActionChanged, HasNamesakes: p.hasNamesakes}, p.now
 		switch {
 		case p.now.Unstructured == nil && now.Hides(p.was), p.was.Unstructured == nil && old.Hides(p.now):
 			continue
@@ -91,6 +105,7 @@ func changedObjects(old, now *revision) []findings.Change {
 		out := same[0].Change
 		for _, e := range same[1:] {
 			out.Objects, out.UsedBy = append(out.Objects, e.Objects...), append(out.UsedBy, e.UsedBy...)
+			out.HasNamesakes = out.HasNamesakes || e.HasNamesakes
 		}
 		out.UsedBy = lists.Unique(out.UsedBy)
 		return out
@@ -109,8 +124,7 @@ func (v *revision) allObjects() []manifest.Object {
 	return out
 }
 
-// differingObjects pairs the objects of two revisions by name, and returns the pairs that differ. Among namesakes, it
-// prefers those from the same place, and then those that were only moved.
+// differingObjects pairs the objects of two revisions by name, and returns the pairs that differ.
 func differingObjects(old, now []manifest.Object) (out []objectPair) {
 	nameOf := func(o manifest.Object) manifest.Reference {
 		name := rules.ReferenceTo(o)
@@ -119,33 +133,38 @@ func differingObjects(old, now []manifest.Object) (out []objectPair) {
 		}
 		return name
 	}
-	previous := lists.IndexBy(old, nameOf)
-	for _, current := range lists.GroupBy(now, nameOf) {
-		name := nameOf(current[0])
-		for _, isSame := range []func(was, is manifest.Object) bool{
-			func(was, is manifest.Object) bool { return was.DeployedAs == is.DeployedAs && was.File == is.File },
-			func(was, is manifest.Object) bool { return was.DeployedAs == is.DeployedAs && is.DeployedAs != "" },
-			manifest.Object.HasSameContent,
-			func(_, _ manifest.Object) bool { return true },
-		} {
-			current = slices.DeleteFunc(current, func(is manifest.Object) bool {
-				i := slices.IndexFunc(previous[name], func(was manifest.Object) bool { return isSame(was, is) })
-				if i >= 0 {
-					out = append(out, objectPair{previous[name][i], is})
-					previous[name] = slices.Delete(previous[name], i, i+1)
-				}
-				return i >= 0
-			})
-		}
-		out = append(out, lists.Map(current, func(is manifest.Object) objectPair { return objectPair{now: is} })...)
+	previous, current := lists.IndexBy(old, nameOf), lists.IndexBy(now, nameOf)
+	for _, name := range lists.Unique(lists.Map(slices.Concat(now, old), nameOf)) {
+		out = append(out, pairNamesakes(previous[name], current[name])...)
 	}
-	out = slices.DeleteFunc(out, func(p objectPair) bool {
-		return p.was.Unstructured != nil && p.was.HasSameContent(p.now)
+	return slices.DeleteFunc(out, func(p objectPair) bool {
+		return p.was.Unstructured != nil && p.now.Unstructured != nil && p.was.HasSameContent(p.now)
 	})
-	for _, same := range lists.GroupBy(old, nameOf) {
-		for _, was := range previous[nameOf(same[0])] {
-			out = append(out, objectPair{was: was})
-		}
+}
+
+// pairNamesakes pairs objects from the same place, and then those that were only moved. An object of one environment
+// never stands in for a different one of another. It overwrites its arguments.
+func pairNamesakes(old, now []manifest.Object) (out []objectPair) {
+	hasNamesakes := len(old) > 1 || len(now) > 1
+	for _, isSame := range []func(was, is manifest.Object) bool{
+		func(was, is manifest.Object) bool { return was.DeployedAs == is.DeployedAs && was.File == is.File },
+		func(was, is manifest.Object) bool { return was.DeployedAs == is.DeployedAs && is.DeployedAs != "" },
+		func(was, is manifest.Object) bool { return !hasNamesakes || was.HasSameContent(is) },
+	} {
+		now = slices.DeleteFunc(now, func(is manifest.Object) bool {
+			i := slices.IndexFunc(old, func(was manifest.Object) bool { return isSame(was, is) })
+			if i >= 0 {
+				out = append(out, objectPair{old[i], is, hasNamesakes})
+				old = slices.Delete(old, i, i+1)
+			}
+			return i >= 0
+		})
+	}
+	for _, is := range now {
+		out = append(out, objectPair{now: is, hasNamesakes: hasNamesakes})
+	}
+	for _, was := range old {
+		out = append(out, objectPair{was: was, hasNamesakes: hasNamesakes})
 	}
 	return out
 }

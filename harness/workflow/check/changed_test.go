@@ -38,7 +38,7 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 		"port.yaml": serviceFor("api", "app: api", "80"), "logs.yaml": remoteChart, "ci.yaml": "steps: [a]",
 		"db.yaml":  "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\nstringData: {PASSWORD: hunter2}\n",
 		"old.yaml": podsOf("Deployment", "old", "colour: red, "), "vendor/a.yaml": configMap("a", "k: v"),
-		".reckon.yaml": "exclude: [vendor]",
+		".reckon.yaml": "exclude: [vendor]", "t.yaml.j2": "a: 1",
 	}
 	for name, c := range map[string]struct{ file, old, new, want string }{
 		"nothing":   {"api.yaml", "", "", "changed: no manifest, chart or values file\n"},
@@ -57,6 +57,11 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 		"a new name": {"old.yaml", "name: old", "name: new", "removed: Deployment default/old\nadded: Deployment default/new\n"},
 		"a remote chart": {"logs.yaml", "1.0.0", "1.1.0",
 			"changed: Application argocd/logs: version 1.0.0 → 1.1.0\nnot checked: the chart is in another repository"},
+		"an image with a password": {"api.yaml", "team/api", "bob:hunter2@example.com/api",
+			"changed: Deployment default/api: image (replaces"},
+		"a template": {"t.yaml.j2", "1", "2", "changed, but not checked: t.yaml.j2 ("},
+		"outside traffic": {"port.yaml", "ports:", "type: LoadBalancer, ports:", "changed: Service default/api: " +
+			"type unset → LoadBalancer; used by Deployment default/api\n\nwarning  shutdown-delay"},
 		"an unused file":   {"ci.yaml", "[a]", "[b]", "changed, but not checked: ci.yaml ("},
 		"an excluded file": {"vendor/a.yaml", "k: v", "k: w", "changed, but not checked: vendor/a.yaml ("},
 	} {
@@ -64,7 +69,7 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 			t.Parallel()
 			after := before.with(fileTree{c.file: strings.Replace(before[c.file], c.old, c.new, 1)})
 			got := reportText(t, checkChange(t, before, after))
-			if !strings.HasPrefix(got, c.want) || !strings.Contains(got, "existing problem") {
+			if !strings.HasPrefix(got, c.want) || !strings.Contains(got, "more note") {
 				t.Errorf("got\n%swant it to start with\n%s", got, c.want)
 			}
 			mentionsChart := strings.Contains(got, "another repository") || strings.Contains(got, "source not checked")
@@ -72,6 +77,24 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 				t.Errorf("the report has a secret, or is wrong about the remote chart:\n%s", got)
 			}
 		})
+	}
+}
+
+func TestAChangeNamesItsEnvironment(t *testing.T) {
+	t.Parallel()
+	api := podsOf("Deployment", "api", "")
+	larger := strings.Replace(api, "replicas: 3", "replicas: 9", 1)
+	before := fileTree{"dev/api.yaml": api, "prod/api.yaml": larger}
+	for want, after := range map[string]fileTree{
+		"changed: Deployment default/api (prod/api.yaml): replicas 9 → 3\n": {"dev/api.yaml": api, "prod/api.yaml": api},
+		"removed: Deployment default/api (prod/api.yaml)\nadded: Deployment default/api (test/api.yaml)\n": {
+			"dev/api.yaml": api, "test/api.yaml": api},
+		"changed: live/api.yaml, prod/api.yaml; the rendered objects stay the same\n": {
+			"dev/api.yaml": api, "live/api.yaml": larger},
+	} {
+		if got := reportText(t, checkChange(t, before, after)); !strings.HasPrefix(got, want) {
+			t.Errorf("got\n%swant\n%s", got, want)
+		}
 	}
 }
 

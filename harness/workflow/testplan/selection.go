@@ -33,7 +33,7 @@ var stakes = []stake{
 	{"outside traffic", func(w *testedWorkload) bool { return w.TakesOutsideTraffic }},
 	{"unusual warnings", func(w *testedWorkload) bool {
 		return slices.ContainsFunc(w.findings, func(f findings.Finding) bool {
-			return f.Severity == findings.SeverityWarning && !f.IsCommon
+			return f.Severity == findings.SeverityWarning && !f.IsMinor
 		})
 	}},
 	{"many replicas", func(w *testedWorkload) bool { return w.MaxReplicas >= manyReplicas }},

@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/util/tree"
 )
 
@@ -39,13 +40,14 @@ var aspects = []aspect{
 	named(`\.template\.metadata\.(labels|annotations)`, "pod $1"),
 	valued(`\.template\.spec\.(serviceAccountName|priorityClassName|terminationGracePeriodSeconds)$`, "$1"),
 	named(`\.template\.spec\.(\w+)`, "$1"),
-	valued(`^spec\.(replicas|minReplicas|maxReplicas|minAvailable|maxUnavailable|schedule|suspend|paused|type)$`, "$1"),
+	valued(`^spec\.(replicas|minReplicas|maxReplicas|minAvailable|maxUnavailable|schedule|suspend|paused)$`, "$1"),
+	valued(`^spec\.type$`, "type"),
 	valued(`^spec\.(?:strategy|updateStrategy)\.type$`, "strategy"),
 	valued(`^spec\.strategy\.\w+\.(steps|maxSurge|maxUnavailable)$`, "$1"),
 	valued(`^spec\.ports\[[^]]*\]\.(port|targetPort)$`, "$1"),
 	valued(`^spec\.resources\.requests\.(storage)$`, "$1"),
 	valued(`^spec\.(?:chart\.spec\.version|sources?(?:\[\w*\])?\.targetRevision|ref\.(?:tag|semver))$`, "version"),
-	valued(`^spec\.(?:values|source\.helm\.valuesObject)\.(.*\b(?:tag|replicas|replicaCount))$`, "value $1"),
+	valued(`^spec\.(?:values|source\.helm\.valuesObject)\.((?:.*\.)?(?:image\.tag|replicas|replicaCount))$`, "value $1"),
 	named(`^spec\.(?:values|sources?(?:\[\w*\])?\.helm\.valuesObject)\.([\w-]+)`, "value $1"),
 	named(`^spec\.sources?(?:\[\w*\])?\.helm`, "Helm values"),
 	named(`^(?:data|stringData|binaryData|spec\.encryptedData)[.\[]([\w.-]+)`, "key $1"),
@@ -60,15 +62,30 @@ var aspects = []aspect{
 func Describe(was, now manifest.Object) (details []string, replacesPods bool) {
 	was, _ = was.Whole() // an unreadable one has only its metadata
 	now, _ = now.Whole()
+	hasSidecars := len(tree.Select(now.Object, "spec.template.spec.containers.*")) > 1
 	for _, c := range Diff("", was.Object, now.Object) {
-		if c.Path != "metadata.name" {
-			details = append(details, describeField(c))
-		}
 		replacesPods = replacesPods || strings.HasPrefix(c.Path, "spec.template.")
+		detail, container := describeField(c), containerOfField.FindStringSubmatch(c.Path)
+		switch {
+		case c.Path == "metadata.name": // a generator has changed its hash
+			continue
+		case c.Path == "spec.type" && now.GetKind() != "Service":
+			detail = "type"
+		case hasSidecars && container != nil:
+			detail += " in " + container[1]
+		}
+		details = append(details, detail)
 	}
-	rollsOut := now.GetKind() != "Job" && tree.StringAt(now.Object, "spec", "updateStrategy", "type") != "OnDelete"
-	return lists.Unique(details), replacesPods && manifest.OwnsPods(now) && rollsOut
+	isHeld := tree.Field(now.Object, "spec", "paused") == true ||
+		tree.StringAt(now.Object, "spec", "updateStrategy", "type") == "OnDelete"
+	return lists.Unique(details), replacesPods && manifest.OwnsPods(now) && now.GetKind() != "Job" && !isHeld
 }
+
+var (
+	containerOfField = regexp.MustCompile(`ontainers\[([^]]*)\]\.`)
+	// unquotable matches a mapping, a text, or an address with a user or a password.
+	unquotable = regexp.MustCompile(`[{"\n]|://|@.*/`)
+)
 
 func describeField(c findings.FieldChange) string {
 	path := strings.TrimPrefix(c.Path, orderOf)
@@ -78,7 +95,7 @@ func describeField(c findings.FieldChange) string {
 	switch {
 	case path != c.Path:
 		return "order of " + name
-	case a.hasValues && !strings.ContainsAny(c.Old+c.New, "{\"\n"): // a mapping or a text may hold anything
+	case a.hasValues && !unquotable.MatchString(c.Old) && !unquotable.MatchString(c.New):
 		return name + " " + transition(cmp.Or(c.Old, "unset"), cmp.Or(c.New, "unset"))
 	case isWhole && c.Old == "":
 		return name + " added"
@@ -93,7 +110,10 @@ var digest = regexp.MustCompile(`\b([0-9a-f]{7})[0-9a-f]{25,}\b`)
 
 // transition returns "OLD → NEW". Of two images in one repository, it names the repository once and briefly.
 func transition(was, is string) string {
-	was, is = digest.ReplaceAllString(was, "$1"), digest.ReplaceAllString(is, "$1")
+	const maxLength = 80
+	if a, b := digest.ReplaceAllString(was, "$1"), digest.ReplaceAllString(is, "$1"); a != b {
+		was, is = a, b
+	}
 	start := strings.LastIndexByte(was, '/') + 1
 	name, oldTag, hasTag := strings.Cut(was[start:], ":")
 	if newTag, isSame := strings.CutPrefix(is, was[:start]+name+":"); hasTag && isSame {
@@ -103,5 +123,5 @@ func transition(was, is string) string {
 			was, is = oldVersion, newVersion
 		}
 	}
-	return was + " → " + is
+	return text.Truncate(was, maxLength) + " → " + text.Truncate(is, maxLength)
 }

@@ -76,7 +76,7 @@ func addFinding(r *findings.Report, f Finding, strict bool) {
 			r.Coverage.Undeployed = append(r.Coverage.Undeployed, note)
 		}
 	}
-	f.IsCommon = f.IsCommon || f.Object.IsUndeployed && f.Severity == findings.SeverityWarning
+	f.IsMinor = f.IsMinor || f.Object.IsUndeployed && f.Severity == findings.SeverityWarning
 	f.Question = string(questionFor(f.Finding))
 	r.Add(f.Finding)
 }

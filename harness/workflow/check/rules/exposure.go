@@ -31,7 +31,7 @@ func (w *reportBuilder) markRoutine(set *manifest.Set, f *Finding, o podOwner) {
 	f.IsRoutine = true
 	isDescribed := w.assumptions(o.Object) != settingsfile.Assumptions{}
 	if f.Severity == findings.SeverityWarning && !isDescribed {
-		f.IsCommon = !o.takesOutsideTraffic(set) || w.isThirdParty(o)
+		f.IsMinor = !o.takesOutsideTraffic(set) || w.isThirdParty(o)
 	}
 }
 
