@@ -142,9 +142,12 @@ func (f *inputFlags) addComparisonFlags(cmd *cobra.Command, fromUsage, againstUs
 	flags.StringVar(&f.FromVersion, "from", "", fromUsage)
 	flags.StringVar(&f.to, "to", "", "the new version; --from defaults to the one that the files pin")
 	flags.StringVar(&f.Against, "against", "", againstUsage)
-	addRenamedFlag(cmd, &f.BaselineFile, "known-findings", "fail only on problems that are not in this file, written by reckon check -o json=FILE")
+	addRenamedFlag(cmd, &f.BaselineFile, "known-findings",
+		"fail only on problems that are not in this file, written by reckon check -o json=FILE")
 	flags.BoolVar(&f.Strict, "strict", false, "also fail on sources that need another repository or tool, and on those that nothing deploys")
-	flags.StringArrayVar(&f.guardValues, "guard", nil, "set a safety limit, such as overload=2; the limits are "+strings.Join(settingsfile.Guards, ", ")+" (repeatable)")
+	flags.StringArrayVar(&f.guardValues, "guard", nil,
+		"set a safety limit, such as overload=2; the limits are "+strings.Join(settingsfile.Guards,
+			", ")+" (repeatable)")
 	cmd.MarkFlagsMutuallyExclusive("to", "against")
 }
 

@@ -285,7 +285,8 @@ func TestFixHasNoLimitOnFindings(t *testing.T) {
 		files[fmt.Sprintf("%d.yaml", i/10)] += "---\n" + stoppingDeployment(fmt.Sprint("web-", i))
 	}
 	enterTree(t, files)
-	if code, stdout, stderr := inProcess(t, "check", ".", "--fix"); code != exit.CodePass || !strings.Contains(stdout, "Fixed 210 problems") {
+	if code, stdout, stderr := inProcess(t, "check", ".", "--fix"); code != exit.CodePass ||
+		!strings.Contains(stdout, "Fixed 210 problems") {
 		t.Errorf("exit code %d:\n%s%s", code, stdout, stderr)
 	}
 }

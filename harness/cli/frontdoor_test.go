@@ -185,7 +185,8 @@ func TestCheckPointsToTestWhereThatHelps(t *testing.T) {
 		want       string
 	}{
 		"no error": {[]string{safe, "-n", "shop", "--repo", "a=.", "--repo", "b=.", "--strict"}, true,
-			"To test the Rollouts on real controllers: reckon test '" + safe + "' --namespace shop --repo a=. --repo b=.\n"},
+			"To test the Rollouts on real controllers: reckon test '" + safe +
+				"' --namespace shop --repo a=. --repo b=.\n"},
 		"an error, which has its own command": {[]string{unsafe}, true, ""},
 		"an invalid manifest":                 {[]string{invalid}, true, ""},
 		"a script":                            {[]string{safe}, false, ""},

@@ -70,8 +70,10 @@ func rulesPage(_ *testing.T, w io.Writer) {
 func commandsPage(_ *testing.T, w io.Writer) {
 	top := offlineRoot()
 	all := publicCommands(top)
-	fmt.Fprintf(w, "# Commands\n\n%s\n\n`reckon COMMAND --help -v` prints the same text, and the command's [exit codes](troubleshooting.md#exit-codes).\n"+
-		"`reckon completion SHELL` prints shell completions for bash, zsh, fish or powershell.\n\n", generatedNotice)
+	fmt.Fprintf(w,
+		"# Commands\n\n%s\n\n`reckon COMMAND --help -v` prints the same text, and the command's [exit "+
+			"codes](troubleshooting.md#exit-codes).\n"+
+			"`reckon completion SHELL` prints shell completions for bash, zsh, fish or powershell.\n\n", generatedNotice)
 	for _, group := range append(top.Groups(), &cobra.Group{Title: "Other:"}) {
 		members := lists.Filter(all, func(c *cobra.Command) bool {
 			return c.GroupID == group.ID && c.Parent() == top || c.Parent() != top && c.Parent().GroupID == group.ID

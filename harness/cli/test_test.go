@@ -232,7 +232,10 @@ func TestMergeReportAndHistoryGiveTheAnswersOfATest(t *testing.T) {
 // has not been selected or run.
 func deferredTest(t *testing.T, guard string) string {
 	t.Helper()
-	planned := rollbackSheet(func(run *scorecard.PlannedRun) { run.OldCell, run.Guards = ordersRollback, []string{guard} })
+	planned := rollbackSheet(func(run *scorecard.PlannedRun) {
+		run.OldCell, run.Guards = ordersRollback,
+			[]string{guard}
+	})
 	planned.Rows = planned.Rows[:1]
 	results := recordedTest(t, planned, 1)
 	m, err := campaign.Find(results, campaign.LatestAlias)

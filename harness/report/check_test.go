@@ -94,7 +94,8 @@ func TestCheckTextIsShortAndStartsWithErrors(t *testing.T) {
 			}
 			got := short.String()
 			if strings.Count(got, "\n") > report.MaxCheckLines || !strings.HasPrefix(got, "error  e0  e0 and 29 more\n") ||
-				!strings.Contains(got, "Use -v") || !strings.Contains(got, "not checked: e0") || !strings.HasSuffix(got, "checked.\n") {
+				!strings.Contains(got, "Use -v") || !strings.Contains(got, "not checked: e0") ||
+				!strings.HasSuffix(got, "checked.\n") {
 				t.Errorf("%d rules, width %d:\n%s", rules, width, got)
 			}
 			if n := strings.Count(long.String(), "Reproduce:"); n != rules*60 {

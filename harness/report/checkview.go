@@ -201,7 +201,8 @@ func groupSubject(g findings.Group) string {
 func statementOf(f findings.Finding) string {
 	text := f.Sentence()
 	if s := f.Source; s != nil { // the headline has the source's name
-		text = strings.TrimSuffix(text, s.Finding().Summary) + strings.TrimSuffix("Not checked: "+s.Cause+": "+s.Detail, ": ")
+		text = strings.TrimSuffix(text, s.Finding().Summary) +
+			strings.TrimSuffix("Not checked: "+s.Cause+": "+s.Detail, ": ")
 	} else if f.Rule == findings.RuleIDUnchecked {
 		text = "Not checked: " + text
 	}

@@ -234,8 +234,9 @@ func TestScorecardLeadsWithSafeOnlyIfEverythingIs(t *testing.T) {
 		entries []scorecard.PlannedQuestion
 		code    int
 	}{
-		"SAFE  no problem in 1 workload":                          {entries: []scorecard.PlannedQuestion{safe}},
-		"PASSED  no problem in 1 workload; 1 question not tested": {entries: []scorecard.PlannedQuestion{safe, untested}},
+		"SAFE  no problem in 1 workload": {entries: []scorecard.PlannedQuestion{safe}},
+		"PASSED  no problem in 1 workload; 1 question not tested": {entries: []scorecard.PlannedQuestion{safe,
+			untested}},
 		"UNSAFE  1 new problem in 1 of 1 workload": {scorecard.Scope{Against: "main"},
 			[]scorecard.PlannedQuestion{drain("large")}, 1},
 		"INCOMPLETE":   {scorecard.Scope{Unread: mixedScorecard("").Unread}, []scorecard.PlannedQuestion{safe}, 1},

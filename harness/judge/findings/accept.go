@@ -59,7 +59,8 @@ func (r *Report) AcceptAnnotated(in AcceptanceSources) {
 	}
 	for _, list := range s.all {
 		if unused := lists.Filter(slices.Sorted(maps.Keys(list.reasons)), func(id RuleID) bool { return !list.used[id] && in.WasEvaluated(id) }); len(unused) > 0 {
-			r.NoteSetting("%s: %s of %s matches no problem; remove it, or move it to the workload's manifest", list.source, AcceptAnnotation,
+			r.NoteSetting("%s: %s of %s matches no problem; remove it, or move it to the workload's manifest",
+				list.source, AcceptAnnotation,
 				strings.Join(lists.Strings(unused), ", "))
 		}
 	}

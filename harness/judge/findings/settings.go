@@ -33,8 +33,10 @@ func (e SettingsEffect) String() string {
 		n          int
 		noun, verb string
 	}{
-		{e.ExcludedPaths, "path", "excluded"}, {e.SwitchedOff, "problem", "switched off"}, {e.Lowered, "problem", "lowered"},
-		{e.Raised, "problem", "raised"}, {e.Accepted, "problem", "accepted"}, {e.WorkloadsWithAssumptions, "workload", "with assumptions"},
+		{e.ExcludedPaths, "path", "excluded"}, {e.SwitchedOff, "problem", "switched off"},
+		{e.Lowered, "problem", "lowered"},
+		{e.Raised, "problem", "raised"}, {e.Accepted, "problem", "accepted"},
+		{e.WorkloadsWithAssumptions, "workload", "with assumptions"},
 	} {
 		if count.n > 0 {
 			parts = append(parts, plural.Count(count.n, count.noun)+" "+count.verb)

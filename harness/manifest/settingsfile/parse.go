@@ -96,7 +96,8 @@ func (f *File) checkMaps(rules []string) error {
 	for _, rule := range sortedKeys(f.Rules) {
 		at := f.node.Find("rules", rule)
 		if slices.Contains(fixedRules, rule) {
-			errs = append(errs, at.Errorf("the level of this rule is fixed; exclude the path, or accept the problem with a reason"))
+			errs = append(errs,
+				at.Errorf("the level of this rule is fixed; exclude the path, or accept the problem with a reason"))
 		}
 		errs = append(errs, checkRule(at, rule, rules), checkOneOf(at, "level", string(f.Rules[rule]), levels))
 	}

@@ -70,11 +70,13 @@ func TestEstimateRemaining(t *testing.T) {
 		parallel float64
 		want     time.Duration
 	}{
-		"nothing":                    {nil, 1, 0},
-		"one after the other":        {[]campaign.UnfinishedRun{run(10, 0), run(20, 0)}, 1, 30 * time.Second},
-		"two at a time":              {[]campaign.UnfinishedRun{run(10, 0), run(10, 0), run(20, 0)}, 2, 20 * time.Second},
-		"the longest bounds it":      {[]campaign.UnfinishedRun{run(10, 0), run(50, 0)}, 2, 50 * time.Second},
-		"what is under way is less":  {[]campaign.UnfinishedRun{run(10, 4*time.Second), run(20, 0)}, 1, 26 * time.Second},
+		"nothing":             {nil, 1, 0},
+		"one after the other": {[]campaign.UnfinishedRun{run(10, 0), run(20, 0)}, 1, 30 * time.Second},
+		"two at a time": {[]campaign.UnfinishedRun{run(10, 0), run(10, 0), run(20, 0)}, 2,
+			20 * time.Second},
+		"the longest bounds it": {[]campaign.UnfinishedRun{run(10, 0), run(50, 0)}, 2, 50 * time.Second},
+		"what is under way is less": {[]campaign.UnfinishedRun{run(10, 4*time.Second), run(20, 0)}, 1,
+			26 * time.Second},
 		"what is late takes no time": {[]campaign.UnfinishedRun{run(10, time.Hour), run(20, 0)}, 1, 20 * time.Second},
 		"a cluster must start first": {[]campaign.UnfinishedRun{run(10, 0)}, 0.5, 20 * time.Second},
 	} {

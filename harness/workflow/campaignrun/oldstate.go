@@ -31,7 +31,8 @@ func (x *Executor) addOldRuns(results []scheduler.Result) ([]campaign.PendingRun
 		return nil, nil
 	}
 	if err := x.campaign.Select(x.flags.ResultsDir, needed); err != nil {
-		return nil, &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot add the runs of the old state: %w", err)}
+		return nil, &exit.Error{Code: exit.CodeInvalid,
+			Err: fmt.Errorf("cannot add the runs of the old state: %w", err)}
 	}
 	return lists.Map(x.campaign.Plan.CellsNamed(needed), func(c plan.Cell) campaign.PendingRun {
 		return campaign.PendingRun{Cell: c, Repetition: 1}

@@ -51,7 +51,8 @@ func showRegressions(old *revision, before, after *findings.Report) {
 			}
 			return c.Lifecycle != nil && c.Lifecycle.PreStop != nil
 		}
-		isRemoved := existed && slices.ContainsFunc(old.Objects.Graph().PodsOf(was).Typed().Spec.Containers, hadSafeguard)
+		isRemoved := existed &&
+			slices.ContainsFunc(old.Objects.Graph().PodsOf(was).Typed().Spec.Containers, hadSafeguard)
 		after.Advisories[i].IsMinor = rules.RuleOf(f).NeedsService && !isRemoved
 	}
 }

@@ -45,16 +45,19 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 		"a comment": {"api.yaml", "kind:", "# x\nkind:", "changed: api.yaml; the rendered objects stay the same\n"},
 		"an image": {"api.yaml", "1.2", "1.3",
 			"changed: Deployment default/api: image api:1.2 → 1.3 (replaces the pods)\nUse -v"},
-		"replicas":   {"api.yaml", "replicas: 3", "replicas: 4", "changed: Deployment default/api: replicas 3 → 4\nUse -v"},
-		"a limit":    {"api.yaml", "1Gi", "2Gi", "changed: Deployment default/api: memory limit 1Gi → 2Gi (replaces"},
-		"a variable": {"api.yaml", "hunter2", "hunter3", "changed: Deployment default/api: variable A (replaces the pods)\n"},
+		"replicas": {"api.yaml", "replicas: 3", "replicas: 4",
+			"changed: Deployment default/api: replicas 3 → 4\nUse -v"},
+		"a limit": {"api.yaml", "1Gi", "2Gi", "changed: Deployment default/api: memory limit 1Gi → 2Gi (replaces"},
+		"a variable": {"api.yaml", "hunter2", "hunter3",
+			"changed: Deployment default/api: variable A (replaces the pods)\n"},
 		"a Secret": {"db.yaml", "hunter2", "hunter3",
 			"changed: Secret db: key PASSWORD; used by Deployment default/api\n"},
 		"a port": {"port.yaml", "port: 80", "port: 81",
 			"changed: Service default/api: port 80 → 81; used by Deployment default/api\n"},
 		"a probe": {"api.yaml", probe, "",
 			"changed: Deployment default/api: readiness probe removed (replaces the pods)\n\nwarning  readiness-probe"},
-		"a new name": {"old.yaml", "name: old", "name: new", "removed: Deployment default/old\nadded: Deployment default/new\n"},
+		"a new name": {"old.yaml", "name: old", "name: new",
+			"removed: Deployment default/old\nadded: Deployment default/new\n"},
 		"a remote chart": {"logs.yaml", "1.0.0", "1.1.0",
 			"changed: Application argocd/logs: version 1.0.0 → 1.1.0\nnot checked: the chart is in another repository"},
 		"an image with a password": {"api.yaml", "team/api", "bob:hunter2@example.com/api",
@@ -86,7 +89,8 @@ func TestAChangeNamesItsEnvironment(t *testing.T) {
 	larger := strings.Replace(api, "replicas: 3", "replicas: 9", 1)
 	before := fileTree{"dev/api.yaml": api, "prod/api.yaml": larger}
 	for want, after := range map[string]fileTree{
-		"changed: Deployment default/api (prod/api.yaml): replicas 9 → 3\n": {"dev/api.yaml": api, "prod/api.yaml": api},
+		"changed: Deployment default/api (prod/api.yaml): replicas 9 → 3\n": {"dev/api.yaml": api,
+			"prod/api.yaml": api},
 		"removed: Deployment default/api (prod/api.yaml)\nadded: Deployment default/api (test/api.yaml)\n": {
 			"dev/api.yaml": api, "test/api.yaml": api},
 		"changed: live/api.yaml, prod/api.yaml; the rendered objects stay the same\n": {
@@ -102,6 +106,7 @@ func TestRoutineWarningsAreMinorUnlessMuchIsAtStake(t *testing.T) {
 	t.Parallel()
 	internal := podsOf("Deployment", "api", "") + serviceFor("api", "app: api", "80")
 	public := internal + ingressTo("api", "nginx")
+	balanced := strings.Replace(internal, "ports:", "type: LoadBalancer, ports:", 1)
 	single := func(image string) string {
 		return strings.NewReplacer("replicas: 3", "replicas: 1", "image: x", "image: '"+image+"'").Replace(public)
 	}
@@ -115,7 +120,7 @@ func TestRoutineWarningsAreMinorUnlessMuchIsAtStake(t *testing.T) {
 	}{
 		"internal":            {fileTree{"a.yaml": internal}, true},
 		"behind an Ingress":   {fileTree{"a.yaml": public}, false},
-		"a load balancer":     {fileTree{"a.yaml": strings.Replace(internal, "ports:", "type: LoadBalancer, ports:", 1)}, false},
+		"a load balancer":     {fileTree{"a.yaml": balanced}, false},
 		"inside the mesh":     {fileTree{"a.yaml": mesh("mesh")}, true},
 		"behind a gateway":    {fileTree{"a.yaml": mesh("edge")}, false},
 		"a copied manifest":   {fileTree{"third_party/a.yaml": public}, true},
@@ -139,7 +144,8 @@ func TestRoutineWarningsAreMinorUnlessMuchIsAtStake(t *testing.T) {
 			}
 			got := reportText(t, checkRepository(t, dir, check.Request{}))
 			isCounted := strings.HasPrefix(got, "minor warnings: 1 ") && !strings.Contains(got, "warning  ")
-			isFull := strings.Contains(got, "warning  readiness-probe") && strings.Contains(got, "warning  shutdown-delay")
+			isFull := strings.Contains(got, "warning  readiness-probe") &&
+				strings.Contains(got, "warning  shutdown-delay")
 			if isCounted != c.isMinor || isFull == c.isMinor || !strings.Contains(got, "0 errors, 2 warnings") {
 				t.Errorf("got\n%s", got)
 			}

@@ -35,7 +35,8 @@ func TestEditsNameTheChangedField(t *testing.T) {
 	const app, proxy = `{name: app, image: "cart:1"}`, `{name: proxy, image: "proxy:1"}`
 	with := func(fields string) string { return `{name: app, image: "cart:1", ` + fields + "}" }
 	for _, c := range []struct{ before, after, want string }{
-		{with("readinessProbe: {tcpSocket: {port: 80}}"), app, `containers[app].readinessProbe: {"tcpSocket":{"port":80}} > `},
+		{with("readinessProbe: {tcpSocket: {port: 80}}"), app,
+			`containers[app].readinessProbe: {"tcpSocket":{"port":80}} > `},
 		{app, proxy + ", " + app, `containers[proxy]:  > {"image":"proxy:1","name":"proxy"}`},
 		{app + ", " + proxy, proxy + ", " + app, "the order of containers: app, proxy > proxy, app"},
 		{with("env: [{name: A, value: a}]"), with("env: [{name: A, value: b}]"),
@@ -47,7 +48,8 @@ func TestEditsNameTheChangedField(t *testing.T) {
 		{with("args: [pause]"), app, `containers[app].args: ["` + redact.Placeholder("pause") + `"] > `},
 		{with("workingDir: a b"), with("workingDir: a  b"),
 			`containers[app].workingDir: "a b" > "a \u0020b"`},
-		{with("resources: {limits: {cpu: 1}}"), with("resources: {limits: {cpu: '1'}}"), `containers[app].resources.limits.cpu: 1 > "1"`},
+		{with("resources: {limits: {cpu: 1}}"), with("resources: {limits: {cpu: '1'}}"),
+			`containers[app].resources.limits.cpu: 1 > "1"`},
 		{app, with("securityContext: {seLinuxOptions: {user: " + strings.Repeat("é", 70) + "}}"),
 			`containers[app].securityContext:  > {"seLinuxOptions":{"user":"` + strings.Repeat("é", 33) + "…"},
 	} {

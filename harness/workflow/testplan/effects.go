@@ -165,7 +165,8 @@ func (c change) questionsOfFields() sets.Set[scorecard.Question] {
 // limitQuestions tells the workload which of its questions and errors the change cannot affect. It leaves all to a
 // workload that could not run before, and to one whose change is not in its objects.
 func (c change) limitQuestions() {
-	if c.old == nil || c.changesVersion() || len(c.fields) == 0 && !c.mapsNewImage || !c.old.canRun() && c.now.canRun() {
+	if c.old == nil || c.changesVersion() || len(c.fields) == 0 && !c.mapsNewImage || !c.old.canRun() &&
+		c.now.canRun() {
 		return
 	}
 	affected := c.questionsOfFields()
@@ -192,5 +193,7 @@ func (w *testedWorkload) isUnaffected(q scorecard.Question) bool {
 
 // errorsToReproduce returns the errors of check, apart from those that a change leaves as they were.
 func (w *testedWorkload) errorsToReproduce() []findings.Finding {
-	return lists.Filter(w.findings, func(f findings.Finding) bool { return isError(f) && (w.isNew == nil || w.isNew(f)) })
+	return lists.Filter(w.findings, func(f findings.Finding) bool {
+		return isError(f) && (w.isNew == nil || w.isNew(f))
+	})
 }

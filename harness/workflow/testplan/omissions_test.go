@@ -134,7 +134,8 @@ func TestAnswersAboutAChange(t *testing.T) {
 	}{
 		"a path": {servedYAML, served("path: /,", "path: /a,"), update,
 			"port, host or path of Ingress web changed", "Service web"},
-		"two ports":     {servedYAML, served("8080", "9090"), change, "Deployment web and Service web changed", "Ingress"},
+		"two ports": {servedYAML, served("8080", "9090"), change, "Deployment web and Service web changed",
+			"Ingress"},
 		"an image":      {servedYAML, served("web:1", "web:2"), change, ": safe", "port, host or path"},
 		"a new finding": {servedYAML + config, missingKey + config, change, "/missing-config", "not tested"},
 		"a new finding of another question": {servedYAML + config, missingKey + config, scorecard.QuestionDrain,

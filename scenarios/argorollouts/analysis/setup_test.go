@@ -143,7 +143,8 @@ func TestManifestsThatCannotBeRunAreRefused(t *testing.T) {
 	}{
 		{"AnalysisTemplate other was not found", []string{"templateName: health", "templateName: other"}},
 		{"a query reads 720h of history", []string{"[1m]", "[30d]"}},
-		{"cannot simulate results", []string{"prometheus:", "wavefront:", "successCondition: ", "successCondition: unknown(result) && "}},
+		{"cannot simulate results",
+			[]string{"prometheus:", "wavefront:", "successCondition: ", "successCondition: unknown(result) && "}},
 		{`is "${INTERVAL}"; expected a duration`, []string{"interval: 30s", "interval: ${INTERVAL}"}},
 		{`is "-30s"; expected a duration`, []string{"interval: 30s", "interval: -30s"}},
 		{"successCondition of metric", []string{"successCondition: ", `successCondition: len(repeat(repeat("a", 900000), 900000)) > 0 && `}},

@@ -72,7 +72,8 @@ func writeFeatured(b *strings.Builder, issues []Issue) error {
 			if err != nil {
 				return fmt.Errorf("%s: cell %s: %w", issue.URL, run.Cell, err)
 			}
-			fmt.Fprintf(b, "\n**[%s](#%s):** %s.\n\n```sh\n%s\n```\n", issue.short(), issue.anchor(), issue.Summary, command)
+			fmt.Fprintf(b, "\n**[%s](#%s):** %s.\n\n```sh\n%s\n```\n", issue.short(), issue.anchor(), issue.Summary,
+				command)
 		}
 	}
 	return nil

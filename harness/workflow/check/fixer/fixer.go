@@ -86,7 +86,8 @@ func (x *planner) run(ctx context.Context) (_ *Result, err error) {
 			return x.area.plan(history[i].files, fixed[:history[i].fixed], refused), nil
 		}
 	}
-	return nil, exit.UsageError(fmt.Errorf("the fixes still cause new problems after %d rounds, so no file was changed; "+
+	return nil, exit.UsageError(fmt.Errorf("the fixes still cause new problems after %d rounds, so no file was "+
+		"changed; "+
 		"select fewer with --rule or --workload", maxFixRounds))
 }
 

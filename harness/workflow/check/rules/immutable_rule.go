@@ -108,7 +108,8 @@ func updateFindings(was, now manifest.Object, locate func(field string) render.O
 		out.Fixes[0].Description = removalRemedy(now, first.Path) + ", and accept this problem"
 	} else if kind == "StatefulSet" {
 		out.Fixes = append(out.Fixes, findings.Fix{Cost: "existing claims keep their size and class", Unverified: true,
-			Description: "just before this change is applied, run kubectl delete --cascade=orphan on the StatefulSet, and accept this problem"})
+			Description: "just before this change is applied, run kubectl delete --cascade=orphan on the StatefulSet, " +
+				"and accept this problem"})
 	}
 	SetOrigin(&out.Finding, locate(field))
 	return []Finding{out}
