@@ -101,7 +101,7 @@ func (p *checkPage) writeChanges(t *textWriter) {
 	if p.o.Verbose {
 		limit = math.MaxInt
 	}
-	for _, line := range changeLines(p.Diff, limit) {
+	for _, line := range changeLines(p.Diff.ChangeSummary, limit) {
 		t.note(line)
 	}
 }

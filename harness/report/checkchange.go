@@ -14,7 +14,7 @@ const maxChangeItems = 4
 
 // changeLines says what a commit does, in lines such as "changed: Deployment shop/api: replicas 3 → 5". limit applies
 // to the lines, and to the names and fields in each.
-func changeLines(d *findings.ReportDiff, limit int) []string {
+func changeLines(d findings.ChangeSummary, limit int) []string {
 	var out []string
 	read := lists.Filter(d.Files, func(file string) bool { return !slices.Contains(d.UnreadFiles, file) })
 	if len(d.Changes)+len(d.Files) == 0 {

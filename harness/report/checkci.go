@@ -152,7 +152,7 @@ func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 		last = append(last, fmt.Sprintf("GitHub shows %d annotations of each level. The log has %d more.", maxAnnotations, hidden))
 	}
 	if r.ComparesFiles() {
-		last = append(last, changeLines(r.Diff, maxChangeItems)...)
+		last = append(last, changeLines(r.Diff.ChangeSummary, maxChangeItems)...)
 	}
 	if len(v.minor) > 0 {
 		last = append(last, v.minorText())

@@ -23,7 +23,7 @@ func WriteCheckMarkdown(w io.Writer, r *findings.Report) error {
 		m.block("**%s**", nothingCheckedText)
 	}
 	if r.ComparesFiles() {
-		m.checkList("## What changes", changeLines(r.Diff, 2*maxChangeItems))
+		m.checkList("## What changes", changeLines(r.Diff.ChangeSummary, 2*maxChangeItems))
 	}
 	for _, g := range findings.GroupProblems(slices.Concat(v.failing, v.warnings)) {
 		m.problemGroup(v, g)

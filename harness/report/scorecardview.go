@@ -320,7 +320,7 @@ func (v scorecardView) changeLines(limit int) []string {
 	if v.Change == nil {
 		return nil
 	}
-	return changeLines(&findings.ReportDiff{Changes: v.Change.Changes, Files: v.Change.Files}, limit)
+	return changeLines(v.Change.ChangeSummary, limit)
 }
 
 // generalNotes returns the sentences about the whole test, with at most limit names in each.

@@ -17,14 +17,7 @@ type ReportDiff struct {
 	AddedAdvisories []Finding `json:"comeAside,omitempty"`
 	// NeedsNoWorkload is set if the check can pass without a workload, as when a change removes the last one.
 	NeedsNoWorkload bool `json:"-"`
-	// Changes says what the step between two revisions does to the deployed objects, and Files lists the manifests,
-	// charts and values files that it edits.
-	Changes []Change `json:"changes,omitempty"`
-	Files   []string `json:"files,omitempty"`
-	// UnreadFiles lists those of Files that are excluded, cannot be rendered, or hold nothing that is used.
-	UnreadFiles []string `json:"unreadFiles,omitempty"`
-	// IsComplete is unset if a source that the step edits is not rendered in one of the revisions.
-	IsComplete bool `json:"-"`
+	ChangeSummary
 	// EditedRollouts lists the Rollouts whose manifests changed, and the other workloads that were removed.
 	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
@@ -34,12 +27,23 @@ type ReportDiff struct {
 	scope *changeScope
 }
 
+// A ChangeSummary says what the step between two revisions of the files does.
+type ChangeSummary struct {
+	// Changes is about the deployed objects, and Files lists the edited manifests, charts and values files.
+	Changes []Change `json:"changes,omitempty"`
+	Files   []string `json:"files,omitempty"`
+	// UnreadFiles lists those of Files that are excluded, cannot be rendered, or hold nothing that is used.
+	UnreadFiles []string `json:"unreadFiles,omitempty"`
+	// IsComplete is unset if a source that the step edits is not rendered in one of the revisions.
+	IsComplete bool `json:"complete,omitempty"`
+}
+
 // A Change is what a commit does to one object, or alike to several. Their names are formed like those of workloads.
 type Change struct {
 	Action  Action        `json:"action"`
 	Objects []WorkloadRef `json:"objects"`
 	// HasNamesakes is set if a name does not tell which environment is meant.
-	HasNamesakes bool `json:"-"`
+	HasNamesakes bool `json:"namesakes,omitempty"`
 	// Details names the changed fields in plain words. It has no value that may be a credential.
 	Details []string `json:"details,omitempty"`
 	// ReplacesPods is set if the objects are workloads whose pod template changes.

@@ -98,10 +98,9 @@ type Scope struct {
 	Notes []string `json:"notes,omitempty"`
 }
 
-// A Change describes the step between two revisions. Changes and Files are as in findings.ReportDiff.
+// A Change describes the step between two revisions.
 type Change struct {
-	Changes []findings.Change `json:"changes,omitempty"`
-	Files   []string          `json:"files,omitempty"`
+	findings.ChangeSummary
 	// UnrelatedNotes lists those of the scope's Notes that are about files which the step does not touch.
 	UnrelatedNotes []string `json:"unrelatedNotes,omitempty"`
 }

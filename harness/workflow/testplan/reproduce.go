@@ -67,9 +67,8 @@ func (w *testedWorkload) reproduceWarnings(rule findings.RuleID) (out []draftRun
 
 // runThatShows returns the run of another question in which a finding must show, if there is one.
 func (w *testedWorkload) runThatShows(f findings.Finding) (draftRun, bool) {
-	question := rules.RuleOf(f).ConfirmedBy
-	needsOwnScript := question == scorecard.QuestionRollback && slices.ContainsFunc(f.Violations, func(v findings.Violation) bool { return v.Guard == "" })
-	if question == "" || needsOwnScript || len(w.rejections) > 0 {
+	question := rules.ConfirmingQuestion(f)
+	if question == "" || len(w.rejections) > 0 {
 		return draftRun{}, false
 	}
 	e := w.ask(question)

@@ -60,12 +60,12 @@ func compareStakes(a, b *testedWorkload) int {
 }
 
 // chooseByStake returns the workloads for a test that names none, in their order, and the sentence that says how it
-// chose them unless those are all. Equivalent workloads count once, and no limit leaves out one with an error.
+// chose them unless those are all. Equivalent workloads count once, and none with an error is left out.
 func chooseByStake(all []*testedWorkload) (chosen []*testedWorkload, how string) {
 	left := all
 	prefer := func(isPreferred func(*testedWorkload) bool) {
-		if some := lists.Filter(left, isPreferred); len(some) > 0 {
-			left = some
+		if slices.ContainsFunc(left, isPreferred) {
+			left = lists.Filter(left, func(w *testedWorkload) bool { return isPreferred(w) || w.hasError() })
 		}
 	}
 	prefer(func(w *testedWorkload) bool { return w.IsDeployed })

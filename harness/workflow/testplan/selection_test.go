@@ -34,6 +34,9 @@ func TestAPlainTestChoosesByWhatIsAtStake(t *testing.T) {
 		"nothing is at stake": {map[string]string{"app.yaml": quiet}, "quiet", ""},
 		"another project's manifest": {map[string]string{"app.yaml": quiet, "vendor/operator/install.yaml": exposed},
 			"quiet", "Chose 1 of 2 workloads, among your own deployed ones; --all"},
+		"an error in another project's manifest": {
+			map[string]string{"app.yaml": exposed + quiet, "vendor/install.yaml": blocked("operator", 2)},
+			"web operator", "(errors of check, outside traffic)"},
 		"the largest fill the limit": {map[string]string{"app.yaml": series(deployment) + exposed},
 			"w7 w8 w9 w10 w11 w12 w13 w14 w15 web", "(outside traffic, many replicas)"},
 		"errors exceed the limit": {map[string]string{"app.yaml": series(blocked) + exposed},

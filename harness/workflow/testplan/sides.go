@@ -104,7 +104,7 @@ func changeScope(q Request, in *check.Inspection, selected []*testedWorkload, ch
 		return f.Source != nil
 	})
 	related := notesOnChange(in.Report, selected)
-	out.Change = &scorecard.Change{Changes: in.Report.Diff.Changes, Files: in.Report.Diff.Files,
+	out.Change = &scorecard.Change{ChangeSummary: in.Report.Diff.ChangeSummary,
 		UnrelatedNotes: lists.Filter(out.Notes, func(note string) bool { return !slices.Contains(related, note) })}
 	out.Notes = lists.Unique(slices.Concat(related, out.Notes))
 	for _, f := range unread {
