@@ -6,12 +6,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -34,11 +32,6 @@ import (
 // commands of the documentation run on machines without kubectl.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) != "kubectl" {
-		// This package finishes last, and its slow tests mostly wait for clusters. So by default, run
-		// one more test at a time than there are cores.
-		if err := flag.Set("test.parallel", fmt.Sprint(runtime.GOMAXPROCS(0)+1)); err != nil {
-			panic(err)
-		}
 		os.Exit(m.Run())
 	}
 	if err := kubectl(context.Background(), os.Args[1:]); err != nil {

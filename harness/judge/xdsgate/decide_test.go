@@ -226,9 +226,9 @@ func TestAcceptance(t *testing.T) {
 	}{
 		{side(), id + ": unused", judge.Pass, ""},
 		{side(), id, judge.Fail, "gives no reason"},
-		{side(), "tls-000000, " + id + ": unused", judge.Pass, `"tls-000000" matches no finding`},
-		{side(adsCluster, ""), id + ": unused", judge.Fail, "matches no finding"},                  // a further removal
-		{side(adsCluster, "\n- {name: spare}"), id + ": unused", judge.Fail, "matches no finding"}, // another removal
+		{side(), "tls-000000, " + id + ": unused", judge.Pass, `"tls-000000" matches no problem`},
+		{side(adsCluster, ""), id + ": unused", judge.Fail, "matches no problem"},                  // a further removal
+		{side(adsCluster, "\n- {name: spare}"), id + ": unused", judge.Fail, "matches no problem"}, // another removal
 	} {
 		r := expect(t, before, tc.after, Options{Accept: map[string]string{"file": tc.accept}}, tc.outcome, "breaking presence")
 		if notes := strings.Join(r.Notes, "\n"); !strings.Contains(notes, tc.note) || tc.note == "" && notes != "" {
