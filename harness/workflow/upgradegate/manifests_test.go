@@ -10,10 +10,10 @@ import (
 
 func TestThePlanSaysWhoseManifestsItUses(t *testing.T) {
 	for _, c := range []struct{ component, first, second, want string }{
-		{"argo-rollouts", `{"fleet":"apps"}`, `{"replicas":3}`, "1 of 2 cells"},
+		{"argo-rollouts", `{"fleet":"apps"}`, `{"replicas":3}`, "1 of 2 test cases"},
 		{"argo-rollouts", `{"fleet":""}`, `{}`, "reckon test . --from v1 --to v2"},
-		{"argo-rollouts", `{"fleet":"a.yaml"}`, `{"rollout":"a.yaml"}`, "Every cell"},
-		{"kubernetes", `{"deployment":"a.yaml"}`, `{"statefulset":"b.yaml"}`, "Every cell"},
+		{"argo-rollouts", `{"fleet":"a.yaml"}`, `{"rollout":"a.yaml"}`, "Every test case"},
+		{"kubernetes", `{"deployment":"a.yaml"}`, `{"statefulset":"b.yaml"}`, "Every test case"},
 		{"kubernetes", `{}`, `{}`, "Pass yours with --manifests"},
 	} {
 		p := &plan.Plan{Cells: []plan.Cell{{Name: "a", Params: json.RawMessage(c.first)}, {Name: "b", Params: json.RawMessage(c.second)}}}

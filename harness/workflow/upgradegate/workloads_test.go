@@ -109,7 +109,7 @@ func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 	for spec, want := range map[string][]string{
 		paused: {"PASSED", "shop/a, shop/b: no change in its test case.",
 			"none of your Rollouts uses", "rollbackWindow"},
-		windowed: {"FAILED", "shop/b: affected by rollout-a-", "shop/a: no change in the script.", "Affects: shop/b"},
+		windowed: {"FAILED", "shop/b: affected by rollout-a-", "shop/a: no change in its test case.", "Affects: shop/b"},
 	} {
 		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", spec))
 		cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
