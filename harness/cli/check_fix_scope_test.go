@@ -250,7 +250,7 @@ func TestFixNeedsADecisionOrANarrowerEdit(t *testing.T) {
 		output, has string
 	}{
 		"Recreate": {files: sharedChart(worker, prod), output: "Edit of Deployment default/web: set spec.strategy to " +
-			`{"type":"Recreate"} Reason: it changes how many pods run at once; to allow that, name its rule`},
+			`{"type":"Recreate"} Reason: it changes how many pods run at once; --rule surge-volume applies`},
 		"Recreate for one release": {files: sharedChart(worker, prod), args: "--rule surge-volume",
 			has: "budget: false\nstrategy:\n  type: Recreate\n"},
 		"a default for one release": {files: sharedChart(environment{name: "a", replicas: 1, port: 80, hasBudget: true},

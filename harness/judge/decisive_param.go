@@ -27,7 +27,7 @@ func (t DecisiveParam) Describe(unit string) string {
 	if t.SafeWithAlternative {
 		result = "is within the limit"
 	}
-	if unit == UnitYesNo {
+	if unit == UnitYesNo || unit == "x" && t.Worst == 0 { // "0x" would read as a mistake
 		return fmt.Sprintf("With %s, the model predicts a result that %s.", change, result)
 	}
 	return fmt.Sprintf("With %s, the model predicts %s, which %s.", change, FormatValue(t.Worst, unit), result)

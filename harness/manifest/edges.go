@@ -14,10 +14,10 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// An Edge is a reference of a route to a backend, or of a pod to what it needs.
+// An Edge is a reference of one object to another, such as of a route to a backend, or of a pod to what it needs.
 type Edge struct {
 	Link
-	// From is the route or the owner of the pods. In is the object that has the reference, at Field.
+	// From is the referring object, or the owner of the pods. In is the object that has the reference, at Field.
 	From, In Object
 	Field    string
 	// DetailField is the field of the Port or the Subset.

@@ -204,12 +204,13 @@ func (r *reader) skipChartPart(chartDir, name string, entry fs.DirEntry) {
 	}
 	in := r.skip(name, "no release of its chart is rendered")
 	in.Chart = filepath.ToSlash(chartDir)
-	if info, err := r.repo.Stat(name); err == nil && hasManifestExtension(name) {
+	if info, err := r.repo.Stat(name); err == nil && HasManifestExtension(name) {
 		in.IsEmpty = info.Size() == 0
 	}
 }
 
-func hasManifestExtension(name string) bool {
+// HasManifestExtension reports whether a directory's file of that name is read.
+func HasManifestExtension(name string) bool {
 	return slices.Contains(extensions, strings.ToLower(filepath.Ext(name)))
 }
 
@@ -303,7 +304,7 @@ const (
 
 // visit reads an entry of the directory with the real path realDir. It follows links and reads nothing twice.
 func (r *reader) visit(name, realDir string, entry fs.DirEntry) {
-	manifest := hasManifestExtension(name)
+	manifest := HasManifestExtension(name)
 	linked := entry.Type()&fs.ModeSymlink != 0
 	if tool := toolOf(filepath.ToSlash(name)); tool != "" && !entry.IsDir() {
 		if r.toolFiles == nil {
@@ -348,7 +349,7 @@ func (r *reader) readEntry(name, real string, info fs.FileInfo) error {
 	case info.IsDir():
 		r.seen[real] = true
 		return r.readDirectory(name)
-	case !hasManifestExtension(name):
+	case !HasManifestExtension(name):
 		r.skip(name, reasonExtension)
 	case r.size > maxTotalSize:
 		return fmt.Errorf("the manifests together are larger than the limit of %s; read fewer at a time", maxTotalSize)

@@ -1,6 +1,8 @@
 package manifest
 
 import (
+	"bytes"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -78,6 +80,13 @@ func labelSet(written map[string]any) labels.Set {
 
 // Labels returns the labels of the pod template.
 func (p *Pods) Labels() labels.Set { return p.stages[0] }
+
+// HaveSameTemplate reports whether the API server stores both templates alike, as with 1Gi and 1024Mi.
+func (p *Pods) HaveSameTemplate(other *Pods) bool {
+	own, _ := json.Marshal(p.Typed()) // it is plain data
+	others, _ := json.Marshal(other.Typed())
+	return bytes.Equal(own, others)
+}
 
 // Field returns the path in Source of a field of the pod template, such as "spec.volumes[0]".
 func (p *Pods) Field(inTemplate string) string {

@@ -192,7 +192,8 @@ func TestCheckEndsWithScopeAndTotals(t *testing.T) {
 			"Exit code 1: 0 errors in workloads; 1 source not checked, which fails the check.\n"},
 		"broken and external sources": {deployments, []findings.Risk{broken, broken, external}, 1,
 			"Exit code 1: 0 errors in workloads; 3 sources not checked, of which 2 fail the check.\n"},
-		"nothing checked":           {nil, []findings.Risk{external}, 2, "was checked. Exit code 2: 0 errors; 1 source not checked.\n"},
+		"nothing checked": {nil, []findings.Risk{external}, 2,
+			"was checked. Exit code 2: 0 errors; 1 source not checked.\n"},
 		"the last workload removed": {nil, nil, 0, "Checked no workloads. Exit code 0: 0 errors.\n"},
 	} {
 		r := checkReport()

@@ -19,12 +19,13 @@ func changeLines(d findings.ChangeSummary, limit int) []string {
 	read := lists.Filter(d.Files, func(file string) bool { return !slices.Contains(d.UnreadFiles, file) })
 	if len(d.Changes)+len(d.Files) == 0 {
 		out = append(out, "changed: no manifest, chart or values file")
+	} else if len(d.Changes) == 0 && len(read) > 0 && d.IsComplete {
+		out = append(out, "changed: "+text.JoinFirst(read, limit, ", ")+"; the rendered objects stay the same")
 	} else if len(d.Changes) == 0 && len(read) > 0 {
-		effect := "; the objects cannot be compared, because one of the two states does not render"
-		if d.IsComplete {
-			effect = "; the rendered objects stay the same"
-		}
-		out = append(out, "changed: "+text.JoinFirst(read, limit, ", ")+effect)
+		files := lists.Map(read, func(file string) string {
+			return withNote(file, text.JoinFirst(d.DetailsByFile[file], limit, ", "))
+		})
+		out = append(out, "changed: "+text.JoinFirst(files, limit, ", ")+"; the effect on the objects is unknown")
 	}
 	left, edits := 0, 0
 	for _, c := range d.Changes {

@@ -53,8 +53,8 @@ func (m *markdownWriter) problemGroup(v checkView, g findings.Group) {
 		rule = fmt.Sprintf("[%s](<%s#%s>)", rule, v.RulesURL, first.Rule)
 	}
 	// Each paragraph starts with fixed text, so that a user's text cannot start a list or a heading.
-	m.block("## %s %s: %s\n\nAt %s: %s", severityOf(first.Finding), rule, md(groupSubject(g)), md(first.FixLocation.String()),
-		md(statementOf(first.Finding)))
+	m.block("## %s in %s: rule %s", severityOf(first.Finding), md(groupSubject(g)), rule)
+	m.block("At %s: %s", md(first.FixLocation.String()), md(statementOf(first.Finding)))
 	for _, text := range remarksOn(first) {
 		m.paragraph(text)
 	}

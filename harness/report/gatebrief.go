@@ -118,7 +118,9 @@ func (t *textWriter) printUpgrade(g GateResult, c gate.CellResult) {
 	if c.Class == gate.Unchanged { // objects may have changed without harm
 		label = "passed"
 	}
-	t.printHeading(label, []gate.CellResult{c})
+	label = strings.ToUpper(label)
+	t.print("\n")
+	t.labeled(label, label, withNote("the upgrade under running workloads", c.Cell))
 	for _, group := range causes[:min(len(causes), briefCauses)] {
 		t.paragraph(indent, group.heading())
 		for _, p := range group.explanation() {

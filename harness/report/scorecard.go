@@ -107,6 +107,9 @@ func (t *scorecardWriter) writeTable() {
 		t.paragraph(indent, fmt.Sprintf("... %s, by their worst answer: %s",
 			count(len(hidden), "more row"), strings.Join(counts, ", ")))
 	}
+	if legend := t.view.changeLegend(); legend != "" {
+		t.paragraph(indent, legend)
+	}
 }
 
 // headOf splits a question's heading into two lines, so that its column is narrow.

@@ -60,7 +60,10 @@ func WriteScorecardMarkdown(w io.Writer, s scorecard.Scorecard, exitCode int) er
 		lists.Map(v.Unchecked, func(f findings.Finding) string { return "not tested: " + uncheckedText(f) }))
 	var notes []string
 	for _, n := range v.notes() {
-		item := notePrefix(n.Label) + " " + n.sentence(maxMarkdownPlaces)
+		item := n.Label + ": " + n.sentence(maxMarkdownPlaces)
+		if n.Label == labelStar { // alone, it would look like a second bullet
+			item = "marked " + item
+		}
 		if n.isGap {
 			gaps = append(gaps, item)
 		} else {
@@ -103,6 +106,9 @@ func (m *markdownWriter) scores(v scorecardView) {
 	}
 	if left := len(v.Rows) - maxMarkdownRows; left > 0 {
 		m.block("The HTML page has %s.", count(left, "more row"))
+	}
+	if legend := v.changeLegend(); legend != "" {
+		m.paragraph(legend)
 	}
 }
 

@@ -323,6 +323,14 @@ func (v scorecardView) changeLines(limit int) []string {
 	return changeLines(v.Change.ChangeSummary, limit)
 }
 
+// changeLegend explains the column of a change, whose heading does not say what was tried. It may return "".
+func (v scorecardView) changeLegend() string {
+	if len(v.Rows) == 0 || !slices.Contains(v.Questions, scorecard.QuestionChange) {
+		return ""
+	}
+	return questionTitle(scorecard.QuestionChange) + ": " + v.ColumnOf(scorecard.QuestionChange).Text
+}
+
 // generalNotes returns the sentences about the whole test, with at most limit names in each.
 func (v scorecardView) generalNotes(limit int) []string {
 	out := v.listedNotes()

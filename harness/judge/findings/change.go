@@ -36,6 +36,8 @@ type ChangeSummary struct {
 	UnreadFiles []string `json:"unreadFiles,omitempty"`
 	// IsComplete is unset if a source that the step edits is not rendered in one of the revisions.
 	IsComplete bool `json:"complete,omitempty"`
+	// DetailsByFile names the changed fields of Files, if their effect on the objects is unknown.
+	DetailsByFile map[string][]string `json:"fileDetails,omitempty"`
 }
 
 // A Change is what a commit does to one object, or alike to several. Their names are formed like those of workloads.

@@ -1,6 +1,7 @@
 package series
 
 import (
+	"cmp"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -250,4 +251,14 @@ func DecodeView(body []byte) *ObjectView {
 	v := &ObjectView{}
 	_ = json.Unmarshal(body, v)
 	return v
+}
+
+// ReplicaSetRefusal returns why the API server refuses the new ReplicaSet of a Deployment or a Rollout, or "".
+func (v *ObjectView) ReplicaSetRefusal() string {
+	for _, c := range v.Status.Conditions {
+		if c.Reason == "ReplicaSetCreateError" {
+			return cmp.Or(c.Message, c.Reason)
+		}
+	}
+	return ""
 }

@@ -24,7 +24,7 @@ func Data(kind string, object map[string]any) map[string]Entry {
 		for key, value := range tree.MapAt(object, field) {
 			text, isText := value.(string)
 			entry := Entry{Value: text, IsBinary: field == "binaryData"}
-			entry.IsReadable = (isText || value == nil) && !strings.HasPrefix(text, "ENC[")
+			entry.IsReadable = (isText || value == nil) && !IsEncrypted(text)
 			if entry.IsBinary || field == "data" && kind == KindSecret {
 				if decoded, err := base64.StdEncoding.DecodeString(text); err == nil {
 					entry.Value = string(decoded)
@@ -37,3 +37,6 @@ func Data(kind string, object map[string]any) map[string]Entry {
 	}
 	return out
 }
+
+// IsEncrypted reports whether SOPS has encrypted a value.
+func IsEncrypted(value string) bool { return strings.HasPrefix(value, "ENC[") }

@@ -80,7 +80,7 @@ func diffRollouts(old, now *revision, before, after *findings.Report) []findings
 		}
 	}
 	for _, o := range was.Objects() {
-		isWorkload := o.GetKind() != "Rollout" && slices.Contains(rules.PodKinds, o.GetKind())
+		isWorkload := o.GetKind() != "Rollout" && rules.HasPods(o)
 		if !isWorkload || len(is.Definitions(rules.ReferenceTo(o))) >= len(was.Definitions(rules.ReferenceTo(o))) {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/podspec"
 )
 
 // An inputFile is a manifest, a values file or a part of a chart.
@@ -18,21 +19,29 @@ type inputFile struct {
 	isRead bool
 }
 
+// A changedFile is an input file with its old and new text.
+type changedFile struct {
+	inputFile
+	was, is string
+}
+
 // changedFiles returns the input files that differ between two revisions, sorted by name.
-func changedFiles(old, now *revision) (out []inputFile) {
-	was, is := old.inputFiles(), now.inputFiles()
+func changedFiles(old, now *revision) (out []changedFile) {
+	previous, current := old.inputFiles(), now.inputFiles()
 	textOf := func(v *revision, f inputFile) string { return strings.ReplaceAll(v.fileContent(f.name), "\r\n", "\n") }
-	for key, file := range is {
-		if before, existed := was[key]; !existed || textOf(old, before) != textOf(now, file) {
-			out = append(out, file)
+	for key, file := range current {
+		if before, existed := previous[key]; !existed {
+			out = append(out, changedFile{inputFile: file})
+		} else if was, is := textOf(old, before), textOf(now, file); was != is {
+			out = append(out, changedFile{file, was, is})
 		}
 	}
-	for key, file := range was {
-		if _, exists := is[key]; !exists {
-			out = append(out, file)
+	for key, file := range previous {
+		if _, exists := current[key]; !exists {
+			out = append(out, changedFile{inputFile: file})
 		}
 	}
-	slices.SortFunc(out, func(a, b inputFile) int { return strings.Compare(a.name, b.name) })
+	slices.SortFunc(out, func(a, b changedFile) int { return strings.Compare(a.name, b.name) })
 	return out
 }
 
@@ -44,17 +53,18 @@ func (v *revision) inputFiles() map[string]inputFile {
 		if len(v.paths) == 1 {
 			key, _ = filepath.Rel(v.paths[0], name) // --against takes only relative paths
 		}
-		out[key] = inputFile{name, out[key].isRead || in.State == manifest.InputUsed || in.Kind != ""}
+		isRead := (in.State == manifest.InputUsed || in.Kind != "") && !podspec.IsEncrypted(in.Kind)
+		out[key] = inputFile{name, out[key].isRead || isRead}
 	}
 	for _, in := range v.Objects.Inputs {
 		if info, err := os.Lstat(in.RealPath); err != nil || !info.IsDir() {
-			isTemplate := hasManifestExtension(strings.TrimSuffix(in.File, path.Ext(in.File))) // such as app.yaml.j2
-			if in.State != manifest.InputIrrelevant || hasManifestExtension(in.File) || isTemplate {
+			names := []string{in.File, strings.TrimSuffix(in.File, path.Ext(in.File))} // the second for app.yaml.j2
+			if in.State != manifest.InputIrrelevant || slices.ContainsFunc(names, manifest.HasManifestExtension) {
 				add(in, in.File)
 			}
 		} else if in.IsExcluded {
 			_ = fs.WalkDir(os.DirFS(in.RealPath), ".", func(name string, entry fs.DirEntry, err error) error {
-				if err == nil && entry.Type().IsRegular() && hasManifestExtension(name) {
+				if err == nil && entry.Type().IsRegular() && manifest.HasManifestExtension(name) {
 					add(in, path.Join(in.File, name))
 				}
 				return nil // an excluded directory need not be readable
@@ -62,8 +72,4 @@ func (v *revision) inputFiles() map[string]inputFile {
 		}
 	}
 	return out
-}
-
-func hasManifestExtension(name string) bool {
-	return slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(name)))
 }

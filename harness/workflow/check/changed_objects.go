@@ -6,11 +6,11 @@ import (
 	"slices"
 	"sync"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/podspec"
+	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/workflow/check/fielddiff"
 	"reckon.dev/reckon/harness/workflow/check/rules"
 )
@@ -23,38 +23,16 @@ func describeChange(old, now *revision, before, after *findings.Report) {
 	hidden := before.ChangedSources(after)
 	old.FindBrokenFiles(hidden)
 	after.Diff.IsComplete = len(hidden)+len(after.ChangedSources(before)) == 0
-	after.Diff.Changes = changedObjects(old, now)
+	after.Diff.Changes, after.Diff.DetailsByFile = changedObjects(old, now), map[string][]string{}
 	for _, f := range changedFiles(old, now) {
 		after.Diff.Files = append(after.Diff.Files, f.name)
 		if !f.isRead && (after.Settings == nil || f.name != after.Settings.File) {
 			after.Diff.UnreadFiles = append(after.Diff.UnreadFiles, f.name)
+		} else if !after.Diff.IsComplete && len(after.Diff.Changes) == 0 {
+			after.Diff.DetailsByFile[f.name] = fielddiff.DescribeFile(f.name, f.was, f.is)
 		}
 	}
 	after.SetScope(before)
-}
-
-// showRegressions makes the new minor warnings of after full ones, unless they are routine and the change has removed
-// no probe or hook.
-func showRegressions(old *revision, before, after *findings.Report) {
-	pairs, previous := after.PairWorkloads(before), rules.ByReference(rules.WorkloadsOf(old.Objects))
-	had := lists.IndexBy(slices.Concat(before.Findings, before.Advisories), findings.Finding.Workload)
-	for i, f := range after.Advisories {
-		from := pairs[f.Workload()]
-		isSame := func(other findings.Finding) bool { return other.Rule == f.Rule }
-		if !f.IsMinor || slices.ContainsFunc(had[from], isSame) {
-			continue
-		}
-		was, existed := previous[from]
-		hadSafeguard := func(c corev1.Container) bool {
-			if f.Rule == rules.RuleReadinessProbe {
-				return c.ReadinessProbe != nil || c.StartupProbe != nil
-			}
-			return c.Lifecycle != nil && c.Lifecycle.PreStop != nil
-		}
-		isRemoved := existed &&
-			slices.ContainsFunc(old.Objects.Graph().PodsOf(was).Typed().Spec.Containers, hadSafeguard)
-		after.Advisories[i].IsMinor = rules.RuleOf(f).NeedsService && !isRemoved
-	}
 }
 
 // An objectPair is an object in two revisions. One of the two is the zero value if the other is new or gone.
@@ -82,7 +60,9 @@ func changedObjects(old, now *revision) []findings.Change {
 		case p.was.Unstructured == nil:
 			c.Action = findings.ActionAdded
 		default:
-			c.Details, c.ReplacesPods = fielddiff.Describe(p.was, p.now)
+			c.Details = fielddiff.Describe(p.was, p.now)
+			c.ReplacesPods = manifest.OwnsPods(o) &&
+				replacesPods(old.Objects.Graph().PodsOf(p.was), now.Objects.Graph().PodsOf(p.now))
 		}
 		if c.Action == findings.ActionChanged && len(c.Details) == 0 { // only the hash in a name differs
 			continue
@@ -113,6 +93,14 @@ func changedObjects(old, now *revision) []findings.Change {
 	})
 }
 
+// replacesPods reports whether a controller replaces running pods when it gets a new version of their owner.
+func replacesPods(was, now *manifest.Pods) bool {
+	isHeld := now.OwnerSpec["paused"] == true || tree.StringAt(now.OwnerSpec, "updateStrategy", "type") == "OnDelete"
+	hasUpdates := !now.RunToCompletion() &&
+		!slices.Contains([]string{"Pod", "ReplicaSet", "ReplicationController"}, now.Owner.GetKind())
+	return hasUpdates && !isHeld && !was.HaveSameTemplate(now)
+}
+
 // allObjects returns the objects of every kind, including Argo CD's.
 func (v *revision) allObjects() []manifest.Object {
 	out := append(v.Objects.Objects(), lists.Filter(v.Objects.Unindexed, manifest.OwnsPods)...)
@@ -122,7 +110,7 @@ func (v *revision) allObjects() []manifest.Object {
 			out = append(out, copies[0])
 		}
 	}
-	return out
+	return slices.DeleteFunc(out, func(o manifest.Object) bool { return podspec.IsEncrypted(o.GetKind()) })
 }
 
 // differingObjects pairs the objects of two revisions by name, and returns the pairs that differ.

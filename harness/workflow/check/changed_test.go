@@ -48,6 +48,8 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 		"replicas": {"api.yaml", "replicas: 3", "replicas: 4",
 			"changed: Deployment default/api: replicas 3 → 4\nUse -v"},
 		"a limit": {"api.yaml", "1Gi", "2Gi", "changed: Deployment default/api: memory limit 1Gi → 2Gi (replaces"},
+		"the same limit": {"api.yaml", "1Gi", "1024Mi",
+			"changed: Deployment default/api: memory limit 1Gi → 1024Mi\n"},
 		"a variable": {"api.yaml", "hunter2", "hunter3",
 			"changed: Deployment default/api: variable A (replaces the pods)\n"},
 		"a Secret": {"db.yaml", "hunter2", "hunter3",
@@ -59,7 +61,7 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 		"a new name": {"old.yaml", "name: old", "name: new",
 			"removed: Deployment default/old\nadded: Deployment default/new\n"},
 		"a remote chart": {"logs.yaml", "1.0.0", "1.1.0",
-			"changed: Application argocd/logs: version 1.0.0 → 1.1.0\nnot checked: the chart is in another repository"},
+			"changed: Application argocd/logs: version 1.0.0 → 1.1.0\nnot checked: the chart is in another"},
 		"an image with a password": {"api.yaml", "team/api", "bob:hunter2@example.com/api",
 			"changed: Deployment default/api: image (replaces"},
 		"a template": {"t.yaml.j2", "1", "2", "changed, but not checked: t.yaml.j2 ("},
@@ -80,6 +82,32 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 				t.Errorf("the report has a secret, or is wrong about the remote chart:\n%s", got)
 			}
 		})
+	}
+}
+
+func TestAChangeThatCannotBeReadIsStillDescribed(t *testing.T) {
+	t.Parallel()
+	before := fileTree{
+		"api.yaml": podsOf("Deployment", "api", ""),
+		"logs/Chart.yaml": "apiVersion: v2\nname: logs\nversion: 1.0.0\n" +
+			"dependencies: [{name: sink, version: 2.0.0, repository: 'https://charts.example.com'}]",
+		"logs/values.yaml": "sink: {image: {tag: v1}, token: hunter2}",
+		"db.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\nstringData:\n  A: ENC[a1]\n  B: ENC[b1]\n" +
+			"sops:\n  mac: ENC[m1]\n",
+		"all.yaml": "apiVersion: ENC[v2]\nkind: ENC[k2]\nmetadata:\n  name: ENC[n2]\nsops:\n  mac: ENC[m2]\n",
+	}
+	const unknown = "; the effect on the objects is unknown\n"
+	for _, c := range []struct{ file, old, new, want string }{
+		{"logs/Chart.yaml", "2.0.0", "2.1.0", "changed: logs/Chart.yaml (chart sink 2.0.0 → 2.1.0)" + unknown},
+		{"logs/values.yaml", "v1", "v2", "changed: logs/values.yaml (value sink.image.tag v1 → v2)" + unknown},
+		{"logs/values.yaml", "hunter2", "hunter3", "changed: logs/values.yaml (value sink)" + unknown},
+		{"db.yaml", "1]", "3]", "changed: Secret db: encrypted values\n"},
+		{"all.yaml", "2]", "3]", "changed, but not checked: all.yaml ("},
+	} {
+		after := before.with(fileTree{c.file: strings.ReplaceAll(before[c.file], c.old, c.new)})
+		if got := reportText(t, checkChange(t, before, after)); !strings.HasPrefix(got, c.want) {
+			t.Errorf("got\n%swant it to start with\n%s", got, c.want)
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
 )
@@ -15,7 +16,7 @@ import (
 // isManifestFile reports whether the value of --against names a file, and not a Git revision.
 func isManifestFile(name string) bool {
 	info, err := os.Stat(name)
-	return err == nil && info.Mode().IsRegular() && hasManifestExtension(name)
+	return err == nil && info.Mode().IsRegular() && manifest.HasManifestExtension(name)
 }
 
 // oldPaths returns what to read of the older state at old. That is usually a copy of the working directory,

@@ -45,6 +45,15 @@ func TestFrozenRoutes(t *testing.T) {
 			if _, f := expectRule(t, files, "frozen-routes", c.want, c.fixes); len(f.Fixes) != c.fixes {
 				t.Errorf("got the fixes %+v, want %d", f.Fixes, c.fixes)
 			}
+			for edit, isRoute := range map[[2]string]bool{{"route:", "timeout: 9s, route:"}: true,
+				{"hosts: [", "hosts: [shop, "}: false} {
+				edited := cartCanary(istioRouting) + strings.Replace(cartVirtualService, edit[0], edit[1], 1)
+				got := reportText(t, checkChange(t, files, files.with(fileTree{"app/cart.yaml": edited})))
+				if !strings.HasPrefix(got, "changed: VirtualService") ||
+					strings.Contains(got, "warning  ignored-edit") != (isRoute && c.want != "") {
+					t.Errorf("after the edit %q, got\n%s", edit, got)
+				}
+			}
 		})
 	}
 }

@@ -18,7 +18,8 @@ import (
 
 // startsUpdate reports whether the change edits the pod template.
 func (c change) startsUpdate() bool {
-	return !reflect.DeepEqual(c.old.manifests.PodTemplate(c.old.Object), c.now.manifests.PodTemplate(c.now.Object))
+	was, now := c.old.manifests.Graph().PodsOf(c.old.Object), c.now.manifests.Graph().PodsOf(c.now.Object)
+	return !was.HaveSameTemplate(now)
 }
 
 func (c change) changesStrategy() bool {

@@ -7,9 +7,11 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/scorecard"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/settingsfile"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/wildcard"
@@ -98,19 +100,40 @@ var effects = []effect{
 	{within("*"), allQuestions},
 }
 
-// graphFacts returns how the workload relates to other objects, as far as that can affect a run.
-func (w *testedWorkload) graphFacts() map[string]any {
+// graphFacts is how a workload relates to other objects, as far as that can affect a run. effects names its fields.
+type graphFacts struct {
+	Replicas          [2]int                         `json:"replicas"`
+	PDBPods           int                            `json:"pdbPods"`
+	Peers             peerFacts                      `json:"peers"`
+	Needs             map[string]int                 `json:"needs"`
+	Assumptions       settingsfile.Assumptions       `json:"assumptions"`
+	Quotas            map[string]manifest.QuotaShare `json:"quotas"`
+	Policies          []manifest.Reference           `json:"policies"`
+	OmittedContainers []judge.Substitution           `json:"omittedContainers"`
+	Placement         *userobjects.Placement         `json:"placement,omitempty"`
+}
+
+// peerFacts describes a workload's peers without their names.
+type peerFacts struct {
+	HasAll      bool
+	OmittedPods int
+	SharedKinds []string
+	Replicas    []int
+}
+
+// graphFacts leaves out the placement, which only a comparison of two states needs.
+func (w *testedWorkload) graphFacts() graphFacts {
 	deployed := w.manifests.ObjectsDeployedWith(w.Object)
-	peers, hasAllPeers := w.manifests.PeersOf(w.Object, deployed)
-	others := []any{hasAllPeers, len(userobjects.OmittedPods(w.manifests, w.Object, deployed, peers))}
-	for _, peer := range peers {
-		others = append(others, peer.SharedKind, peer.Replicas)
-	}
-	return map[string]any{
-		"replicas": []int{w.MinReplicas, w.MaxReplicas}, "pdbPods": w.PDBPods, "peers": others,
-		"needs": w.unmetNeeds(), "assumptions": w.Assumptions,
-		"quotas": w.manifests.QuotaShares(w.Object, nil), "policies": w.manifests.ForeignPolicies(w.Object),
-		"omittedContainers": userobjects.OmittedContainers(w.manifests, w.Object, userobjects.SimulatedPods),
+	peers, hasAll := w.manifests.PeersOf(w.Object, deployed)
+	return graphFacts{
+		Replicas: [2]int{w.MinReplicas, w.MaxReplicas}, PDBPods: w.PDBPods,
+		Peers: peerFacts{HasAll: hasAll,
+			OmittedPods: len(userobjects.OmittedPods(w.manifests, w.Object, deployed, peers)),
+			SharedKinds: lists.Map(peers, func(p manifest.Peer) string { return p.SharedKind }),
+			Replicas:    lists.Map(peers, func(p manifest.Peer) int { return p.Replicas })},
+		Needs: w.unmetNeeds(), Assumptions: w.Assumptions,
+		Quotas: w.manifests.QuotaShares(w.Object, nil), Policies: w.manifests.ForeignPolicies(w.Object),
+		OmittedContainers: userobjects.OmittedContainers(w.manifests, w.Object, userobjects.SimulatedPods),
 	}
 }
 
@@ -136,9 +159,14 @@ func (w *testedWorkload) leaves() sets.Set[leaf] {
 	}
 	facts := w.graphFacts()
 	if p, ok := userobjects.Collect(w.manifests, w.Object, userobjects.SimulatedPods).Placement(w.MinReplicas); ok {
-		facts["placement"] = p
+		facts.Placement = &p
 	}
-	add("", tree.Node{Path: []string{graphKind}, Value: facts})
+	var fields map[string]json.RawMessage
+	text, _ := json.Marshal(facts) // it is plain data
+	_ = json.Unmarshal(text, &fields)
+	for name, value := range fields {
+		out.Insert(leaf{path: graphKind + "/" + name, value: string(value)})
+	}
 	return out
 }
 

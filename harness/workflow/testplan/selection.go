@@ -106,7 +106,8 @@ func (q Request) selectFrom(all []*testedWorkload, checked *findings.Report) ([]
 	}
 	isSelected := map[*testedWorkload]bool{}
 	for _, pattern := range q.Workloads {
-		matches, name := wildcard.Compile(pattern, wildcard.Braces), func(w *testedWorkload) string { return w.GetName() }
+		matches := wildcard.Compile(pattern, wildcard.Braces)
+		name := func(w *testedWorkload) string { return w.GetName() }
 		if strings.Contains(pattern, "/") {
 			name = func(w *testedWorkload) string { return w.QualifiedName() }
 		}
@@ -127,5 +128,6 @@ func noMatchError(pattern string, names []string, checked *findings.Report) erro
 	if i := slices.IndexFunc(checked.Findings, isAboutInput); i >= 0 {
 		return fmt.Errorf("%s, perhaps because of %s", text, describeUnread(checked.Findings[i]))
 	}
-	return fmt.Errorf("%s%s; the files contain %s", text, suggest.DidYouMean(pattern, names), cmp.Or(suggest.List(names, 8), "none"))
+	return fmt.Errorf("%s%s; the files contain %s", text, suggest.DidYouMean(pattern, names),
+		cmp.Or(suggest.List(names, 8), "none"))
 }

@@ -90,7 +90,8 @@ func (s *Script) AddSteps(steps []driver.Step) { s.steps = append(s.steps, steps
 func (s *Script) Run(ctx context.Context) error { return s.Steps(ctx, s.steps) }
 
 // AddFinalSteps appends the quiet period and a step that verifies that the controller is still alive. That
-// step makes a spec change that affects no pod and waits until the controller has observed it.
+// step makes a spec change that affects no pod and waits until the controller has observed it. A controller
+// observes nothing while its new ReplicaSet is refused, so the step does not wait then.
 func (s *Script) AddFinalSteps(quiet time.Duration) {
 	s.AddStep(StepQuietPeriod, s.WaitWhileAlive(quiet))
 	s.AddStep(StepLivenessCheck,
@@ -98,7 +99,7 @@ func (s *Script) AddFinalSteps(quiet time.Duration) {
 		s.WithTimeout(ControllerTimeout,
 			s.WaitUntil("the controller's response to a liveness check", s.resources[0], func(v *series.ObjectView) bool {
 				value, _ := ReadLivenessCheck(v)
-				return value.Num == 1
+				return value.Num == 1 || v.ReplicaSetRefusal() != ""
 			})))
 }
 

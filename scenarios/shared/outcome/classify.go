@@ -127,10 +127,8 @@ func belongsTo(w recording.Workload, v *series.ObjectView) bool {
 func (s *snapshot) classify() Status {
 	out := s.classifyWorkload()
 	if out.State == Progressing && s.workload != nil {
-		for _, c := range s.workload.Status.Conditions {
-			if c.Reason == "ReplicaSetCreateError" { // of a Deployment or a Rollout
-				return status(Stuck, "the API server refused its new ReplicaSet (%s)", c.Message)
-			}
+		if why := s.workload.ReplicaSetRefusal(); why != "" {
+			return status(Stuck, "the API server refused its new ReplicaSet (%s)", why)
 		}
 	}
 	if out.State == WaitingForPods {

@@ -2,12 +2,17 @@ package fielddiff
 
 import (
 	"cmp"
+	"path/filepath"
 	"regexp"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/podspec"
 	"reckon.dev/reckon/harness/util/text"
 	"reckon.dev/reckon/harness/util/tree"
 )
@@ -23,6 +28,9 @@ type aspect struct {
 
 func named(path, name string) aspect  { return aspect{regexp.MustCompile(path), name, false} }
 func valued(path, name string) aspect { return aspect{regexp.MustCompile(path), name, true} }
+
+// encryptedValues stands for all fields that SOPS has encrypted, because it rewrites unchanged ones too.
+const encryptedValues = "encrypted values"
 
 // aspects is searched in order. A field that is not listed is named by the start of its path, without its values.
 var aspects = []aspect{
@@ -47,25 +55,25 @@ var aspects = []aspect{
 	valued(`^spec\.ports\[[^]]*\]\.(port|targetPort)$`, "$1"),
 	valued(`^spec\.resources\.requests\.(storage)$`, "$1"),
 	valued(`^spec\.(?:chart\.spec\.version|sources?(?:\[\w*\])?\.targetRevision|ref\.(?:tag|semver))$`, "version"),
+	valued(`^(?:dependencies|helmCharts)\[([^]]*)\]\.version$`, "chart $1"),
 	valued(`^spec\.(?:values|source\.helm\.valuesObject)\.((?:.*\.)?(?:image\.tag|replicas|replicaCount))$`,
 		"value $1"),
 	named(`^spec\.(?:values|sources?(?:\[\w*\])?\.helm\.valuesObject)\.([\w-]+)`, "value $1"),
 	named(`^spec\.sources?(?:\[\w*\])?\.helm`, "Helm values"),
 	named(`^(?:data|stringData|binaryData|spec\.encryptedData)[.\[]([\w.-]+)`, "key $1"),
+	named(`^sops\.`, encryptedValues),
 	named(`^metadata\.(\w+)`, "$1"),
 	named(`^spec\.strategy\.\w+\.(\w+)`, "$1"),
 	named(`^(?:spec\.)?(\w+)`, "$1"),
 	named(`^`, "content"),
 }
 
-// Describe names in plain words what differs between two versions of an object. It also reports whether that
-// replaces the pods of a workload.
-func Describe(was, now manifest.Object) (details []string, replacesPods bool) {
+// Describe names in plain words what differs between two versions of an object.
+func Describe(was, now manifest.Object) (details []string) {
 	was, _ = was.Whole() // an unreadable one has only its metadata
 	now, _ = now.Whole()
 	hasSidecars := len(tree.Select(now.Object, "spec.template.spec.containers.*")) > 1
 	for _, c := range Diff("", was.Object, now.Object) {
-		replacesPods = replacesPods || strings.HasPrefix(c.Path, "spec.template.")
 		detail, container := describeField(c), containerOfField.FindStringSubmatch(c.Path)
 		switch {
 		case c.Path == "metadata.name": // a generator has changed its hash
@@ -77,9 +85,24 @@ func Describe(was, now manifest.Object) (details []string, replacesPods bool) {
 		}
 		details = append(details, detail)
 	}
-	isHeld := tree.Field(now.Object, "spec", "paused") == true ||
-		tree.StringAt(now.Object, "spec", "updateStrategy", "type") == "OnDelete"
-	return lists.Unique(details), replacesPods && manifest.OwnsPods(now) && now.GetKind() != "Job" && !isHeld
+	return lists.Unique(details)
+}
+
+// DescribeFile is Describe for two texts of a Chart.yaml, a kustomization or a values file. It returns nil unless both
+// are YAML mappings.
+func DescribeFile(name, was, is string) []string {
+	var both [2]manifest.Object
+	for i, text := range []string{was, is} {
+		var fields map[string]any
+		if yaml.Unmarshal([]byte(text), &fields) != nil || fields == nil {
+			return nil
+		}
+		if fields["apiVersion"] == nil && !strings.HasPrefix(filepath.Base(name), "kustomization.") {
+			fields = map[string]any{"spec": map[string]any{"values": fields}} // as in a HelmRelease
+		}
+		both[i].Unstructured = &unstructured.Unstructured{Object: fields}
+	}
+	return Describe(both[0], both[1])
 }
 
 var (
@@ -96,6 +119,8 @@ func describeField(c findings.FieldChange) string {
 	switch {
 	case path != c.Path:
 		return "order of " + name
+	case podspec.IsEncrypted(c.Old) && podspec.IsEncrypted(c.New):
+		return encryptedValues
 	case a.hasValues && !unquotable.MatchString(c.Old) && !unquotable.MatchString(c.New):
 		return name + " " + transition(cmp.Or(c.Old, "unset"), cmp.Or(c.New, "unset"))
 	case isWhole && c.Old == "":

@@ -169,9 +169,7 @@ func (s Selection) objectionTo(v *verify.Verifier, f rules.Finding, p rules.Fix)
 		return p.Obstacle
 	}
 	if risk := v.RiskOf(f, p); risk != "" {
-		return string(risk) + nameTheRule
+		return fmt.Sprintf("%s; --rule %s applies it anyway", risk, f.Rule)
 	}
 	return ""
 }
-
-const nameTheRule = "; to allow that, name its rule with --rule"

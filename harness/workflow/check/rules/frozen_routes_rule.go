@@ -28,7 +28,7 @@ func (f liveField) freezesIfIgnored() bool {
 func (w *reportBuilder) frozenRouteFindings(ro manifest.Object, fields []routedField) []Finding {
 	var frozen []liveField
 	for _, f := range fields {
-		if f.ignoring == manifest.Ignored && f.freezesIfIgnored() {
+		if f.isFrozen() {
 			frozen = append(frozen, f.liveField)
 		}
 	}
@@ -63,6 +63,8 @@ func (w *reportBuilder) frozenRouteFindings(ro manifest.Object, fields []routedF
 	}
 	return []Finding{out}
 }
+
+func (f routedField) isFrozen() bool { return f.ignoring == manifest.Ignored && f.freezesIfIgnored() }
 
 func (f routedField) isHidden() bool { return f.hiddenBy != "" }
 

@@ -109,7 +109,7 @@ func (o podOwner) exclusion() (exclusion, bool) {
 		case slices.Contains(term.MismatchLabelKeys, o.hashLabel()):
 			e.cause = "required anti-affinity allows one version per " + term.TopologyKey
 			e.doubt = " This assumes that no two old pods run together."
-		case slices.ContainsFunc(term.MatchLabelKeys, o.templateLabels().Has):
+		case slices.ContainsFunc(term.MatchLabelKeys, o.templateLabels.Has):
 			e.doubt = " This assumes that the update does not change a label in matchLabelKeys."
 		}
 		return e, true
@@ -132,8 +132,8 @@ func (o podOwner) selectsOtherVersions(term corev1.PodAffinityTerm) bool {
 	isInNamespace := slices.Contains(term.Namespaces, o.GetNamespace()) ||
 		len(term.Namespaces) == 0 && (term.NamespaceSelector == nil || term.NamespaceSelector.Size() == 0)
 	sparesOldPods := slices.Contains(term.MatchLabelKeys, o.hashLabel()) ||
-		slices.ContainsFunc(term.MismatchLabelKeys, o.templateLabels().Has)
-	return err == nil && selector.Matches(o.templateLabels()) && isInNamespace && !sparesOldPods
+		slices.ContainsFunc(term.MismatchLabelKeys, o.templateLabels.Has)
+	return err == nil && selector.Matches(o.templateLabels) && isInNamespace && !sparesOldPods
 }
 
 // checkSurgeVolume reports an update whose new pod needs a volume that an old pod holds.

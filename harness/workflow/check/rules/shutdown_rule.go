@@ -216,8 +216,8 @@ func (v InstalledVersions) sleepFix(o podOwner, container int, seconds int64) Fi
 		fix.Risk = "your cluster has no sleep action, and the image may not have the program sleep"
 	case v.Kubernetes == "":
 		fix.Cost += "; needs Kubernetes 1.30 or later"
-		fix.Risk = "the version of Kubernetes is unknown; state it in " + manifest.SettingsFileName +
-			", as in versions: {kubernetes: v1.34}"
+		fix.Risk = "the version of Kubernetes is unknown (state it in " + manifest.SettingsFileName +
+			", as in versions: {kubernetes: v1.34})"
 	}
 	stopsSooner := func(c corev1.Container) bool {
 		return c.Name != name && !prestop.IsSidecar(c) && sleepOf(c) < seconds

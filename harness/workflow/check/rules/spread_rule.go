@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
@@ -84,17 +83,9 @@ func (w *reportBuilder) checkSpread(_ *manifest.Set, o podOwner) []Finding {
 func (o podOwner) countsCordonedNodes(c corev1.TopologySpreadConstraint) bool {
 	selector, err := metav1.LabelSelectorAsSelector(c.LabelSelector)
 	// The scheduler counts no pods for an empty selector.
-	return err == nil && !selector.Empty() && selector.Matches(o.templateLabels()) && c.MaxSkew > 0 &&
+	return err == nil && !selector.Empty() && selector.Matches(o.templateLabels) && c.MaxSkew > 0 &&
 		c.TopologyKey == corev1.LabelHostname && c.WhenUnsatisfiable == corev1.DoNotSchedule &&
 		ptr.Deref(c.NodeTaintsPolicy, corev1.NodeInclusionPolicyIgnore) == corev1.NodeInclusionPolicyIgnore
-}
-
-func (o podOwner) templateLabels() labels.Set {
-	podLabels, own := tree.MapAt(o.templateSource.Object, "spec", "template", "metadata", "labels"), labels.Set{}
-	for name := range podLabels {
-		own[name] = tree.StringAt(podLabels, name)
-	}
-	return own
 }
 
 // allowedDisruptions returns how many of its pods a PodDisruptionBudget lets be unavailable, or 0 if it

@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 	"maps"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,7 +23,7 @@ func init() {
 func staleConfigFinding(c workloadChange) []Finding {
 	old, now := c.wasRevision.Objects, c.nowRevision.Objects
 	pods := now.Graph().PodsOf(c.now)
-	if !reflect.DeepEqual(old.PodTemplate(c.was), pods.Template) {
+	if !old.Graph().PodsOf(c.was).HaveSameTemplate(pods) {
 		return nil
 	}
 	for _, r := range pods.References() {

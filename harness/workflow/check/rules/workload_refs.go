@@ -24,7 +24,7 @@ type ObjectID struct {
 
 func IDOf(o manifest.Object) ObjectID { return ObjectID{ReferenceTo(o), o.File, o.DeployedAs} }
 
-func HasPods(o manifest.Object) bool { return slices.Contains(PodKinds, o.GetKind()) }
+func HasPods(o manifest.Object) bool { return slices.Contains(podKinds, o.GetKind()) }
 
 func NameWithSource(name, deployedAs string) string {
 	if deployedAs == "" {
@@ -53,7 +53,7 @@ func WorkloadsOf(f *manifest.Set) []manifest.Object {
 	return slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads)
 }
 
-var PodKinds = []string{"Rollout", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"}
+var podKinds = []string{"Rollout", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"}
 
 func nameOf(o manifest.Object) string {
 	return WorkloadName(ReferenceTo(o))

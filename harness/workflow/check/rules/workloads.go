@@ -9,6 +9,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -29,6 +30,7 @@ type podOwner struct {
 	*workload.Manifest
 	// templateSource holds the pod template. It is the workload, or the Deployment of its workloadRef.
 	templateSource manifest.Object
+	templateLabels labels.Set
 	// pdbPods counts the pods that its PDB selects, including those of other workloads. Each workload
 	// counts with its autoscaler's minimum.
 	pdbPods int
@@ -56,9 +58,10 @@ func (o podOwner) atMinimum() podOwner {
 func readPodOwners(f *manifest.Set) []podOwner {
 	objects := slices.DeleteFunc(slices.Concat(f.Workloads, f.Rollouts, f.DuplicateRollouts),
 		func(o manifest.Object) bool { return o.InvalidReason != "" })
-	all := make([]podOwner, len(objects))
+	all, graph := make([]podOwner, len(objects)), f.Graph()
 	parallel.For(len(all), func(i int) {
-		all[i].Object, all[i].templateSource = objects[i], f.TemplateSource(objects[i])
+		pods := graph.PodsOf(objects[i])
+		all[i].Object, all[i].templateSource, all[i].templateLabels = objects[i], pods.Source, pods.Labels()
 		all[i].Manifest, all[i].err = workload.ReadWorkload(objects[i], f.PodTemplate(objects[i]), f.AutoscalerAndPDBsOf(objects[i]))
 		all[i].isAutoscaled = f.HasWorkingAutoscaler(objects[i])
 		all[i].services = f.ProductionServices(objects[i], manifest.PodLabelsOf(objects[i].Object, f.PodTemplate(objects[i])))
