@@ -142,6 +142,21 @@ func TestEveryFormatShowsACautionAndItsDuration(t *testing.T) {
 	}
 }
 
+func TestScorecardExplainsTheColumnOfAChange(t *testing.T) {
+	card := mixedScorecard("")
+	for _, hasColumn := range []bool{false, true} {
+		if hasColumn {
+			card.Questions = append(card.Questions, scorecard.QuestionChange)
+			card.Columns = append(card.Columns, scorecard.Column{Question: scorecard.QuestionChange, Text: "Safe?"})
+		}
+		for _, format := range []string{"txt", "md"} {
+			if got := renderScorecard(t, format, card, 1); strings.Contains(got, "Change: Safe?") != hasColumn {
+				t.Errorf("with the column: %t, got\n%s", hasColumn, got)
+			}
+		}
+	}
+}
+
 func TestScorecardExplainsItsCounts(t *testing.T) {
 	for want, change := range map[string]func(*scorecard.Scorecard){
 		"; 3 not selected (see --all).":   func(*scorecard.Scorecard) {},
