@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -83,9 +84,16 @@ func (p *Pods) Labels() labels.Set { return p.stages[0] }
 
 // HaveSameTemplate reports whether the API server stores both templates alike, as with 1Gi and 1024Mi.
 func (p *Pods) HaveSameTemplate(other *Pods) bool {
-	own, _ := json.Marshal(p.Typed()) // it is plain data
-	others, _ := json.Marshal(other.Typed())
-	return bytes.Equal(own, others)
+	if reflect.DeepEqual(p.Template, other.Template) {
+		return true
+	}
+	var own, others corev1.PodTemplateSpec // Typed would hide an edit of a placeholder
+	if ConvertUnstructured(p.Template, &own) != nil || ConvertUnstructured(other.Template, &others) != nil {
+		return false
+	}
+	ownText, _ := json.Marshal(own) // it is plain data
+	otherText, _ := json.Marshal(others)
+	return bytes.Equal(ownText, otherText)
 }
 
 // Field returns the path in Source of a field of the pod template, such as "spec.volumes[0]".

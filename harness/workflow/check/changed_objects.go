@@ -29,7 +29,9 @@ func describeChange(old, now *revision, before, after *findings.Report) {
 		if !f.isRead && (after.Settings == nil || f.name != after.Settings.File) {
 			after.Diff.UnreadFiles = append(after.Diff.UnreadFiles, f.name)
 		} else if !after.Diff.IsComplete && len(after.Diff.Changes) == 0 {
-			after.Diff.DetailsByFile[f.name] = fielddiff.DescribeFile(f.name, f.was, f.is)
+			if details := fielddiff.DescribeFile(f.name, f.was, f.is); len(details) > 0 {
+				after.Diff.DetailsByFile[f.name] = details
+			}
 		}
 	}
 	after.SetScope(before)

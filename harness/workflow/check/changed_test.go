@@ -50,6 +50,8 @@ func TestAReportIsAboutTheChange(t *testing.T) {
 		"a limit": {"api.yaml", "1Gi", "2Gi", "changed: Deployment default/api: memory limit 1Gi → 2Gi (replaces"},
 		"the same limit": {"api.yaml", "1Gi", "1024Mi",
 			"changed: Deployment default/api: memory limit 1Gi → 1024Mi\n"},
+		"a placeholder": {"api.yaml", "limits: {", "limits: {cpu: '${CPU}', ",
+			"changed: Deployment default/api: cpu limit added (replaces the pods)\n"},
 		"a variable": {"api.yaml", "hunter2", "hunter3",
 			"changed: Deployment default/api: variable A (replaces the pods)\n"},
 		"a Secret": {"db.yaml", "hunter2", "hunter3",

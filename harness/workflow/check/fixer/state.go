@@ -110,8 +110,8 @@ func (s Selection) objection(added []findings.Finding) (reason string) {
 			return fmt.Sprintf("it adds the error %s to %s", f.Rule, name)
 		case rules.RuleOf(f).NeedsService: // a repaired Service only reveals these
 		case f.Severity == findings.SeverityWarning && len(s.Rules) == 0 && reason == "":
-			reason = fmt.Sprintf("it adds or worsens the warning %s of %s; naming its own rule with --rule applies "+
-				"it anyway", f.Rule, name)
+			reason = fmt.Sprintf("it adds or worsens the warning %s of %s; select the fix with --rule to apply it "+
+				"anyway", f.Rule, name)
 		}
 	}
 	return reason
