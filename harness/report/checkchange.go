@@ -17,11 +17,13 @@ const maxChangeItems = 4
 func changeLines(d findings.ChangeSummary, limit int) []string {
 	var out []string
 	read := lists.Filter(d.Files, func(file string) bool { return !slices.Contains(d.UnreadFiles, file) })
-	if len(d.Changes)+len(d.Files) == 0 {
+	switch {
+	case len(d.Changes)+len(d.Files) == 0:
 		out = append(out, "changed: no manifest, chart or values file")
-	} else if len(d.Changes) == 0 && len(read) > 0 && d.IsComplete {
+	case len(d.Changes) > 0, len(read) == 0: // the lines below say it all
+	case d.IsComplete:
 		out = append(out, "changed: "+text.JoinFirst(read, limit, ", ")+"; the rendered objects stay the same")
-	} else if len(d.Changes) == 0 && len(read) > 0 {
+	default:
 		files := lists.Map(read, func(file string) string {
 			return withNote(file, text.JoinFirst(d.DetailsByFile[file], limit, ", "))
 		})

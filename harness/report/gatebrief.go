@@ -89,14 +89,14 @@ func (t *textWriter) printBriefGate(g GateResult) {
 	}
 	sections := lists.GroupBy(others, func(c gate.CellResult) string { return g.label(c) + "\n" + strings.Join(g.briefFindings(c), "\n") })
 	for _, cells := range sections[:min(len(sections), briefSections)] {
-		t.printHeading(g.label(cells[0]), cells)
+		t.printHeading(g.label(cells[0]), firstCellNames(cells))
 		for _, line := range g.briefFindings(cells[0]) {
 			t.paragraph(indent, line)
 		}
 		t.printProblems(cells[0])
 	}
 	for _, cells := range lists.GroupBy(slices.Concat(sections[min(len(sections), briefSections):]...), g.label) {
-		t.printHeading(g.label(cells[0]), cells)
+		t.printHeading(g.label(cells[0]), firstCellNames(cells))
 		t.paragraph(indent, "-v shows the details.")
 	}
 	t.print("\n")
@@ -105,11 +105,15 @@ func (t *textWriter) printBriefGate(g GateResult) {
 	}
 }
 
-func (t *textWriter) printHeading(label string, cells []gate.CellResult) {
+func (t *textWriter) printHeading(label, subject string) {
 	label = strings.ToUpper(label)
-	names := text.JoinFirst(lists.Map(cells, func(c gate.CellResult) string { return c.Cell }), briefNames, ", ")
 	t.print("\n")
-	t.labeled(label, label, names)
+	t.labeled(label, label, subject)
+}
+
+// firstCellNames lists the names of the first cells, and counts the others.
+func firstCellNames(cells []gate.CellResult) string {
+	return text.JoinFirst(lists.Map(cells, func(c gate.CellResult) string { return c.Cell }), briefNames, ", ")
 }
 
 // printUpgrade prints the result of an upgrade in place: the objects by cause, and then the counts.
@@ -118,9 +122,7 @@ func (t *textWriter) printUpgrade(g GateResult, c gate.CellResult) {
 	if c.Class == gate.Unchanged { // objects may have changed without harm
 		label = "passed"
 	}
-	label = strings.ToUpper(label)
-	t.print("\n")
-	t.labeled(label, label, withNote("the upgrade under running workloads", c.Cell))
+	t.printHeading(label, withNote("the upgrade under running workloads", c.Cell))
 	for _, group := range causes[:min(len(causes), briefCauses)] {
 		t.paragraph(indent, group.heading())
 		for _, p := range group.explanation() {

@@ -10,8 +10,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/check/rules"
 )
 
-// showRegressions makes the new minor warnings of after full ones, unless they are routine and the change has removed
-// no probe or hook.
+// showRegressions shows in full the minor warnings that a change adds. A missing readiness probe or shutdown delay
+// is so common that it stays minor, unless the change has removed the probe or the preStop hook.
 func showRegressions(old *revision, before, after *findings.Report) {
 	pairs, previous := after.PairWorkloads(before), rules.ByReference(rules.WorkloadsOf(old.Objects))
 	had := lists.IndexBy(slices.Concat(before.Findings, before.Advisories), findings.Finding.Workload)

@@ -59,11 +59,20 @@ func hasRoutedLists(kind string) bool {
 // copies the live values of a custom resource with a JSON merge patch, which replaces whole lists
 // (controller/sync.go:508, v3.5.1).
 func (f liveField) frozenList() string {
-	i := slices.IndexFunc(f.path, isListIndex)
-	if i < 0 || f.object.Application == nil {
+	list := f.listPath()
+	if list == nil || f.object.Application == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s of %s %s", yamlpos.JoinPath(f.path[:i]), f.object.GetKind(), f.object.GetName())
+	return fmt.Sprintf("%s of %s %s", yamlpos.JoinPath(list), f.object.GetKind(), f.object.GetName())
+}
+
+// listPath returns the path of the outermost list that holds the field, or nil.
+func (f liveField) listPath() []string {
+	i := slices.IndexFunc(f.path, isListIndex)
+	if i < 0 {
+		return nil
+	}
+	return f.path[:i]
 }
 
 // frozenLists returns the distinct results of frozenList.

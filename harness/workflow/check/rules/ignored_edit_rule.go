@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 	"reflect"
-	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
@@ -16,17 +15,18 @@ func init() {
 	register(Rule{ID: ignoredEditRuleID, Kinds: onlyRollouts, Decides: onlyChange, checkChange: ignoredEditFinding})
 }
 
-// ignoredEditFinding reports an edit of a list of routes that Argo CD does not update. The rule frozen-routes has the
-// cause, but a check of a change only counts that, because the older revision has it too.
+// ignoredEditFinding reports an edit of a list of routes that Argo CD does not update. The rule frozen-routes finds
+// the cause, but --against does not show that warning, because the older revision has it too.
 func ignoredEditFinding(c workloadChange) []Finding {
 	if c.now.InvalidReason != "" {
 		return nil
 	}
 	for _, f := range newRoutedRollout(c.nowRevision.Objects, c.now).fields() {
-		if f.frozenList() == "" || !f.isFrozen() && !f.isHidden() {
+		isNeverUpdated := f.isFrozen() || f.isHidden()
+		if !isNeverUpdated || f.frozenList() == "" {
 			continue
 		}
-		list := f.path[:slices.IndexFunc(f.path, isListIndex)]
+		list := f.listPath()
 		was := PreviousVersion(c.wasRevision.Objects, c.nowRevision.Objects, f.object)
 		if was.Unstructured == nil ||
 			reflect.DeepEqual(tree.Field(was.Object, list...), tree.Field(f.object.Object, list...)) {
