@@ -15,7 +15,6 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/prestop"
@@ -326,12 +325,14 @@ func (m *Manifest) readPDBs(of map[string]string) error {
 		found++
 		m.from["limit"], m.from["budgets"] = o, o
 		at := storedOf + "PodDisruptionBudget " + o.GetName()
-		for field, limit := range map[string]*intstr.IntOrString{"minAvailable": b.Spec.MinAvailable,
-			"maxUnavailable": b.Spec.MaxUnavailable} {
-			if limit != nil {
-				m.set("budget", "spec."+field+at, field)
-				m.set("limit", "spec."+field+at, *limit)
-			}
+		// The API server rejects a PDB with both fields. As in the disruption controller, maxUnavailable comes first.
+		field, limit := "maxUnavailable", b.Spec.MaxUnavailable
+		if limit == nil {
+			field, limit = "minAvailable", b.Spec.MinAvailable
+		}
+		if limit != nil {
+			m.set("budget", "spec."+field+at, field)
+			m.set("limit", "spec."+field+at, *limit)
 		}
 		if b.Spec.UnhealthyPodEvictionPolicy != nil {
 			m.set("unhealthyPodEvictionPolicy", "spec.unhealthyPodEvictionPolicy"+at, *b.Spec.UnhealthyPodEvictionPolicy)
