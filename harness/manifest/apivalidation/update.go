@@ -158,11 +158,15 @@ func ValidateServerSide(o manifest.Object) []Problem {
 	if kinds[o.GroupVersionKind().GroupKind()].validate == nil || !appliesServerSide(o) {
 		return nil
 	}
-	if created, _ := create(&o); created == nil {
+	created, _ := create(&o)
+	if created == nil {
 		return nil
 	}
-	_, err := typeConverter().ObjectToTyped(o.Unstructured)
-	all, _ := errors.AsType[typed.ValidationErrors](err)
+	all := schemaErrors(o.Object)
+	isUnknownField := func(e typed.ValidationError) bool { return e.ErrorMessage == "field not declared in schema" }
+	if slices.ContainsFunc(all, isUnknownField) { // it hides a random part of the fields beside it
+		all = schemaErrors(contentOfInternal(o.GroupVersionKind(), created))
+	}
 	var out []Problem
 	for _, e := range all {
 		if strings.HasPrefix(e.ErrorMessage, "duplicate entries") {
@@ -171,6 +175,14 @@ func ValidateServerSide(o manifest.Object) []Problem {
 		}
 	}
 	return out
+}
+
+// schemaErrors returns the errors that server-side apply finds in an object, sorted by path.
+func schemaErrors(content map[string]any) typed.ValidationErrors {
+	_, err := typeConverter().ObjectToTyped(&unstructured.Unstructured{Object: content})
+	all, _ := errors.AsType[typed.ValidationErrors](err)
+	slices.SortStableFunc(all, func(a, b typed.ValidationError) int { return strings.Compare(a.Path, b.Path) })
+	return all
 }
 
 // keyedElement matches a field, or a list item with its name, in a path of server-side apply.

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/fielderrors"
 	"reckon.dev/reckon/harness/util/quantity"
 	"reckon.dev/reckon/harness/util/routelayout"
 	"reckon.dev/reckon/harness/util/tree"
@@ -121,6 +122,7 @@ var declarativeOptions = map[string]bool{
 // admit completes and validates an internal object as the API server does. was is nil if the object is created.
 func admit(gvk schema.GroupVersionKind, now, was runtime.Object) field.ErrorList {
 	errs := kinds[gvk.GroupKind()].validate(now, was)
+	fielderrors.Sort(errs)
 	versioned, err := scheme().ConvertToVersion(now, gvk.GroupVersion())
 	if err != nil {
 		return errs
@@ -132,5 +134,6 @@ func admit(gvk schema.GroupVersionKind, now, was runtime.Object) field.ErrorList
 	} else if old, err := scheme().ConvertToVersion(was, gvk.GroupVersion()); err == nil {
 		declared = scheme().ValidateUpdate(ctx, declarativeOptions, versioned, old)
 	}
+	fielderrors.Sort(declared)
 	return append(errs, validate.FilterEnforcedDeclarativeErrors(ctx, declared, true)...)
 }

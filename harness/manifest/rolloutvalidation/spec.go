@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/fielderrors"
 )
 
 const (
@@ -67,7 +68,9 @@ func (r *rollout) validateSpec() field.ErrorList {
 // API server to have validated and defaulted the objects.
 func callValidation(validate func() field.ErrorList) field.ErrorList {
 	defer func() { _ = recover() }()
-	return validate()
+	errs := validate()
+	fielderrors.Sort(errs)
+	return errs
 }
 
 // schemaProblems returns what the API server or the workloadRef resolver rejects before the
