@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -173,9 +174,16 @@ func (w *reportBuilder) checkRule(f *manifest.Set, h workloadRule, m podOwner) [
 
 // evaluateWorkload evaluates a scenario for a manifest, with the overrides in sets.
 func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podOwner, sets settings) evaluation {
-	return once(&a.results, fmt.Sprint(h.ID, m.ValuesByParam, sets), func() evaluation {
-		params := s.Defaults()
+	fill := func(params any) error {
 		_, err := m.FillParams(params, func(string) bool { return false })
+		return err
+	}
+	out := once(&a.results, fmt.Sprint(h.ID, m.ValuesByParam, sets), func() evaluation {
+		params := s.Defaults()
+		if fill(params) != nil {
+			return evaluation{unsupported: errUnreadableValues}
+		}
+		var err error
 		for _, set := range sets {
 			if err == nil {
 				params, err = withParam(params, set)
@@ -187,7 +195,15 @@ func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podO
 		p, err := scenario.Evaluate(s, params, input(a.version))
 		return evaluation{violations: h.violations(withLimits(p, a.limits), 0), unsupported: err}
 	})
+	if errors.Is(out.unsupported, errUnreadableValues) {
+		out.unsupported = cmp.Or(fill(s.Defaults()), out.unsupported)
+	}
+	return out
 }
+
+// errUnreadableValues is cached in place of an error that names a workload, because workloads with equal values share
+// one evaluation.
+var errUnreadableValues = errors.New("the scenario cannot read the workload's values")
 
 // statefulSetNotes returns notes on a StatefulSet whose updates behave differently from Kubernetes
 // 1.38 on. They do not fail the check, because that behaviour has not been confirmed on a real
