@@ -42,17 +42,7 @@ func toJSONValue(value any) (any, error) {
 	var err error
 	switch v := value.(type) {
 	case map[any]any:
-		out := make(map[string]any, len(v))
-		for key, below := range v {
-			name, ok := keyText(key)
-			if !ok {
-				return nil, fmt.Errorf("a mapping key is not a string: %v", key)
-			}
-			if out[name], err = toJSONValue(below); err != nil {
-				return nil, err
-			}
-		}
-		return out, nil
+		return toJSONObject(v)
 	case []any:
 		for i := range v {
 			if v[i], err = toJSONValue(v[i]); err != nil {
@@ -76,6 +66,30 @@ func toJSONValue(value any) (any, error) {
 		}
 	}
 	return value, nil
+}
+
+// toJSONObject converts a mapping. Sorting every mapping would be slow, so it compares texts to choose among several
+// errors, and among the values of keys that become equal, such as 1 and "1".
+func toJSONObject(mapping map[any]any) (any, error) {
+	out := make(map[string]any, len(mapping))
+	var first error
+	for key, below := range mapping {
+		name, ok := keyText(key)
+		value, err := toJSONValue(below)
+		if !ok {
+			err = fmt.Errorf("a mapping key is not a string: %v", key)
+		}
+		if err != nil && (first == nil || err.Error() < first.Error()) {
+			first = err
+		}
+		if other, exists := out[name]; !exists || fmt.Sprintf("%#v", value) < fmt.Sprintf("%#v", other) {
+			out[name] = value
+		}
+	}
+	if first != nil {
+		return nil, first
+	}
+	return out, nil
 }
 
 func keyText(key any) (string, bool) {

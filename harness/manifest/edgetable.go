@@ -94,7 +94,7 @@ func (g *Graph) followInCluster(e Edge) End {
 		all = g.Namesakes(e)
 	}
 	if e.Kind == "StorageClass" { // a volume that was made by hand needs only the name
-		for _, ref := range g.set.index().namesOfKind("PersistentVolume") {
+		for _, ref := range g.set.index().namesByKind["PersistentVolume"] {
 			all = append(all, lists.Filter(g.set.Definitions(ref), func(o Object) bool {
 				whole, _ := o.Whole() // an unreadable one has no class
 				return tree.StringAt(whole.Object, "spec", "storageClassName") == e.Name

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -155,7 +156,9 @@ func UnknownFields(value any, t reflect.Type, path []string) []FieldWarning {
 				out = append(out, unknownField(path, name, slices.Sorted(maps.Keys(fields))))
 			}
 		}
-		slices.SortFunc(out, func(a, b FieldWarning) int { return strings.Compare(a.Field, b.Field) })
+		slices.SortFunc(out, func(a, b FieldWarning) int {
+			return cmp.Or(strings.Compare(a.Field, b.Field), strings.Compare(a.Text, b.Text)) // redacted keys are equal
+		})
 	}
 	return out
 }

@@ -30,7 +30,9 @@ type objectIndex struct {
 	all []*Object
 	// names lists the distinct references for each kind and namespace, whose key has no name.
 	names map[Reference][]Reference
-	byRef map[Reference][]*Object
+	// namesByKind lists the same references for each kind, in the order of all.
+	namesByKind map[string][]Reference
+	byRef       map[Reference][]*Object
 	// namespace is for objects without one.
 	namespace string
 	// quotaUsages holds the function that returns the usage of each ResourceQuota.
@@ -40,7 +42,8 @@ type objectIndex struct {
 // indexObjects prepares the index, which is built at its first use so that it sees IsUndeployed.
 func (f *Set) indexObjects(all []Object, namespace string) {
 	f.objects = sync.OnceValue(func() *objectIndex {
-		x := &objectIndex{names: map[Reference][]Reference{}, byRef: map[Reference][]*Object{}, namespace: namespace}
+		x := &objectIndex{names: map[Reference][]Reference{}, namesByKind: map[string][]Reference{},
+			byRef: map[Reference][]*Object{}, namespace: namespace}
 		for _, workloads := range [][]Object{f.Rollouts, f.DuplicateRollouts, f.Workloads} {
 			for i := range workloads {
 				x.add(&workloads[i])
@@ -67,6 +70,7 @@ func (x *objectIndex) add(o *Object) {
 	if x.byRef[ref] == nil {
 		key := Reference{Kind: ref.Kind, Namespace: ref.Namespace}
 		x.names[key] = append(x.names[key], ref)
+		x.namesByKind[ref.Kind] = append(x.namesByKind[ref.Kind], ref)
 	}
 	x.all, x.byRef[ref] = append(x.all, o), append(x.byRef[ref], o)
 }
@@ -141,14 +145,4 @@ func nearness(a, b *Object) int {
 		return commonPrefixLength(a.Deployer().File, b.Deployer().File)
 	}
 	return commonPrefixLength(cmp.Or(a.DeployedAs, a.File), cmp.Or(b.DeployedAs, b.File))
-}
-
-// namesOfKind returns the references to the objects of a kind in all namespaces, in no particular order.
-func (x *objectIndex) namesOfKind(kind string) (out []Reference) {
-	for key, refs := range x.names {
-		if key.Kind == kind {
-			out = append(out, refs...)
-		}
-	}
-	return out
 }

@@ -211,7 +211,7 @@ func (g *Graph) mayComeFromElsewhere(e Edge) bool {
 // Namesakes returns the objects in any namespace and environment that are or create an object with the kind and
 // the name of an edge.
 func (g *Graph) Namesakes(e Edge) (out []Object) {
-	for _, ref := range g.set.index().namesOfKind(e.Kind) {
+	for _, ref := range g.set.index().namesByKind[e.Kind] {
 		if ref.Name == e.Name {
 			out = append(out, g.set.Definitions(ref)...)
 		}
@@ -221,6 +221,8 @@ func (g *Graph) Namesakes(e Edge) (out []Object) {
 			out = append(out, read().generators[e.Name]...)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Object) int { return cmp.Compare(a.Location(), b.Location()) })
+	slices.SortStableFunc(out, func(a, b Object) int { // a base may be deployed to several namespaces
+		return cmp.Or(cmp.Compare(a.Location(), b.Location()), cmp.Compare(g.namespaceOf(a), g.namespaceOf(b)))
+	})
 	return out
 }

@@ -281,8 +281,8 @@ func flatten(nested parameters) parameters {
 	add = func(key string, value any) {
 		switch value := value.(type) {
 		case map[string]any:
-			for name, item := range value {
-				add(key+"."+name, item)
+			for _, name := range slices.Sorted(maps.Keys(value)) {
+				add(key+"."+name, value[name])
 			}
 		case map[string]string:
 			for name, item := range value {
@@ -296,8 +296,8 @@ func flatten(nested parameters) parameters {
 			out[key] = fmt.Sprint(value)
 		}
 	}
-	for key, value := range nested {
-		add(key, value)
+	for _, key := range slices.Sorted(maps.Keys(nested)) { // a key with a dot may repeat a nested one
+		add(key, nested[key])
 	}
 	return out
 }

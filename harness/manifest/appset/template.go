@@ -140,8 +140,8 @@ func overlay(base, over map[string]any) map[string]any {
 	return out
 }
 
-// functions returns the template functions of Argo CD. The time and random names are fixed, so that
-// two expansions are equal.
+// functions returns the template functions of Argo CD. The time, random names and the order of
+// keys are fixed, so that two expansions are equal.
 func functions() template.FuncMap {
 	out := sprig.TxtFuncMap()
 	for _, name := range []string{"env", "expandenv", "getHostByName"} {
@@ -154,6 +154,9 @@ func functions() template.FuncMap {
 		"now":       func() time.Time { return time.Unix(0, 0).UTC() },
 		"randInt":   func(low, _ int) int { return low },
 		"uuidv4":    func() string { return "00000000-0000-4000-8000-000000000000" },
+		"shuffle":   func(text string) string { return text },
+		"keys":      tree.SortedKeys,
+		"values":    tree.ValuesByKey,
 		"normalize": normalizeName,
 		"slugify":   slugify,
 		"toYaml": func(value any) (string, error) {

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -49,7 +50,8 @@ func (p *planner) deployedFiles(set *manifest.Set, units map[string]unit) deploy
 			d.dirs[path.Dir(in.RealPath)] = true // someone applies these, probably with their directory
 		}
 	}
-	for name, u := range units {
+	for _, name := range slices.Sorted(maps.Keys(units)) { // isStartingPoint reads what earlier units have added
+		u := units[name]
 		if d.isDeclared(name, units) {
 			d.units[name] = true
 		}

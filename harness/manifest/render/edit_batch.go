@@ -81,7 +81,11 @@ func (c fileChange) conflictsWith(other fileChange) bool {
 
 // Apply returns Options.Edited with the changes of the batch added.
 func (b *Batch) Apply() (EditedFiles, error) {
-	texts, err := b.source.changeFiles(slices.Concat(slices.Collect(maps.Values(b.byFile))...))
+	var changes []fileChange
+	for _, file := range slices.Sorted(maps.Keys(b.byFile)) { // the order decides which error is returned
+		changes = append(changes, b.byFile[file]...)
+	}
+	texts, err := b.source.changeFiles(changes)
 	if err != nil {
 		return nil, err
 	}

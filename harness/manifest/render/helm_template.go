@@ -10,6 +10,8 @@ import (
 	"text/template"
 	"text/template/parse"
 	"time"
+
+	"reckon.dev/reckon/harness/util/tree"
 )
 
 // rootTemplate is the name that parseTemplates gives to the part of a file outside named templates.
@@ -91,6 +93,9 @@ func fixedFunctions() template.FuncMap {
 		"now":     func() time.Time { return time.Unix(0, 0).UTC() },
 		"randInt": func(low, _ int) int { return low },
 		"uuidv4":  func() string { return "00000000-0000-4000-8000-000000000000" },
+		"shuffle": func(text string) string { return text },
+		"keys":    tree.SortedKeys,
+		"values":  tree.ValuesByKey,
 	}
 	for _, name := range []string{"randBytes", "genPrivateKey", "bcrypt", "htpasswd", "derivePassword", "encryptAES"} {
 		out[name] = fixedText

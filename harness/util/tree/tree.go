@@ -5,6 +5,7 @@ package tree
 import (
 	"iter"
 	"maps"
+	"slices"
 	"strconv"
 )
 
@@ -34,6 +35,24 @@ func walk(value any, yield func(any) bool) bool {
 		}
 	}
 	return true
+}
+
+// SortedKeys returns the sorted keys of each map in turn. The result is never nil.
+func SortedKeys(all ...map[string]any) []string {
+	out := []string{}
+	for _, m := range all {
+		out = append(out, slices.Sorted(maps.Keys(m))...)
+	}
+	return out
+}
+
+// ValuesByKey returns the values of a map in the order of their keys. The result is never nil.
+func ValuesByKey(m map[string]any) []any {
+	out := make([]any, 0, len(m))
+	for _, key := range SortedKeys(m) {
+		out = append(out, m[key])
+	}
+	return out
 }
 
 // At returns the value at a path, and whether it exists.
