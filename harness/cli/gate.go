@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/upgradegate"
 )
 
@@ -172,7 +173,7 @@ func newGatePlan(a *app) *cobra.Command {
 		if f.HasNothingNewer() {
 			return a.printUpToDate(f)
 		}
-		joined, _ := p.Combined(&f.Gate)
+		joined := p.Combined(&f.Gate)
 		return a.outputGatePlan(&f.Gate, joined, f.output)
 	}
 	addOutputFlag(cmd, &f.output, "text", "json")
@@ -270,7 +271,7 @@ func (a *app) gatePrinter(f *gateFlags) upgradegate.PrintGateFunc {
 		case "markdown":
 			err = report.WriteGateMarkdown(a.Out, result)
 		case "html":
-			err = report.WriteGateHTML(a.Out, result, sides[0], sides[1])
+			err = report.WriteGateHTML(a.Out, result, sides[plan.SideOld], sides[plan.SideNew])
 		case "junit":
 			err = report.WriteGateJUnit(a.Out, result)
 		case "sarif":

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/mod/semver"
 	"sigs.k8s.io/yaml"
 
+	"reckon.dev/reckon/harness/judge/known"
 	"reckon.dev/reckon/harness/judge/states"
-	"reckon.dev/reckon/harness/util/backports"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -35,9 +35,7 @@ type Known struct {
 
 // A row is one change or problem in a component's table. argo-rollouts.yaml describes the fields.
 type row struct {
-	ID          string    `json:"id"`
-	Summary     string    `json:"summary"`
-	Releases    []string  `json:"releases"`
+	known.Row
 	Pull        int       `json:"pull"`
 	Unannounced bool      `json:"unannounced"`
 	Effect      Effect    `json:"effect"`
@@ -48,8 +46,7 @@ type row struct {
 	Diverges    bool      `json:"diverges"`
 	IsNewField  bool      `json:"newField"`
 
-	repository string
-	isUndone   bool
+	isUndone bool
 }
 
 // A pattern matches the object, the field, the old and the new value of a change. It may omit the last ones.
@@ -73,7 +70,9 @@ var loadRows = sync.OnceValue(func() map[string][]row {
 			panic(fmt.Sprintf("%s.yaml: %v", component, err)) // the file is embedded, and a test loads it
 		}
 		for i := range rows {
-			rows[i].repository = repository
+			if rows[i].Pull != 0 {
+				rows[i].Reference = fmt.Sprintf("https://github.com/%s/pull/%d", repository, rows[i].Pull)
+			}
 		}
 		out[component] = rows
 	}
@@ -90,8 +89,8 @@ func (o Options) rows() []row {
 // changeRows returns the changes that only one of the two releases has.
 func (o Options) changeRows() (out []*row) {
 	for _, r := range o.rows() {
-		r.isUndone = r.isIn(o.OldRelease)
-		if r.Effect != Existing && r.isUndone != r.isIn(o.NewRelease) {
+		r.isUndone = r.IsIn(o.OldRelease)
+		if r.Effect != Existing && r.isUndone != r.IsIn(o.NewRelease) {
 			out = append(out, &r)
 		}
 	}
@@ -101,16 +100,11 @@ func (o Options) changeRows() (out []*row) {
 // problemRows returns the problems that the new release may have.
 func (o Options) problemRows() (out []*row) {
 	for _, r := range o.rows() {
-		if r.Effect == Existing && r.isIn(o.NewRelease) {
+		if r.Effect == Existing && r.IsIn(o.NewRelease) {
 			out = append(out, &r)
 		}
 	}
 	return out
-}
-
-// isIn treats a pre-release like its release.
-func (r *row) isIn(version string) bool {
-	return backports.Contain(r.Releases, strings.TrimSuffix(version, semver.Prerelease(version)))
 }
 
 func (r *row) features() []feature {
@@ -155,9 +149,5 @@ func (r *row) summary() string {
 }
 
 func (r *row) known() *Known {
-	out := &Known{Release: strings.Join(r.Releases, ", "), IsUndone: r.isUndone}
-	if r.Pull != 0 {
-		out.Reference = fmt.Sprintf("https://github.com/%s/pull/%d", r.repository, r.Pull)
-	}
-	return out
+	return &Known{Release: r.ReleaseList(), Reference: r.Reference, IsUndone: r.isUndone}
 }

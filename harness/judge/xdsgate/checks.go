@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"reckon.dev/reckon/harness/judge/known"
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/text"
@@ -34,7 +35,7 @@ func (c *comparison) newProblems(config xdsdiff.Config) []Finding {
 	}
 	return lists.Map(lists.GroupBy(added, func(p Problem) string { return p.Rule }), func(problems []Problem) Finding {
 		f := Finding{Class: Breaking, Check: CheckValidation, Details: lists.Map(problems, Problem.String)}
-		f.ID, f.Summary = newID("invalid", f.Details...), "The configuration is newly invalid: "+text.FirstAndMore(f.Details)
+		f.ID, f.Summary = known.NewID("invalid", f.Details...), "The configuration is newly invalid: "+text.FirstAndMore(f.Details)
 		for _, p := range problems {
 			f.Proxies = union(f.Proxies, p.Proxies)
 		}
@@ -58,7 +59,7 @@ func (c *comparison) pushRegressions(sameIstiod bool) []Finding {
 		was, now := lists.Filter(before.Proxies, c.isCompared), lists.Filter(c.after.Pushes[i].Proxies, c.isCompared)
 		text := fmt.Sprintf("After %s, istiod now pushes to %d of %d proxies instead of %d", before.Change, len(now), r.Proxies, len(was))
 		if len(now) > len(was) {
-			out = append(out, Finding{ID: newID("push", before.Change), Class: Behavior, Check: CheckPush, Summary: text,
+			out = append(out, Finding{ID: known.NewID("push", before.Change), Class: Behavior, Check: CheckPush, Summary: text,
 				Proxies: without(union(now, nil), union(was, nil))})
 		} else if len(now) < len(was) {
 			r.Notes = append(r.Notes, text)
@@ -86,7 +87,7 @@ func (c *comparison) growth(config xdsdiff.Config) []Finding {
 	if len(f.Proxies) == 0 {
 		return nil
 	}
-	f.ID = newID("size")
+	f.ID = known.NewID("size")
 	f.Summary = fmt.Sprintf("The configuration of %d of %d proxies grows by up to %.0f %% (the limit is %d %%)",
 		len(f.Proxies), c.result.Proxies, largest, MaxGrowthPercent)
 	return []Finding{f}
@@ -98,7 +99,7 @@ func (c *comparison) omissions() []Finding {
 	name := func(o Omission) string { return cmp.Or(o.Object, o.Location, o.Reason) }
 	return lists.Map(lists.GroupBy(all, name), func(group []Omission) Finding {
 		o := group[0]
-		f := Finding{ID: newID("not-loaded", name(o)), Class: NotLoaded, Check: CheckLoading,
+		f := Finding{ID: known.NewID("not-loaded", name(o)), Class: NotLoaded, Check: CheckLoading,
 			Summary: cmp.Or(o.Object, o.Location, "An input") + " was not loaded: " + o.Reason}
 		if o.Object != "" && o.Location != "" {
 			f.Details = []string{o.Location}

@@ -2,12 +2,11 @@ package xdsgate
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
+	"reckon.dev/reckon/harness/judge/known"
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
@@ -182,7 +181,7 @@ func (c *comparison) compareConfig(config xdsdiff.Config) ([]Finding, error) {
 	}
 	findings := slices.Concat(c.lostPatches(config), c.newProblems(config), c.growth(config))
 	for _, change := range changes {
-		f := Finding{ID: newID(string(change.Topic), change.Signature), Class: classify(change),
+		f := Finding{ID: known.NewID(string(change.Topic), change.Signature), Class: classify(change),
 			Check: CheckConfig, Summary: change.Summary, Proxies: change.Proxies, Sources: change.Sources, Change: &change}
 		if stale := c.staleReferences(&change); len(stale) > 0 {
 			f.Class, f.Details = Breaking, stale
@@ -225,18 +224,12 @@ func mergePhases(oldProxies, newProxies []Finding) []Finding {
 	return out
 }
 
-// newID returns a prefix and a hash of the parts.
-func newID(prefix string, parts ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
-	return fmt.Sprintf("%s-%x", prefix, sum[:3])
-}
-
 // narrowID returns an ID that also depends on where a change occurs, and on the new values.
 func narrowID(f Finding) string {
 	locations := lists.Map(f.Change.Occurrences, func(o xdsdiff.Occurrence) string {
 		return o.Resource + " " + o.Location + " " + string(o.After)
 	})
-	return newID(string(f.Change.Topic), union(locations, []string{f.ID})...)
+	return known.NewID(string(f.Change.Topic), union(locations, []string{f.ID})...)
 }
 
 // union returns the distinct elements of both lists, sorted.

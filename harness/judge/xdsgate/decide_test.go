@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/known"
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
@@ -296,7 +297,7 @@ func TestKnownChangesOfSingleOccurrences(t *testing.T) {
 
 func TestKnownChangesFollowReleases(t *testing.T) {
 	t.Parallel()
-	rule := knownRule{releases: []string{"1.28.6", "1.29.2"}}
+	rule := knownRule{Row: known.Row{Releases: []string{"1.28.6", "1.29.2"}}}
 	for versions, want := range map[[2]string]bool{
 		{"1.28.5", "1.28.6"}: true, {"1.29.1", "1.31.0"}: true, {"1.27.9", "v1.29.2"}: true, {"b01690e6db7d", "1.30.0"}: true,
 		{"1.28.5", "1.29.1"}: false, {"1.28.6", "1.29.2"}: false, {"1.30.0", "1.31.0"}: false, {"1.29.2", "1.29.2"}: false,

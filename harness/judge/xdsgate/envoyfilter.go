@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"reckon.dev/reckon/harness/judge/known"
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
@@ -157,7 +158,7 @@ func (c *comparison) lostPatches(config xdsdiff.Config) []Finding {
 			out = append(out, Finding{Class: Breaking, Check: CheckEnvoyFilter, Sources: []xdsdiff.Source{p.source}})
 		}
 		f := &out[len(out)-1]
-		f.ID = newID("envoyfilter", f.ID, p.key)
+		f.ID = known.NewID("envoyfilter", f.ID, p.key)
 		f.Proxies = union(f.Proxies, proxies)
 		f.Details = append(f.Details, p.title+" has no effect on any proxy")
 		f.Summary = fmt.Sprintf("%s: %s no longer applies", p.source, p.title)

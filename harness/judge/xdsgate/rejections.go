@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/judge/known"
 	"reckon.dev/reckon/harness/judge/xdsdiff"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
@@ -60,7 +61,7 @@ func (c *comparison) newRejections(reported []Finding) []Finding {
 	})
 	return lists.Map(groups, func(group []recording.XDSRejection) Finding {
 		first := group[0]
-		f := Finding{ID: newID("rejected", lists.Map(group, rejectionKey)...), Class: Breaking, Check: CheckRejection,
+		f := Finding{ID: known.NewID("rejected", lists.Map(group, rejectionKey)...), Class: Breaking, Check: CheckRejection,
 			Details: lists.Unique(lists.Map(group, DescribeRejection))}
 		f.Summary = "Newly rejected or ignored: " + text.FirstAndMore(f.Details)
 		if first.Kind != "" {

@@ -71,12 +71,12 @@ func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, erro
 	}
 	b := &bench{gate: g, target: targets[o.component], parallel: o.parallel, confirmingRuns: o.runs,
 		watchers: &sync.Map{}}
-	joined, sides := p.Combined(g)
-	for _, c := range g.CasesOf(joined.Cells, plan.CellNames(joined.Cells)) {
+	joined := p.Combined(g)
+	for _, c := range upgradegate.CasesOf(joined.Cells) {
 		b.cases = append(b.cases, &testCase{cell: c.Old.Cell, generated: c})
 	}
-	for i, cell := range joined.Cells {
-		if g.Cases == nil && sides[i] == 0 {
+	for _, cell := range joined.Cells {
+		if g.Cases == nil && cell.Role.Side == plan.SideOld {
 			b.cases = append(b.cases, &testCase{cell: cell})
 		}
 	}

@@ -83,7 +83,7 @@ func (b *bench) tryCell(ctx context.Context, c *testCase, mutations []int) (out 
 		if run != nil {
 			mutated = append(mutated, run.Run)
 		}
-		result, err := b.gate.Decide(upgradegate.GateRuns{{c.recorded}, mutated}, nil, nil)
+		result, err := b.gate.Decide(upgradegate.GateRuns{plan.SideOld: {c.recorded}, plan.SideNew: mutated}, nil, nil)
 		out = trialOf(result)
 		return err
 	})

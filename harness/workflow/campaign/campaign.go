@@ -362,6 +362,7 @@ func read(file string) (*Manifest, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote, or delete its directory", file, err)
 	}
+	m.addMissingRoles()
 	return m, nil
 }
 

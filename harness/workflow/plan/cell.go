@@ -59,6 +59,8 @@ type Cell struct {
 	// not hold, for each of userobjects.SetsOf.
 	RunsRealImages bool                   `json:"realImages,omitempty"`
 	Withheld       []userobjects.Withheld `json:"-"`
+	// Role is set for the cells of a gate.
+	Role Role `json:"role,omitzero"`
 	// Rerun is set if a gate added the cell to repeat another one.
 	Rerun Rerun `json:"rerun,omitzero"`
 	// Attempt is set by the scheduler for one run. It is not part of the plan.

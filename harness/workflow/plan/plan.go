@@ -78,17 +78,16 @@ func NewSkippingInvalid(d *drills.Drill, o Overrides, v rolloutproblem.Validator
 }
 
 // InterleavePlans merges several plans into one by taking one cell from each in turn, so that cells that will be
-// compared run at about the same time. Duplicate cell names get a numeric suffix. of[i] is the index
-// of the plan that cell i came from.
-func InterleavePlans(plans ...*Plan) (joined *Plan, of []int) {
-	joined = &Plan{}
+// compared run at about the same time. Duplicate cell names get a numeric suffix.
+func InterleavePlans(plans ...*Plan) *Plan {
+	joined := &Plan{}
 	for _, p := range plans {
 		joined.Resolved = lists.Unique(append(joined.Resolved, p.Resolved...))
 	}
 	taken := map[string]bool{}
 	for i, more := 0, true; more; i++ {
 		more = false
-		for j, p := range plans {
+		for _, p := range plans {
 			joined.Drill, joined.Parallel = plans[0].Drill, max(joined.Parallel, p.Parallel)
 			if i >= len(p.Cells) {
 				continue
@@ -99,10 +98,10 @@ func InterleavePlans(plans ...*Plan) (joined *Plan, of []int) {
 				cell.Name = fmt.Sprintf("%s#%d", p.Cells[i].Name, n)
 			}
 			taken[cell.Name] = true
-			joined.Cells, of = append(joined.Cells, cell), append(of, j)
+			joined.Cells = append(joined.Cells, cell)
 		}
 	}
-	return joined, of
+	return joined
 }
 
 // CellNames returns the names of the cells, in order.
@@ -121,6 +120,9 @@ func (p *Plan) CellsNamed(names []string) []Cell {
 func (p *Plan) Hash() string {
 	planned := *p
 	planned.Cells = slices.DeleteFunc(slices.Clone(p.Cells), Cell.IsRerun)
+	for i := range planned.Cells {
+		planned.Cells[i].Role = Role{} // it follows from the order of the cells
+	}
 	raw, err := json.Marshal(planned)
 	if err != nil {
 		panic(err) // plain data always marshals

@@ -672,13 +672,13 @@ func TestJoinInterleavesAndRenamesDuplicates(t *testing.T) {
 		}
 		return p
 	}
-	joined, of := plan.InterleavePlans(cells("a", "b", "b#2"), cells("a", "b"), cells())
+	joined := plan.InterleavePlans(cells("a", "b", "b#2"), cells("a", "b"), cells())
 	var names []string
 	for _, c := range joined.Cells {
 		names = append(names, c.Name)
 	}
-	if want := []string{"a", "a#2", "b", "b#2", "b#2#2"}; !slices.Equal(names, want) || !slices.Equal(of, []int{0, 1, 0, 1, 0}) {
-		t.Errorf("cells %q of %v, want %q", names, of, want)
+	if want := []string{"a", "a#2", "b", "b#2", "b#2#2"}; !slices.Equal(names, want) {
+		t.Errorf("cells %q, want %q", names, want)
 	}
 	if joined.Drill != "d" || joined.Parallel != 3 {
 		t.Errorf("drill %q with %d at a time", joined.Drill, joined.Parallel)

@@ -44,15 +44,12 @@ func (s *Side) longestRun() states.Run {
 	return slices.MaxFunc(s.Runs, func(a, b states.Run) int { return len(a.Moves) - len(b.Moves) })
 }
 
-// sideOf returns the side that a cell runs or reruns, or nil.
+// sideOf returns the side that one of the case's cells belongs to.
 func (c *Case) sideOf(cell plan.Cell) *Side {
-	switch cmp.Or(cell.Rerun.Of, cell.Name) {
-	case c.Old.Cell.Name:
+	if cell.Role.Side == plan.SideOld {
 		return &c.Old
-	case c.New.Cell.Name:
-		return &c.New
 	}
-	return nil
+	return &c.New
 }
 
 // Add adds the run of one of the case's cells. run is nil if it has not taken place.

@@ -21,7 +21,7 @@ func planCases(t *testing.T, o campaign.CaseOptions) (*Gate, *plan.Plan) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	joined, _ := p.Combined(f)
+	joined := p.Combined(f)
 	return f, joined
 }
 
@@ -58,7 +58,7 @@ func TestRerunsDecide(t *testing.T) {
 		{"no run ends", "a", "?", judge.OutcomeInconclusive, 2 + maxRounds},
 		{"a difference that cannot be repeated", "a", "b?", judge.OutcomeInconclusive, 3 + maxRounds},
 	} {
-		cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+		cases := CasesOf(p.Cells)
 		only, runs := cases[0], 0
 		for cells := p.Cells; len(cells) > 0; cells = Reruns(cases, changes.Options{}) {
 			for _, cell := range cells {
@@ -90,7 +90,7 @@ func TestShardsKeepBothVersionsOfACaseTogether(t *testing.T) {
 		}
 		names := plan.CellNames(cells)
 		all = append(all, names...)
-		for _, c := range f.CasesOf(p.Cells, names) {
+		for _, c := range CasesOf(cells) {
 			numbers = append(numbers, fmt.Sprint(c.Number))
 			if !slices.Contains(names, c.New.Cell.Name) || c.Old.Cell.Versions[f.Component] != f.OldVersion {
 				t.Errorf("shard %s has the case %d with the cells %q", shard, c.Number, names)
@@ -109,7 +109,7 @@ func TestABuiltInDrillHasNoUserManifestsAndTestsBothVersions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	joined, _ := p.Combined(f)
+	joined := p.Combined(f)
 	if own := f.UserManifests(joined); len(own) > 0 {
 		t.Errorf("these count as the user's: %v", own)
 	}
@@ -138,23 +138,44 @@ func TestAResumedGateKeepsTheCellsThatNameTheirVersions(t *testing.T) {
 	}
 }
 
-func TestTheKubernetesGateKeepsItsDrillAndAMergeFindsEachSide(t *testing.T) {
+func TestAGateThatWasStoredWithoutRolesGetsThemBack(t *testing.T) {
 	t.Parallel()
-	for _, versions := range [][2]string{{"v1.33.4", "v1.34.3"}, {"v1.34.3", "v1.34.3"}} {
-		f := &Gate{Component: scenario.Kubernetes, OldVersion: versions[0], NewVersion: versions[1],
-			Cases: &campaign.CaseOptions{Seed: 1, Count: 3}}
-		p, err := f.Plan(t.Context())
+	for name, c := range map[string]struct {
+		gate  Gate
+		cases int
+	}{
+		"cases and a drill": {Gate{Component: scenario.Kubernetes, OldVersion: "v1.33.4", NewVersion: "v1.34.3",
+			Cases: &campaign.CaseOptions{Seed: 1, Count: 3}}, 3},
+		"one version": {Gate{Component: scenario.ArgoRollouts, OldVersion: "v1.9.2", NewVersion: "v1.9.2",
+			Cases: &campaign.CaseOptions{Seed: 1, Only: []int{2, 5}}}, 2},
+		"baselines": {Gate{Component: scenario.ArgoRollouts, OldVersion: "v1.8.3", NewVersion: "v1.9.2",
+			BaselinesDir: "baselines"}, 0},
+	} {
+		p, err := c.gate.Plan(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		joined, sides := p.Combined(f)
-		if cases := f.CasesOf(joined.Cells, plan.CellNames(joined.Cells)); len(cases) != 3 || len(p.new.Cells) < 40 {
-			t.Errorf("%s: got %d cases among %d cells", versions, len(cases), len(p.new.Cells))
+		want, stored := p.Combined(&c.gate), p.Combined(&c.gate)
+		for i := range stored.Cells {
+			stored.Cells[i].Role = plan.Role{}
 		}
-		for i, c := range joined.Cells {
-			if got := sideInPlan(joined, c); got != sides[i] {
-				t.Errorf("%s: %s is on side %d, want %d", versions, c.Name, got, sides[i])
+		results := t.TempDir()
+		created, err := campaign.CreateAndLock(results, c.gate.manifest(stored), stored.Cells)
+		if err != nil {
+			t.Fatal(err)
+		}
+		created.Unlock()
+		m, err := campaign.Find(results, created.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, cell := range m.Plan.Cells {
+			if cell.Role != want.Cells[i].Role {
+				t.Errorf("%s: %s has the role %v, want %v", name, cell.Name, cell.Role, want.Cells[i].Role)
 			}
+		}
+		if got := len(CasesOf(m.Cells())); got != c.cases {
+			t.Errorf("%s: got %d cases, want %d", name, got, c.cases)
 		}
 	}
 }

@@ -65,8 +65,16 @@ type Gate struct {
 
 func (f *Gate) manifestsFlag() string { return cmp.Or(f.ManifestsFlag, "--manifests") }
 
-// GateRuns are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
-type GateRuns [3][]report.RunData
+// GateRuns holds the runs of each side of a gate, apart from those of cases whose states are compared.
+type GateRuns map[plan.Side][]report.RunData
+
+// add adds the results that have a verdict.
+func (runs GateRuns) add(results []scheduler.Result) {
+	for _, r := range results {
+		judged, _ := campaignrun.JudgedRuns([]scheduler.Result{r})
+		runs[r.Cell.Role.Side] = append(runs[r.Cell.Role.Side], judged...)
+	}
+}
 
 // PrintGateFunc prints a gate's result and returns the command's error.
 type PrintGateFunc func(result report.GateResult, sides GateRuns) error
@@ -82,11 +90,11 @@ func (f *Gate) Decide(sides GateRuns, cases []*Case, codes []int, more ...gate.C
 	if f.Istio.Against != "" {
 		oldName, newName = f.Istio.Against, "the working tree"
 	}
-	c, err := resolve.CompareRunSets(oldName, sides[0], newName, sides[1], compare.Options{Mesh: mesh})
+	c, err := resolve.CompareRunSets(oldName, sides[plan.SideOld], newName, sides[plan.SideNew], compare.Options{Mesh: mesh})
 	if err != nil {
 		return report.GateResult{}, err
 	}
-	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, report.Verdicts(sides[2]))
+	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, report.Verdicts(sides[plan.SideUpgrade]))
 	d.Add(more...)
 	d.Against, d.Notes = f.Istio.Against, f.notes
 	if len(cases) > 0 {
@@ -97,7 +105,8 @@ func (f *Gate) Decide(sides GateRuns, cases []*Case, codes []int, more ...gate.C
 		d.Notes = slices.Concat(d.Notes, notes)
 	}
 	if !f.ComparesProxyConfig() { // that comparison uses no model
-		d.Notes = slices.Concat(d.Notes, resolve.CoverageNotes(slices.Concat(sides[:]...)))
+		all := slices.Concat(sides[plan.SideOld], sides[plan.SideNew], sides[plan.SideUpgrade])
+		d.Notes = slices.Concat(d.Notes, resolve.CoverageNotes(all))
 	}
 	if f.Component == scenario.ArgoRollouts && f.Cases == nil && f.Drill == "" {
 		d.Notes = append(d.Notes,
@@ -115,7 +124,7 @@ func (f *Gate) Run(ctx context.Context, x *campaignrun.Executor, p GatePlan, pri
 		}
 		return printResult(result, GateRuns{})
 	}
-	joined, _ := p.Combined(f)
+	joined := p.Combined(f)
 	m := f.manifest(joined)
 	cells, err := f.selectShard(&m, x.Options().Shard)
 	if err != nil {
@@ -165,7 +174,7 @@ func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string,
 		if p, err = f.Plan(ctx); err != nil {
 			return nil, err
 		}
-		joined, _ = p.Combined(f)
+		joined = p.Combined(f)
 		joined.Cells = append(joined.Cells, lists.Filter(c.Plan.Cells, plan.Cell.IsRerun)...)
 		return joined, nil
 	})
@@ -180,29 +189,25 @@ func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string,
 // execute loads the baselines, runs the campaign with its reruns and sweeps, and decides from the runs.
 func (f *Gate) execute(ctx context.Context, x *campaignrun.Executor, p GatePlan, run campaignrun.GateRun,
 	printResult PrintGateFunc) error {
-	var sides GateRuns
+	sides := GateRuns{}
 	if f.BaselinesDir != "" {
-		var err error
-		if sides[0], err = resolve.LoadBaselines(ctx, "--baselines", f.BaselinesDir, f.Component, f.OldVersion, p.old); err != nil {
+		old, err := resolve.LoadBaselines(ctx, "--baselines", f.BaselinesDir, f.Component, f.OldVersion, p.old)
+		if err != nil {
 			return err
 		}
-		warnOfOtherKubernetes(x.Stderr, sides[0], p.old)
+		warnOfOtherKubernetes(x.Stderr, old, p.old)
+		sides[plan.SideOld] = old
 	}
 	return x.RunGate(ctx, run, func(m *campaign.Manifest, all []scheduler.Result, codes []int) error {
 		f.campaignDir = x.CampaignDir()
-		joined, of := p.Combined(f)
-		cases := f.CasesOf(m.Plan.Cells, m.SelectedCells)
+		cases := CasesOf(m.Cells())
 		others, err := addRuns(cases, all)
 		if err == nil && len(codes) == 0 {
 			var reruns []scheduler.Result
 			reruns, codes, err = f.rerunCases(ctx, x, cases)
 			all = append(all, reruns...)
 		}
-		for _, r := range others {
-			side := of[slices.IndexFunc(joined.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name })]
-			runs, _ := campaignrun.JudgedRuns([]scheduler.Result{r})
-			sides[side] = append(sides[side], runs...)
-		}
+		sides.add(others)
 		var swept []gate.CellResult
 		var result report.GateResult
 		if err == nil {
@@ -218,7 +223,7 @@ func (f *Gate) execute(ctx context.Context, x *campaignrun.Executor, p GatePlan,
 			x.WriteGatePage(all, nil, nil, nil)
 			return err
 		}
-		x.WriteGatePage(all, &result, sides[0], sides[1])
+		x.WriteGatePage(all, &result, sides[plan.SideOld], sides[plan.SideNew])
 		return printResult(result, sides)
 	})
 }

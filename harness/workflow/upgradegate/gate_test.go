@@ -48,7 +48,7 @@ func TestAGateOfAControllerRunsOnOneKubernetes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, _ := p.Combined(f)
+		all := p.Combined(f)
 		for _, c := range all.Cells {
 			if got := c.Versions["kubernetes"]; got != want {
 				t.Errorf("%s runs on %s, want %s", c.Name, got, want)

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/sets"
-
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/changes"
@@ -82,19 +80,15 @@ func (f *Gate) generate() (*drills.Drill, error) {
 	return drills.Load(name, drillOf(name, append(entries, own...)))
 }
 
-// CasesOf returns the cases among a gate's cells, without runs. It leaves out those whose cells are not
-// named in selected.
-func (f *Gate) CasesOf(cells []plan.Cell, selected []string) (out []*Case) {
-	pairs := lists.Filter(cells, func(c plan.Cell) bool { return isCase(c) && !c.IsRerun() })
-	numbers := campaign.CaseOptions{Count: len(pairs) / 2}.Numbers()
-	if f.Cases != nil {
-		numbers = append(f.Cases.Numbers(), userCaseNumbers(f.Cases.Workloads)...)[:len(pairs)/2]
-	}
-	isSelected := sets.New(selected...)
-	for i, number := range numbers {
-		if old, new := pairs[2*i], pairs[2*i+1]; isSelected.Has(old.Name) {
-			out = append(out, &Case{Number: number, Params: paramsOf(old), Old: Side{Cell: old}, New: Side{Cell: new}})
+// CasesOf returns the cases among a gate's cells, without runs.
+func CasesOf(cells []plan.Cell) (out []*Case) {
+	first := lists.Filter(cells, func(c plan.Cell) bool { return c.Role.Case > 0 && !c.IsRerun() })
+	for _, pair := range lists.GroupBy(first, func(c plan.Cell) int { return c.Role.Case }) {
+		c := &Case{Number: pair[0].Role.Case, Params: paramsOf(pair[0])}
+		for _, cell := range pair {
+			c.sideOf(cell).Cell = cell
 		}
+		out = append(out, c)
 	}
 	return out
 }
@@ -114,7 +108,7 @@ func addRuns(cases []*Case, results []scheduler.Result) (others []scheduler.Resu
 	errs := make([]error, len(cases))
 	parallel.For(len(cases), func(i int) {
 		for _, r := range results {
-			if !isCase(r.Cell) || cases[i].sideOf(r.Cell) == nil {
+			if r.Cell.Role.Case != cases[i].Number {
 				continue
 			}
 			if err := cases[i].Add(r.Cell, r.Outcome); err != nil {

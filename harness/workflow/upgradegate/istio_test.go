@@ -26,15 +26,20 @@ import (
 // The recordings in the testdata of istio-config are the two runs of `reckon gate istio APRIL AUGUST`.
 const april, august = "v0.0.0-20260423205519-b01690e6db7d", "v0.0.0-20260827124520-eed52ebb66ad"
 
-func loadIstioRuns(t *testing.T) (sides GateRuns) {
+func runsOf(old, new []report.RunData) GateRuns {
+	return GateRuns{plan.SideOld: old, plan.SideNew: new}
+}
+
+func loadIstioRuns(t *testing.T) GateRuns {
 	t.Helper()
+	var sides [2][]report.RunData
 	for i, dir := range []string{"sample-april", "sample"} {
 		var err error
 		if sides[i], err = resolve.LoadJudgedRuns(t.Context(), "../../../scenarios/istiod/istioconfig/testdata/"+dir, t.TempDir()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return sides
+	return runsOf(sides[0], sides[1])
 }
 
 func decideIstio(t *testing.T, f Gate, sides GateRuns) (report.GateResult, *xdsgate.Result) {
@@ -127,7 +132,8 @@ func TestIstioGateExitCodes(t *testing.T) {
 	}
 	onlyBreaking := acceptBreaking
 	onlyBreaking.Istio.FailOn = "breaking"
-	truncated, set := sides[1][0], *sides[1][0].SeriesSet
+	old, new := sides[plan.SideOld], sides[plan.SideNew]
+	truncated, set := new[0], *new[0].SeriesSet
 	set.XDS, truncated.SeriesSet = nil, &set
 
 	for name, c := range map[string]struct {
@@ -140,10 +146,10 @@ func TestIstioGateExitCodes(t *testing.T) {
 		"breaking accepted":      {acceptBreaking, sides, exit.CodeFail, "FAILED"},
 		"fail only on breaking":  {onlyBreaking, sides, exit.CodePass, "--fail-on behavior"},
 		"all accepted in a file": {acceptAll, sides, exit.CodePass, "that you have not accepted"},
-		"same recording":         {Gate{}, GateRuns{sides[0], sides[0]}, exit.CodePass, "no proxy's configuration changes"},
-		"repeated runs":          {acceptAll, GateRuns{slices.Repeat(sides[0], 2), slices.Repeat(sides[1], 2)}, exit.CodePass, "PASSED"},
-		"no configuration":       {acceptAll, GateRuns{sides[0], {truncated}}, exit.CodeInconclusive, "has no valid run"},
-		"no run":                 {acceptAll, GateRuns{sides[0]}, exit.CodeInconclusive, "UNDECIDED"},
+		"same recording":         {Gate{}, runsOf(old, old), exit.CodePass, "no proxy's configuration changes"},
+		"repeated runs":          {acceptAll, runsOf(slices.Repeat(old, 2), slices.Repeat(new, 2)), exit.CodePass, "PASSED"},
+		"no configuration":       {acceptAll, runsOf(old, []report.RunData{truncated}), exit.CodeInconclusive, "has no valid run"},
+		"no run":                 {acceptAll, runsOf(old, nil), exit.CodeInconclusive, "UNDECIDED"},
 	} {
 		c.gate.SetTarget("istio", april, august)
 		result, err := c.gate.Decide(c.sides, nil, nil)

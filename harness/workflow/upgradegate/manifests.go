@@ -31,7 +31,7 @@ func (f *Gate) UserManifests(p *plan.Plan) map[string]string {
 			out[c.Name] = path
 		}
 	}
-	for _, c := range f.CasesOf(p.Cells, plan.CellNames(p.Cells)) {
+	for _, c := range CasesOf(p.Cells) {
 		if f.isUserCase(c.Number) {
 			reference, _ := f.userRollouts()
 			out[c.Old.Cell.Name], out[c.New.Cell.Name] = reference, reference

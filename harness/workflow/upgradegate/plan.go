@@ -29,22 +29,33 @@ type GatePlan struct {
 	sweeps []campaign.Manifest
 }
 
-// Combined merges the plans for the old version, the new version and the upgrade into one. For each
-// cell of the result it also returns which plan it came from, as an index into GateRuns.
-func (p GatePlan) Combined(f *Gate) (*plan.Plan, []int) {
+// Combined merges the plans for the old version, the new version and the upgrade into one, and gives each cell
+// its role.
+func (p GatePlan) Combined(f *Gate) *plan.Plan {
 	if f.BaselinesDir != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill, Resolved: p.old.Resolved}
 	}
-	all, from := plan.InterleavePlans(p.old, p.new, p.upgrades)
+	all := plan.InterleavePlans(f.withRoles(p.old, plan.SideOld), f.withRoles(p.new, plan.SideNew),
+		f.withRoles(p.upgrades, plan.SideUpgrade))
 	// The upgrade takes longest, so start it first. Otherwise it would run alone at the end.
-	if i := slices.Index(from, 2); i > 0 {
-		all.Cells, from = moveToFront(all.Cells, i), moveToFront(from, i)
+	if i := slices.IndexFunc(all.Cells, func(c plan.Cell) bool { return c.Role.Side == plan.SideUpgrade }); i > 0 {
+		all.Cells = slices.Concat(all.Cells[i:i+1], all.Cells[:i], all.Cells[i+1:])
 	}
-	return all, from
+	return all
 }
 
-func moveToFront[T any](all []T, i int) []T {
-	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
+// withRoles returns a copy of the plan of one side, in which each cell has its role.
+func (f *Gate) withRoles(p *plan.Plan, side plan.Side) *plan.Plan {
+	out := *p
+	out.Cells = slices.Clone(p.Cells)
+	numbers := f.Cases.CaseNumbers(len(p.Cells))
+	for i, c := range out.Cells {
+		out.Cells[i].Role.Side = side
+		if isCase(c) {
+			out.Cells[i].Role.Case, numbers = numbers[0], numbers[1:]
+		}
+	}
+	return &out
 }
 
 // Plan returns the plans of both versions and of the upgrade between them. It replaces version queries

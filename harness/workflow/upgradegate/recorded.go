@@ -17,22 +17,26 @@ import (
 
 // DecideRecorded decides from the recordings in dir. Both versions and the upgrade must have been recorded.
 func (f *Gate) DecideRecorded(ctx context.Context, dir string, p GatePlan, printResult PrintGateFunc) error {
-	joined, _ := p.Combined(f)
-	cases := f.CasesOf(joined.Cells, plan.CellNames(joined.Cells))
+	cases := CasesOf(p.Combined(f).Cells)
 	if err := f.addRecordedRuns(ctx, dir, cases); err != nil {
 		return err
 	}
-	var sides GateRuns
-	for i, side := range []struct {
+	sides := GateRuns{}
+	for _, side := range []struct {
+		name    plan.Side
 		version string
 		of      *plan.Plan
-	}{{f.OldVersion, p.old}, {f.NewVersion, p.new}, {f.OldVersion, p.upgrades}} {
+	}{
+		{plan.SideOld, f.OldVersion, p.old},
+		{plan.SideNew, f.NewVersion, p.new},
+		{plan.SideUpgrade, f.OldVersion, p.upgrades},
+	} {
 		others := &plan.Plan{Drill: side.of.Drill, Cells: slices.DeleteFunc(slices.Clone(side.of.Cells), isCase)}
 		if len(others.Cells) == 0 {
 			continue
 		}
 		var err error
-		sides[i], err = resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, others)
+		sides[side.name], err = resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, others)
 		if err != nil {
 			return err
 		}
@@ -92,8 +96,7 @@ func (f *Gate) addRecordedRuns(ctx context.Context, dir string, cases []*Case) e
 
 // isRunBy reports whether a cell of another campaign ran the case, or its first moves.
 func (c *Case) isRunBy(cell plan.Cell) bool {
-	side := c.sideOf(cell)
-	if side == nil || !reflect.DeepEqual(cell.Versions, side.Cell.Versions) {
+	if cell.Role.Case != c.Number || !reflect.DeepEqual(cell.Versions, c.sideOf(cell).Cell.Versions) {
 		return false
 	}
 	if cell.Rerun.IsVariant { // it counts only where its parameters are asked for

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
@@ -29,7 +28,7 @@ func (f *Gate) selectShard(m *campaign.Manifest, shard string) ([]plan.Cell, err
 		return nil, errors.New("only a gate with generated cases can be split, without --chaos and --search")
 	}
 	m.ShardInfo = &campaign.ShardInfo{Shard: own, AllCellNames: plan.CellNames(m.Plan.Cells)}
-	cases := f.CasesOf(m.Plan.Cells, m.ShardInfo.AllCellNames)
+	cases := CasesOf(m.Plan.Cells)
 	if own.Total > len(cases) {
 		return nil, fmt.Errorf("got %d shards, expected at most one for each of the %d cases", own.Total, len(cases))
 	}
@@ -53,34 +52,20 @@ func Merge(ctx context.Context, x *campaignrun.Executor, pieces []campaign.Merge
 	return x.MergeGate(ctx, pieces, lacks, func(m *campaign.Manifest, all []scheduler.Result, codes []int) error {
 		f := gateOf(m)
 		f.campaignDir = x.CampaignDir()
-		cases := f.CasesOf(m.Plan.Cells, m.SelectedCells)
+		cases := CasesOf(m.Cells())
 		others, err := addRuns(cases, all)
 		if err != nil {
 			return err
 		}
-		var sides GateRuns
-		for _, r := range others {
-			runs, _ := campaignrun.JudgedRuns([]scheduler.Result{r})
-			side := sideInPlan(m.Plan, r.Cell)
-			sides[side] = append(sides[side], runs...)
-		}
+		sides := GateRuns{}
+		sides.add(others)
 		result, err := f.Decide(sides, cases, codes, missingRuns(others)...)
 		if err != nil {
 			return err
 		}
-		x.WriteGatePage(all, &result, sides[0], sides[1])
+		x.WriteGatePage(all, &result, sides[plan.SideOld], sides[plan.SideNew])
 		return printResult(result, sides)
 	})
-}
-
-// sideInPlan returns the index into GateRuns of a cell of a combined plan, in which the versions alternate.
-func sideInPlan(p *plan.Plan, cell plan.Cell) int {
-	isUpgrade := func(c plan.Cell) bool { return !isCase(c) && len(c.UpgradeVersions) > 0 }
-	if isUpgrade(cell) {
-		return 2
-	}
-	compared := slices.DeleteFunc(slices.Clone(p.Cells), isUpgrade)
-	return slices.Index(plan.CellNames(compared), cell.Name) % 2
 }
 
 // missingRuns returns an inconclusive result for each run that no shard has.

@@ -40,7 +40,7 @@ func runWithFaultUntilDone(t *testing.T, f *Gate, cases []*Case, cells []plan.Ce
 	for ; len(cells) > 0; runs += len(cells) {
 		for _, c := range cases {
 			for _, cell := range slices.DeleteFunc(slices.Clone(cells), func(cell plan.Cell) bool {
-				return c.sideOf(cell) == nil
+				return cell.Role.Case != c.Number
 			}) {
 				target := c
 				if cell.Rerun.IsVariant {
@@ -59,7 +59,7 @@ func TestAChangeIsShrunkToItsCause(t *testing.T) {
 	t.Parallel()
 	f, p := planCases(t, campaign.CaseOptions{Seed: 1, Count: 26})
 	f.campaignDir = t.TempDir()
-	cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+	cases := CasesOf(p.Cells)
 	runs := runWithFaultUntilDone(t, f, cases, p.Cells)
 	result, err := f.Decide(GateRuns{}, cases, nil)
 	if err != nil || len(result.Changes) != 1 {
@@ -82,8 +82,8 @@ func TestAChangeIsShrunkToItsCause(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	joined, _ := planned.Combined(again)
-	got := again.CasesOf(joined.Cells, plan.CellNames(joined.Cells))
+	joined := planned.Combined(again)
+	got := CasesOf(joined.Cells)
 	if len(got) != 1 || len(got[0].Params.Objects) != 1 {
 		t.Errorf("the saved drill is not one case with one object:\n%s", text)
 	}

@@ -9,7 +9,6 @@ import (
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/scenarios/repeatable/casegen"
 	"reckon.dev/reckon/scenarios/repeatable/usercases"
 )
@@ -54,12 +53,8 @@ func (f *Gate) userEntries(first int) (out []drillEntry, err error) {
 	return out, nil
 }
 
-func userCaseNumbers(workloads []changes.Workload) []int {
-	numbers := lists.Map(workloads, func(w changes.Workload) int { return w.Case })
-	return lists.Filter(lists.Unique(numbers), func(n int) bool { return n > 0 })
-}
-
 // isUserCase reports whether a case runs one of the user's Rollouts.
 func (f *Gate) isUserCase(number int) bool {
-	return slices.Contains(userCaseNumbers(cmp.Or(f.Cases, &campaign.CaseOptions{}).Workloads), number)
+	isIts := func(w changes.Workload) bool { return w.Case == number }
+	return f.Cases != nil && slices.ContainsFunc(f.Cases.Workloads, isIts)
 }

@@ -67,7 +67,7 @@ func planManifests(t *testing.T, text string) (*Gate, *plan.Plan) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	joined, _ := p.Combined(f)
+	joined := p.Combined(f)
 	return f, joined
 }
 
@@ -112,7 +112,7 @@ func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 		windowed: {"FAILED", "shop/b: affected by rollout-a-", "shop/a: no change in its test case.", "Affects: shop/b"},
 	} {
 		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", spec))
-		cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+		cases := CasesOf(p.Cells)
 		runWithFaultUntilDone(t, f, cases, p.Cells)
 		result, err := f.Decide(GateRuns{}, cases, nil)
 		if err != nil || len(result.Changes) != 1 {
@@ -136,7 +136,7 @@ func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 func TestAFailedVariantProvesNoNeed(t *testing.T) {
 	t.Parallel()
 	f, p := planManifests(t, rolloutText("a", paused))
-	cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+	cases := CasesOf(p.Cells)
 	runWithFaultUntilDone(t, f, cases, p.Cells)
 	for _, variant := range cases[0].variants {
 		if !slices.Contains(casegen.FieldsOf(variant.Params), "rollbackWindow") {
@@ -160,7 +160,7 @@ func TestWhatDidNotRunLeavesTheGateUndecided(t *testing.T) {
 		{"a Rollout without pods", paused, false, judge.OutcomeInconclusive},
 	} {
 		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", c.strategy))
-		cases := f.CasesOf(p.Cells, plan.CellNames(p.Cells))
+		cases := CasesOf(p.Cells)
 		for _, each := range cases {
 			run := fakeRun(each.Old.Cell, 'a')
 			if c.hasPods {
