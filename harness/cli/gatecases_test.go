@@ -5,14 +5,17 @@ package cli_test
 import (
 	"encoding/json"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/testutil/tier"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
@@ -85,6 +88,32 @@ func TestTheGateFailsAMutatedController(t *testing.T) {
 		}
 		if len(d.Workloads) != 1 || len(d.Workloads[0].Changes) == 0 {
 			t.Errorf("%s: got %+v, want one affected Rollout", more[0], d.Workloads)
+		}
+	}
+	p.expectNoLeaks(nil)
+}
+
+func TestTheGateNamesWhatARealReleaseChanges(t *testing.T) {
+	t.Parallel()
+	tier.Long.SkipUnlessEnabled(t)
+	p := newSandbox(t)
+	manifests, _ := filepath.Abs("testdata/release-gate")
+	d := decisionOf(p.start("gate", "argo-rollouts", "v1.8.2", "v1.9.2", "--case", shortCases[1],
+		"--manifests", manifests, "--results", p.results, "-o", "json"), exit.CodeFail)
+	for _, want := range []struct {
+		rollout   string
+		effect    changes.Effect
+		guarantee states.Guarantee
+	}{
+		{"shop/cart", changes.LessSafe, states.AbortRestores},
+		{"shop/search", changes.LessSafe, states.AbortHolds},
+		{"shop/mailer", changes.Safer, ""},
+	} {
+		worst, _ := lists.Find(d.Changes, func(e changes.Entry) bool {
+			return slices.Contains(e.Workloads, want.rollout)
+		})
+		if worst.Effect != want.effect || worst.Guarantee != want.guarantee || worst.Known == nil {
+			t.Errorf("got %s (%s): %s; want the known change %v", worst.ID, worst.Effect, worst.Summary, want)
 		}
 	}
 	p.expectNoLeaks(nil)

@@ -171,6 +171,8 @@ type StepEvent struct {
 	// Phase is "begin" or "end".
 	Phase string `json:"phase"`
 	Error string `json:"error,omitempty"`
+	// Move is set at the begin of a step of a repeatable run, except in the recordings of earlier releases.
+	Move *Move `json:"move,omitempty"`
 }
 
 // Sample is one measured value of a metric.

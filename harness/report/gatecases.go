@@ -15,16 +15,15 @@ func (g GateResult) describeCases() []string {
 		return nil
 	}
 	out := []string{fmt.Sprintf("Exercised: %d of %d features and %s, in %s of seed %d.", len(e.Features),
-		len(e.Features)+len(e.MissingFeatures), count(e.Moves, "move"), count(e.Cases, "generated case"), e.Seed)}
-	if e.DivergedMoves > 0 {
-		out[0] += fmt.Sprintf(" Not compared: %s, which came after a change had led the versions apart.",
-			count(e.DivergedMoves, "more move"))
+		len(e.Features)+len(e.MissingFeatures), count(e.Moves, "move"), count(e.Cases, "test case"), e.Seed)}
+	if e.MissingMoves > 0 {
+		out[0] += fmt.Sprintf(" A version stopped before %s.", count(e.MissingMoves, "more move"))
 	}
 	if len(e.MissingFeatures) > 0 {
 		out[0] += " -v lists the other features."
 	}
 	if n := lists.Count(g.Cells, func(c gate.CellResult) bool { return c.EndsEarly }); n > 0 {
-		out[0] += " In " + count(n, "case") + ", both versions stop before the last move."
+		out[0] += " In " + count(n, "case") + ", neither version gets past the first move."
 	}
 	out = append(out, "Never exercised: "+strings.Join(e.Never, "; ")+".")
 	if e.Races > 0 {

@@ -11,7 +11,6 @@ import (
 	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/gate"
-	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/text"
 )
@@ -46,6 +45,11 @@ func (g GateResult) changeViews(keep func(changes.Entry) bool) []changeView {
 
 func isUnexpected(e changes.Entry) bool { return !e.IsExpected() }
 
+// isShownInFull is also true for rare harm, which does not fail the gate.
+func isShownInFull(e changes.Entry) bool {
+	return !e.IsExpected() || e.Effect == changes.Intermittent && !isAccepted(e)
+}
+
 func (c changeView) label() string {
 	if c.IsUndecided() {
 		return string(c.Effect) + " (not confirmed)"
@@ -78,26 +82,46 @@ func (c changeView) measured() string {
 	if c.Known == nil || c.Effect != changes.LessSafe {
 		return ""
 	}
-	return changes.Describe(c.Example.Difference)
+	return changes.Describe(c.Example)
 }
 
 // facts returns what a user needs to act on the change, apart from the command.
 func (c changeView) facts() []pair {
-	out := []pair{{Name: "Affects", Value: briefList(c.Workloads)}, {Name: "May affect", Value: briefList(c.MayAffect)},
-		{Name: "Needs", Value: c.needs()}, {Name: "Measured", Value: c.measured()}}
+	out := []pair{{Name: "Guarantee", Value: c.guarantee()}, {Name: "Measured", Value: c.measured()},
+		{Name: "Matters", Value: c.Caution}, {Name: "Trigger", Value: c.Trigger}, {Name: "Needs", Value: c.needs()},
+		{Name: "Affects", Value: briefList(c.Workloads)}, {Name: "May affect", Value: briefList(c.MayAffect)}}
 	if c.Known == nil {
 		out = append(out, pair{Name: "Moves", Value: c.script()})
 	}
-	if c.IsUndecided() {
-		out = append(out, pair{Name: "Seen in", Value: fmt.Sprintf("%s of each version; a change needs %d",
-			count(c.Example.Runs, "run"), states.ConfirmingRuns)})
-	}
-	out = append(out, pair{Name: "Origin", Value: c.origin()})
+	out = append(out, pair{Name: "Seen in", Value: c.runs()}, pair{Name: "Origin", Value: c.origin()})
 	return lists.Filter(out, func(p pair) bool { return p.Value != "" })
+}
+
+func (c changeView) guarantee() string {
+	if c.Guarantee == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s (%s)", c.Guarantee.Promise(), c.Guarantee)
+}
+
+// runs says how many runs have shown a change that is in doubt, or that only some show.
+func (c changeView) runs() string {
+	switch {
+	case !c.IsSteady():
+		harm := c.Example.Harm[0]
+		return fmt.Sprintf("%d of %s of the new version, and none of %d of the old one", harm.Shown,
+			count(harm.NewRuns, "run"), harm.OldRuns)
+	case c.IsUndecided():
+		return fmt.Sprintf("%s of each version; a change needs %d", count(c.Example.Runs, "run"), c.Example.RunsNeeded)
+	}
+	return ""
 }
 
 func (c changeView) factLines() []string {
 	lines := lists.Map(c.facts(), func(p pair) string { return p.Name + ": " + p.Value })
+	if c.Command == nil {
+		return lines
+	}
 	return append(lines, "Reproduce: "+strings.Join(c.command(), " "))
 }
 
@@ -127,7 +151,7 @@ func (g GateResult) countFailingChanges() string {
 
 // printChanges prints the changes that need attention in full, and the expected ones in a sentence each.
 func (t *textWriter) printChanges(g GateResult) {
-	open := g.changeViews(isUnexpected)
+	open := g.changeViews(isShownInFull)
 	if t.o.Verbose {
 		open = viewsOf(g.Changes)
 	}
@@ -151,7 +175,10 @@ func (t *textWriter) printChanges(g GateResult) {
 func (t *textWriter) printExpectedChanges(g GateResult) {
 	t.printChangeList("Accepted changes:", g.changeViews(isAccepted))
 	t.printChangeList("Known changes, with their pull requests:", g.changeViews(func(e changes.Entry) bool {
-		return e.IsExpected() && !isAccepted(e) && !e.IsUnused
+		return e.IsExpected() && !isAccepted(e) && !e.IsUnused && e.Known != nil
+	}))
+	t.printChangeList("Other changes that do not fail a gate:", g.changeViews(func(e changes.Entry) bool {
+		return !isShownInFull(e) && !isAccepted(e) && !e.IsUnused && e.Known == nil
 	}))
 	t.printChangeList("Changes in features that none of your Rollouts uses:", g.changeViews(func(e changes.Entry) bool {
 		return !isAccepted(e) && e.IsUnused
@@ -189,7 +216,7 @@ func (t *textWriter) printChangeList(title string, all []changeView) {
 }
 
 func (c changeView) oneLine() string {
-	out := c.Summary + " (" + c.shortOrigin() + ")"
+	out := strings.TrimSpace(c.Summary+" "+c.Caution) + " (" + c.shortOrigin() + ")"
 	if len(c.Workloads) > 0 {
 		out += " Affects " + text.JoinFirst(c.Workloads, 2, ", ") + "."
 	}
@@ -200,6 +227,8 @@ func (c changeView) shortOrigin() string {
 	switch {
 	case c.Accepted != "":
 		return c.ID + ": " + c.Accepted
+	case c.Known == nil && c.Needs == nil:
+		return c.ID
 	case c.Known == nil:
 		return c.ID + ", which needs " + c.needs()
 	case c.Known.Reference != "":
@@ -215,7 +244,9 @@ func (t *textWriter) printChange(c changeView) {
 	for _, p := range c.facts() {
 		t.paragraph(indent+p.Name+": ", p.Value)
 	}
-	t.command(indent+"Reproduce: ", c.command())
+	if c.Command != nil {
+		t.command(indent+"Reproduce: ", c.command())
+	}
 	if t.o.Verbose && c.Effect != changes.Existing {
 		for _, change := range c.Example.Changes[:min(len(c.Example.Changes), maxListedChanges)] {
 			t.paragraph(indent+"- ", changes.DescribeChange(change))
@@ -227,7 +258,7 @@ func (t *textWriter) printChange(c changeView) {
 func (g GateResult) changeTable() judge.Table {
 	out := judge.Table{Title: "Changes", Head: []string{"Effect", "Change", "Needs", "Origin", "Cases", "ID"}}
 	for _, c := range viewsOf(g.Changes, g.Problems) {
-		summary := strings.TrimSpace(c.Summary + " " + c.measured())
+		summary := strings.Join(strings.Fields(c.Summary+" "+c.Caution+" "+c.measured()), " ")
 		if c.IsUnused {
 			summary += " None of your Rollouts has the fields that it needs."
 		}
@@ -241,7 +272,7 @@ func (g GateResult) changeTable() judge.Table {
 func (g GateResult) repeatTable() judge.Table {
 	out := judge.Table{Title: "How to reproduce them", Head: []string{"ID", "Moves", "Command"}}
 	isNew := func(e changes.Entry) bool { return e.Known == nil }
-	for _, c := range viewsOf(lists.Filter(g.Changes, isUnexpected), lists.Filter(g.Problems, isNew)) {
+	for _, c := range viewsOf(lists.Filter(g.Changes, isShownInFull), lists.Filter(g.Problems, isNew)) {
 		out.Rows = append(out.Rows, []string{c.ID, c.script(), strings.Join(c.command(), " ")})
 	}
 	return out

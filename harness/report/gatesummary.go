@@ -106,8 +106,8 @@ func (g GateResult) decision() lead {
 		why = "nothing became less safe or changed unexpectedly in " + count(len(g.Cells), "test case")
 		exitReason = "the gate passed, because the upgrade made nothing worse"
 	}
-	if e := g.Exercised; e != nil && e.DivergedMoves > 0 && g.Outcome == judge.Pass {
-		why += fmt.Sprintf("; %d of %s were not compared", e.DivergedMoves, count(e.Moves+e.DivergedMoves, "move"))
+	if e := g.Exercised; e != nil && e.MissingMoves > 0 && g.Outcome == judge.Pass {
+		why += fmt.Sprintf("; %d of %s were not compared", e.MissingMoves, count(e.Moves+e.MissingMoves, "move"))
 		exitReason = "the gate passed, because every change that it saw is known, accepted or in an unused feature"
 	}
 	out.Details = append(g.workloadSentences(), out.Details...)

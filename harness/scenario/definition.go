@@ -102,7 +102,8 @@ type RepeatableRun struct {
 type Resource struct {
 	schema.GroupVersionResource
 	// CustomKind is set if the run has to create a CRD for it.
-	CustomKind string
+	CustomKind      string
+	IsClusterScoped bool
 }
 
 // IsLargeWorkload reports whether any of these pod counts keeps the controllers busy for seconds.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
 	"reckon.dev/reckon/harness/infra/process"
@@ -25,6 +26,10 @@ const ReadinessGate = "reckon.dev/ready"
 // TerminationDelayAnnotation sets how long a simulated pod stays Terminating after deletion, such as "5s".
 // Without it, the pod is removed immediately.
 const TerminationDelayAnnotation = podstop.LingerAnnotation
+
+// ScriptedExitAnnotation keeps a simulated pod of a Job running until a script ends it. Without it, the pod succeeds
+// at once.
+const ScriptedExitAnnotation = "reckon.dev/scripted-exit"
 
 // Options configures a new cluster. A provider ignores options that do not apply to it and rejects
 // values that it cannot support.
@@ -133,6 +138,21 @@ type ProcessHost interface {
 	TempDir() string
 	// ReservePorts reserves n free loopback ports for those processes.
 	ReservePorts(n int) ([]int, error)
+}
+
+// Storage is a cluster whose objects can be written behind the API server, as when a backup is restored. Such a
+// write keeps the UID, the creation time and the status, and passes no admission.
+type Storage interface {
+	// Store writes the JSON of an object, and returns its new resourceVersion.
+	Store(ctx context.Context, key ObjectKey, object []byte) (uint64, error)
+	// Erase removes an object at once, whatever its finalizers.
+	Erase(ctx context.Context, key ObjectKey) error
+}
+
+// An ObjectKey identifies a stored object. Namespace is empty if its kind has none.
+type ObjectKey struct {
+	Resource        schema.GroupResource
+	Namespace, Name string
 }
 
 // ImageLoader is a cluster with real pods that can load container images.

@@ -1,115 +1,180 @@
 package changes
 
 import (
-	"crypto/sha256"
-	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// An attribution is an occurrence with the known change that explains it. row is nil if none does.
-type attribution struct {
-	Occurrence
+// An Occurrence is the part of a difference that has one cause.
+type Occurrence struct {
+	Case int `json:"case"`
+	states.Difference
+
+	// causes are the first of the Changes. The others follow from them.
+	causes []states.Change
+	// row is the known change that explains the causes, if one does.
 	row *row
+	// fields are those of the case.
+	fields []string
 }
 
-// attribute splits the differences of a case by cause. It leaves out those that follow while an earlier
-// one keeps the versions apart, unless they end the script.
-func attribute(c Case, rows []*row) (out []attribution) {
+// A splitter hands the changes and the harm of one step to its occurrences.
+type splitter struct {
+	whole Occurrence
+	rest  []states.Change
+	parts []Occurrence
+}
+
+// attribute splits the differences of a case by cause.
+func attribute(c Case, rows []*row) (out []Occurrence) {
 	rows = lists.Filter(rows, func(r *row) bool { return r.isPossibleWith(c.Fields) })
-	var seen []*row
-	hasDiverged := false
-	for _, d := range c.Differences() {
-		if hasDiverged && d.FollowsDivergence && !d.Changes[0].EndsScript() {
-			continue
+	for _, d := range c.Differences {
+		s := splitter{whole: Occurrence{Case: c.Number, Difference: d, fields: c.Fields}, rest: slices.Clone(d.Changes)}
+		slices.SortStableFunc(s.rest, func(a, b states.Change) int { return a.Aspect().Rank() - b.Aspect().Rank() })
+		s.takeKnown(lists.Filter(rows, func(r *row) bool { return r.appliesTo(d) }))
+		for len(s.rest) > 0 {
+			aspect := s.rest[0].Aspect()
+			s.take(nil, func(c states.Change) bool { return c.Aspect() == aspect })
+			s.takeEffects(len(s.parts) - 1)
 		}
-		hasDiverged = hasDiverged || slices.ContainsFunc(d.Changes, states.Change.Diverges)
-		rest := slices.Clone(d.Changes)
-		take := func(r *row, matches func(states.Change) bool) {
-			part := Occurrence{c.Number, d, c.Fields}
-			part.Changes = lists.Filter(rest, matches)
-			if len(part.Changes) > 0 {
-				out = append(out, attribution{part, r})
-			}
-			rest = slices.DeleteFunc(rest, matches)
+		for _, h := range d.Harm {
+			s.addHarm(h)
 		}
-		shown := lists.Filter(rows, func(r *row) bool { return r.isShownBy(d) })
-		seen = lists.Unique(slices.Concat(shown, seen))
-		cause, hasCause := lists.Find(shown, func(r *row) bool { return r.Diverges })
-		for _, r := range seen {
-			if r != cause {
-				take(r, func(c states.Change) bool { return !(hasCause && cause.covers(c)) && r.covers(c) })
-			}
-		}
-		take(cause, func(states.Change) bool { return true })
+		out = append(out, s.parts...)
 	}
 	return out
 }
 
-// belongsTo reports whether a has the cause of an entry. Without a known change, that is assumed if both
-// start with the same change, or if one has the change with which the other starts.
-func (a attribution) belongsTo(e Entry) bool {
-	if a.row != nil || e.row != nil {
-		return a.row != nil && e.row != nil && a.row.ID == e.row.ID
+// takeKnown gives each row the changes that its patterns match, and then their effects.
+func (s *splitter) takeKnown(rows []*row) {
+	for _, r := range rows {
+		if slices.ContainsFunc(s.rest, func(c states.Change) bool { return r.isShownBy(c, s.whole.Difference) }) {
+			s.take(r, func(c states.Change) bool { return r.covers(c, s.whole.Difference) })
+		}
 	}
-	first := e.all[0]
-	own, other := a.Changes[0], first.Changes[0]
-	return signatureOf(own) == signatureOf(other) ||
-		!isSymptom(other) && a.has(other) || !isSymptom(own) && first.has(own)
+	for i := range s.parts {
+		s.takeEffects(i)
+	}
 }
 
-// isSymptom reports whether almost any cause can lead to a change of that field.
-func isSymptom(c states.Change) bool {
-	isWorkload := slices.Contains([]string{"Rollout", "Deployment", "StatefulSet"}, c.Kind())
-	isWorkloadStatus := isWorkload && strings.HasPrefix(c.Field, "status.") &&
-		!strings.HasPrefix(c.Field, "status.canary.")
-	return isWorkloadStatus || c.Object == states.ControllerObject || c.Object == states.GuardsObject
+// take makes an occurrence of the remaining changes that match.
+func (s *splitter) take(r *row, matches func(states.Change) bool) {
+	part := s.whole
+	part.row, part.causes, part.Harm = r, lists.Filter(s.rest, matches), nil
+	part.Changes = slices.Clone(part.causes)
+	s.parts, s.rest = append(s.parts, part), slices.DeleteFunc(s.rest, matches)
 }
 
-func (o Occurrence) has(c states.Change) bool {
-	wanted := signatureOf(c)
-	return slices.ContainsFunc(o.Changes, func(own states.Change) bool { return signatureOf(own) == wanted })
+// takeEffects adds to an occurrence the remaining changes that can follow from its causes.
+func (s *splitter) takeEffects(i int) {
+	part := &s.parts[i]
+	aspects := lists.Unique(lists.Map(part.causes, states.Change.Aspect))
+	follows := func(c states.Change) bool {
+		aspect := c.Aspect()
+		return slices.ContainsFunc(aspects, func(a states.Aspect) bool { return a.LeadsTo(aspect) })
+	}
+	part.Changes = append(part.Changes, lists.Filter(s.rest, follows)...)
+	s.rest = slices.DeleteFunc(s.rest, follows)
 }
 
-// A signature is what remains of a change without the names and values of its case.
-type signature struct{ kind, field, direction string }
+// addHarm gives harm to the known change that is known for it, or else to the first unknown cause. Harm that has no
+// such cause, or that only some runs show, is an occurrence of its own: no row excuses it.
+func (s *splitter) addHarm(h states.Harm) {
+	i := slices.IndexFunc(s.parts, func(o Occurrence) bool { return o.row != nil && o.row.isKnownFor(h.Guarantee) })
+	if i < 0 && h.Shown == h.NewRuns {
+		i = slices.IndexFunc(s.parts, func(o Occurrence) bool {
+			return o.row == nil && o.aspect() != states.AspectWording && o.isSteady()
+		})
+	}
+	if i < 0 {
+		part := s.whole
+		part.Changes, part.Harm = []states.Change{changeOf(h)}, nil
+		i, s.parts = len(s.parts), append(s.parts, part)
+	}
+	s.parts[i].Harm = append(s.parts[i].Harm, h)
+}
 
-var (
-	// itemKey matches the key of a list's item, unless it is the type of a condition.
-	itemKey    = regexp.MustCompile(`\[[^A-Z\]][^\]]*\]`)
-	notInAnID  = regexp.MustCompile(`[^a-z0-9]+`)
-	createdPod = regexp.MustCompile(`^(created Pod) .*`)
-)
+// aspect returns the aspect of the occurrence's first cause. It is empty for harm without a cause.
+func (o Occurrence) aspect() states.Aspect {
+	if len(o.causes) == 0 {
+		return ""
+	}
+	return o.causes[0].Aspect()
+}
 
-func signatureOf(c states.Change) signature {
-	field := createdPod.ReplaceAllString(itemKey.ReplaceAllString(c.Field, "[]"), "$1")
-	out := signature{c.Kind(), field, "other"}
-	old, isOldNumber := numberOf(c.Old)
-	new, isNewNumber := numberOf(c.New)
+// guarantee returns the most serious guarantee that only the new version breaks, or "".
+func (o Occurrence) guarantee() states.Guarantee {
+	if len(o.Harm) == 0 {
+		return ""
+	}
+	return o.Harm[0].Guarantee
+}
+
+// isSteady reports whether every run shows the occurrence.
+func (o Occurrence) isSteady() bool { return len(o.Harm) == 0 || o.Harm[0].Shown == o.Harm[0].NewRuns }
+
+func (o Occurrence) isConfirmed() bool {
+	if len(o.Harm) > 0 {
+		return o.Harm[0].IsConfirmedBy(o.RunsNeeded)
+	}
+	return o.Runs >= o.RunsNeeded || o.isOnlyListed() && o.Runs >= listingRuns
+}
+
+// listingRuns is the number of runs that confirm a change which fails no gate.
+const listingRuns = 3
+
+// isOnlyListed reports whether the occurrence is a reworded message, or a panic or loop of the old version only.
+func (o Occurrence) isOnlyListed() bool {
+	isFailure := func(b states.Breach) bool { return b.Guarantee.IsAboutTheController() }
+	return len(o.Harm) == 0 && (slices.ContainsFunc(o.Repairs, isFailure) || o.aspect() == states.AspectWording)
+}
+
+// isIntermittent reports whether further runs would not confirm the harm of the occurrence.
+func (o Occurrence) isIntermittent() bool {
+	return !o.isSteady() && !o.isConfirmed() &&
+		(o.Runs >= states.MaxRuns || o.Runs >= o.RunsNeeded && o.Harm[0].Shown == 1)
+}
+
+// addsRequests reports whether the new version makes several times as many API requests of some kind.
+func (o Occurrence) addsRequests() bool {
+	return slices.ContainsFunc(o.causes, func(c states.Change) bool {
+		return c.Object == states.RequestsObject && directionOf(c) == more
+	})
+}
+
+// signatures returns those of the occurrence's causes.
+func (o Occurrence) signatures() []signature { return lists.Unique(lists.Map(o.causes, signatureOf)) }
+
+// hasCauseOf reports whether two occurrences belong to one entry: they have the same row, or no row and either the
+// same broken guarantee or a cause in common. All rewordings are one entry.
+func (o Occurrence) hasCauseOf(other Occurrence) bool {
 	switch {
-	case c.Field == "" || c.EndsScript() || c.Field == states.FieldOutcome || c.Field == "status.phase":
-		out.direction = c.Old + " to " + c.New
-	case isOldNumber && isNewNumber && new > old:
-		out.direction = "more"
-	case isOldNumber && isNewNumber && new < old:
-		out.direction = "fewer"
-	case c.Old == states.Unset:
-		out.direction = "set"
-	case c.New == states.Unset:
-		out.direction = "unset"
+	case o.row != nil || other.row != nil:
+		return o.row != nil && other.row != nil && o.row.ID == other.row.ID
+	case o.guarantee() != "" && o.guarantee() == other.guarantee():
+		return true
+	case o.aspect() != other.aspect():
+		return false
 	}
-	return out
+	theirs := other.signatures()
+	return o.aspect() == states.AspectWording ||
+		slices.ContainsFunc(o.signatures(), func(s signature) bool { return slices.Contains(theirs, s) })
 }
 
-// id returns a name such as "replicaset-replicas-3fa9c1".
-func (s signature) id() string {
-	const maxWords = 4
-	last := s.field[strings.LastIndexAny(s.field, "./")+1:]
-	words := strings.Fields(notInAnID.ReplaceAllString(strings.ToLower(s.kind+" "+last), " "))
-	sum := sha256.Sum256(fmt.Append(nil, s.kind, "\n", s.field, "\n", s.direction))
-	return fmt.Sprintf("%s-%x", strings.Join(words[:min(len(words), maxWords)], "-"), sum[:3])
+// attributeProblems returns an occurrence for each guarantee that both versions break in a step.
+func attributeProblems(c Case, rows []*row) []Occurrence {
+	return lists.Map(c.Problems, func(d states.Difference) Occurrence {
+		d.Changes = []states.Change{changeOf(d.Harm[0])}
+		known, _ := lists.Find(rows, func(r *row) bool {
+			return r.isPossibleWith(c.Fields) && r.appliesTo(d) && r.isShownBy(d.Changes[0], d)
+		})
+		return Occurrence{Case: c.Number, Difference: d, row: known, fields: c.Fields}
+	})
+}
+
+// changeOf returns harm in the form of a change.
+func changeOf(h states.Harm) states.Change {
+	return states.Change{Object: states.GuardsObject, Field: string(h.Guarantee), Old: states.Unset, New: h.Detail}
 }

@@ -2,10 +2,10 @@ package changes
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/text"
 )
@@ -16,22 +16,54 @@ const (
 	maxValueLength   = 80
 )
 
-// Describe returns a sentence about a difference. It names any harm, and then one change of each object.
-func Describe(d states.Difference) string {
-	harmful := lists.Filter(d.Changes, func(c states.Change) bool { return effectOfOne(c) == LessSafe })
-	byObject := lists.GroupBy(slices.Concat(harmful, d.Changes), func(c states.Change) string { return c.Object })
-	clauses := lists.Map(byObject, func(group []states.Change) string { return DescribeChange(group[0]) })
-	clauses = clauses[:min(len(clauses), describedChanges)]
-	var when string
-	switch {
-	case d.Changes[0].Object == states.RequestsObject:
-		when = "Over the whole test case"
-	case d.Move == 0:
-		when = "Before the first move"
-	default:
-		when = "After move " + d.MoveName
+// describe sets the sentences of an entry.
+func (e *Entry) describe() {
+	e.Summary, e.Trigger = Describe(e.Example), describeTrigger(e.Example.Difference)
+	if e.row != nil {
+		e.Summary, e.Caution = e.row.summary(), e.row.caution()
 	}
-	return fmt.Sprintf("%s, %s.", when, strings.Join(clauses, "; "))
+}
+
+// Describe returns a sentence that says why an occurrence matters: how it breaks a guarantee, or else its
+// consequence and its causes.
+func Describe(o Occurrence) string {
+	switch {
+	case len(o.Harm) > 0:
+		return text.Capitalize(o.Harm[0].Detail) + describeOldHarm(o.Harm[0]) + "."
+	case len(o.Repairs) > 0 && o.aspect() == states.AspectFailure:
+		return fmt.Sprintf("On the old version only, %s.", o.Repairs[0].Detail)
+	}
+	return fmt.Sprintf("%s: %s.", o.aspect().Consequence(), DescribeFields(o))
+}
+
+func describeOldHarm(h states.Harm) string {
+	if h.OldSize == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", against %.3g on the old version", h.OldSize)
+}
+
+// DescribeFields names the first changes of an occurrence, one for each object.
+func DescribeFields(o Occurrence) string {
+	byObject := lists.GroupBy(o.Changes, func(c states.Change) string { return c.Object })
+	return strings.Join(lists.Map(byObject[:min(len(byObject), describedChanges)], func(group []states.Change) string {
+		return DescribeChange(group[0])
+	}), "; ")
+}
+
+// describeTrigger returns the move of a difference, and the state that it starts from.
+func describeTrigger(d states.Difference) string {
+	if d.Move == 0 {
+		return d.MoveName
+	}
+	out := fmt.Sprintf("the move %q", d.Phrase)
+	if d.Kind == recording.MoveUpgrade {
+		out = "the upgrade itself"
+	}
+	if conditions := states.DescribeConditions(d.Conditions); conditions != "" {
+		out += ", while the workload " + conditions
+	}
+	return out
 }
 
 // DescribeChange returns a clause about what the new version does, and the old one did not.
@@ -47,7 +79,7 @@ func DescribeChange(c states.Change) string {
 	case c.Object == states.RequestsObject:
 		return fmt.Sprintf("the number of requests %q is %s instead of %s", c.Field, new, old)
 	case c.Object == states.GuardsObject:
-		return fmt.Sprintf("the safety measure %s is %s instead of %s", c.Field, guardValue(c.New), guardValue(c.Old))
+		return c.New
 	case c.Object == states.EndpointObject:
 		return fmt.Sprintf("the call of %s is %s instead of %s", c.Field, new, old)
 	case c.Field == states.FieldCount:
@@ -67,14 +99,8 @@ func DescribeChange(c states.Change) string {
 	case c.Field == states.FieldOutcome:
 		return c.Old + " on the old version only"
 	}
-	return fmt.Sprintf("the count of %s is %s instead of %s", c.Field, new, old)
-}
-
-func guardValue(value string) string {
-	if value == states.Unset {
-		return "within its limit"
-	}
-	return value
+	activity := strings.Replace(c.Field, states.CreatedPrefix, "count of created ", 1)
+	return fmt.Sprintf("the %s is %s instead of %s", activity, new, old)
 }
 
 // shortened returns two values without a long start that they share, and in quotes if they are phrases.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"embed"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/known"
 	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -36,28 +36,21 @@ type Known struct {
 // A row is one change or problem in a component's table. argo-rollouts.yaml describes the fields.
 type row struct {
 	known.Row
-	Pull        int       `json:"pull"`
-	Unannounced bool      `json:"unannounced"`
-	Effect      Effect    `json:"effect"`
-	Needs       []string  `json:"needs"`
-	Move        *matcher  `json:"move"`
-	Changes     []pattern `json:"changes"`
-	Also        []pattern `json:"also"`
-	Diverges    bool      `json:"diverges"`
-	IsNewField  bool      `json:"newField"`
+	Pull        int                  `json:"pull"`
+	Unannounced bool                 `json:"unannounced"`
+	Effect      Effect               `json:"effect"`
+	Breaks      []states.Guarantee   `json:"breaks"`
+	Matters     string               `json:"matters"`
+	Needs       []string             `json:"needs"`
+	When        []string             `json:"when"`
+	After       []string             `json:"after"`
+	Moves       []recording.MoveKind `json:"moves"`
+	Changes     []pattern            `json:"changes"`
+	With        []pattern            `json:"with"`
+	IsUntested  bool                 `json:"untested"`
+	NewField    string               `json:"newField"`
 
 	isUndone bool
-}
-
-// A pattern matches the object, the field, the old and the new value of a change. It may omit the last ones.
-type pattern []*matcher
-
-// A matcher is a regular expression for a whole text.
-type matcher struct{ *regexp.Regexp }
-
-func (m *matcher) UnmarshalText(text []byte) (err error) {
-	m.Regexp, err = regexp.Compile("^(?s:" + string(text) + ")$")
-	return err
 }
 
 // loadRows returns the table of each component.
@@ -115,22 +108,58 @@ func (r *row) isPossibleWith(fields []string) bool {
 	return !slices.ContainsFunc(r.features(), func(f feature) bool { return !f.isIn(fields) })
 }
 
-func (r *row) isShownBy(d states.Difference) bool {
-	return (r.Move == nil || r.Move.MatchString(d.MoveName)) &&
-		slices.ContainsFunc(d.Changes, func(c states.Change) bool { return r.matches(r.Changes, c) })
+// appliesTo reports whether a step meets the row's precondition. The requests of a whole script meet any.
+func (r *row) appliesTo(d states.Difference) bool {
+	holdsAfter := func(c states.Condition) bool { return slices.Contains(d.LaterConditions, c) }
+	holds := func(c states.Condition) bool { return holdsAfter(c) || slices.Contains(d.Conditions, c) }
+	isItsMove := r.Moves == nil || slices.Contains(r.Moves, d.Kind)
+	return d.Move == 0 || isItsMove && areMet(r.When, holds) && areMet(r.After, holdsAfter)
 }
 
-// covers reports whether the row explains a change of a case that has shown it.
-func (r *row) covers(c states.Change) bool { return r.matches(r.Changes, c) || r.matches(r.Also, c) }
+// fitsSettings reports whether a workload that starts with some conditions can ever meet the row's. They are nil if
+// they are unknown.
+func (r *row) fitsSettings(first []states.Condition) bool {
+	canHold := func(c states.Condition) bool { return !c.IsSetting() || slices.Contains(first, c) }
+	return first == nil || areMet(slices.Concat(r.When, r.After), canHold)
+}
 
-func (r *row) matches(patterns []pattern, c states.Change) bool {
-	values := []string{c.Object, c.Field, c.Old, c.New}
-	if r.isUndone {
-		values[2], values[3] = c.New, c.Old
-	}
-	return slices.ContainsFunc(patterns, func(p pattern) bool {
-		return slices.EqualFunc(p, values[:len(p)], (*matcher).MatchString)
+// areMet reports whether one alternative of each requirement, such as "aborted or paused", holds.
+func areMet(requirements []string, holds func(states.Condition) bool) bool {
+	isMet := func(name string) bool { return holds(states.Condition(name)) }
+	return !slices.ContainsFunc(requirements, func(alternatives string) bool {
+		return !slices.ContainsFunc(strings.Split(alternatives, " or "), isMet)
 	})
+}
+
+// isShownBy reports whether a change of a step is the row's own.
+func (r *row) isShownBy(c states.Change, d states.Difference) bool { return r.matches(r.Changes, c, d) }
+
+// covers reports whether the row explains a change of a step that shows it.
+func (r *row) covers(c states.Change, d states.Difference) bool {
+	return r.isShownBy(c, d) || r.matches(r.With, c, d)
+}
+
+func (r *row) matches(patterns []pattern, c states.Change, d states.Difference) bool {
+	if r.isUndone {
+		c.Old, c.New = c.New, c.Old
+	}
+	return slices.ContainsFunc(patterns, func(p pattern) bool { return p.matches(c, d) })
+}
+
+// isKnownFor reports whether the row says that its change breaks a guarantee.
+func (r *row) isKnownFor(g states.Guarantee) bool { return !r.isUndone && slices.Contains(r.Breaks, g) }
+
+// NewFields returns the fields of the API that only one of the two releases has, by the ends of their paths.
+func (o Options) NewFields() []string {
+	return lists.Filter(lists.Map(o.changeRows(), func(r *row) string { return r.NewField }),
+		func(field string) bool { return field != "" })
+}
+
+func (r *row) caution() string {
+	if r.isUndone {
+		return ""
+	}
+	return r.Matters
 }
 
 // effect returns the effect of a row whose occurrences show no harm.

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 )
@@ -16,12 +17,14 @@ func TestRowsAreComplete(t *testing.T) {
 	t.Parallel()
 	var ids []string
 	for _, r := range slices.Concat(loadRows()["argo-rollouts"], loadRows()["kubernetes"]) {
-		hasBadPattern := slices.ContainsFunc(slices.Concat(r.Changes, r.Also), func(p pattern) bool {
-			return len(p) == 0 || len(p) > 4
-		})
+		isUnknown := func(name string) bool { return !states.Condition(name).IsValid() }
+		conditions := strings.Split(strings.Join(slices.Concat(r.When, r.After), " or "), " or ")
+		hasBadName := slices.ContainsFunc(conditions, isUnknown) && len(r.When)+len(r.After) > 0 ||
+			slices.ContainsFunc(r.Breaks, func(g states.Guarantee) bool { return g.Rank() < 0 })
+		lacksHarm := (r.Effect == Caution) != (r.Matters != "") || r.Effect == LessSafe && r.Breaks == nil
 		hasBadRelease := slices.ContainsFunc(r.Releases, func(v string) bool { return !semver.IsValid(v) })
 		if slices.Contains(ids, r.ID) || !strings.HasSuffix(r.Summary, ".") || r.Effect.rank() < 0 ||
-			len(r.Changes) == 0 || hasBadPattern || len(r.Releases) == 0 || hasBadRelease {
+			len(r.Changes) == 0 || hasBadName || lacksHarm || len(r.Releases) == 0 || hasBadRelease {
 			t.Errorf("the row %q is incomplete, or not the only one with its ID", r.ID)
 		}
 		ids = append(ids, r.ID)
@@ -58,8 +61,8 @@ more. This page is generated from [the table of known changes](../../harness/jud
 		needs := lists.Map(r.Needs, func(need string) string {
 			return "`" + strings.ReplaceAll(strings.TrimSuffix(need, "."), " or ", "` or `") + "`"
 		})
-		page += fmt.Sprintf("| %s | %s | %s | %s, %s | %s |\n", r.Effect, r.Summary, strings.Join(needs, "; "),
-			upstream, r.known().Release, isMentioned)
+		page += fmt.Sprintf("| %s | %s | %s | %s, %s | %s |\n", r.Effect, strings.TrimSpace(r.Summary+" "+r.Matters),
+			strings.Join(needs, "; "), upstream, r.known().Release, isMentioned)
 	}
 	return page + "\nThe release notes list the titles of pull requests. A change counts as mentioned if its title " +
 		"describes it (model-labelled).\n"

@@ -9,10 +9,11 @@
   pull: 130909
   effect: safer
   needs: [StatefulSet, minReadySeconds]
+  when: [pods unavailable]
   changes:
-  - [Pod .*, metadata.labels.controller-revision-hash]
-  - [Pod .*, "", present, absent]
-  diverges: true
+  - [StatefulSet, status.updatedReplicas, fewer]
+  - [controller, created Pod .*, unset]
+  - [Pod, "", unset]
 
 - id: terminating-replicas
   summary: The status of a Deployment and of a ReplicaSet now counts the terminating pods.
@@ -21,18 +22,17 @@
   effect: changed
   needs: [Deployment]
   changes:
-  - [(Deployment|ReplicaSet) .*, status.terminatingReplicas, unset]
+  - [Deployment|ReplicaSet, status.terminatingReplicas, set]
 
 - id: statefulset-max-unavailable
   summary: A StatefulSet now keeps rollingUpdate.maxUnavailable, and replaces that many pods at once.
   releases: [v1.37.0]
   pull: 139466
   effect: changed
+  newField: updateStrategy.rollingUpdate.maxUnavailable
   needs: [StatefulSet, updateStrategy.rollingUpdate.maxUnavailable]
   changes:
-  - [StatefulSet .*, spec.updateStrategy.rollingUpdate.maxUnavailable, unset, "[2-9]"]
-  newField: true
-  also: [[.*]]
+  - [StatefulSet, spec.updateStrategy.rollingUpdate.maxUnavailable, unset, "[2-9]"]
 
 - id: statefulset-max-unavailable-default
   summary: The rollingUpdate.maxUnavailable of a StatefulSet now defaults to 1.
@@ -41,7 +41,7 @@
   effect: changed
   needs: [StatefulSet]
   changes:
-  - [StatefulSet .*, spec.updateStrategy.rollingUpdate.maxUnavailable, unset, "1"]
+  - [StatefulSet, spec.updateStrategy.rollingUpdate.maxUnavailable, unset, "1"]
 
 - id: on-delete-revision
   summary: With OnDelete, the currentRevision of a StatefulSet now follows once all pods have been replaced.
@@ -49,9 +49,8 @@
   pull: 136833
   effect: changed
   needs: [StatefulSet, updateStrategy.type]
+  when: [promoted]
   changes:
-  - [StatefulSet .*, status.currentRevision]
-  diverges: true
-  also:
-  - [StatefulSet .*, status.currentReplicas]
-  - [ControllerRevision .*]
+  - [StatefulSet, status.currentReplicas, more]
+  with:
+  - [StatefulSet, status.currentRevision, .+, .+]

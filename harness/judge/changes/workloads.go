@@ -1,11 +1,13 @@
 package changes
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // A Workload is one of the user's workloads.
@@ -20,24 +22,35 @@ type Workload struct {
 	Replaced []string `json:"replaced,omitempty"`
 }
 
-// isOfUser reports whether an occurrence is in the case of one of the user's workloads.
-func (o Options) isOfUser(occurrence Occurrence) bool {
-	return slices.ContainsFunc(o.Workloads, func(w Workload) bool { return w.Case == occurrence.Case })
-}
-
 // matchWorkloads sets which of the user's workloads the change affects.
 func (e *Entry) matchWorkloads(o Options) {
 	e.Workloads, e.MayAffect = nil, nil
 	features := e.neededFeatures()
 	for _, w := range o.Workloads {
 		isMissing := func(f feature) bool { return !f.isIn(w.Fields) }
+		hasSettings := e.row == nil || e.row.fitsSettings(o.firstConditions[w.Case])
 		if slices.Contains(e.Cases, w.Case) {
 			e.Workloads = append(e.Workloads, w.Name)
-		} else if e.Effect != Existing && !slices.ContainsFunc(features, isMissing) {
+		} else if e.Effect != Existing && hasSettings && !slices.ContainsFunc(features, isMissing) {
 			e.MayAffect = append(e.MayAffect, w.Name)
 		}
 	}
-	e.IsUnused = o.HasAllWorkloads && e.Effect != Existing && len(e.Workloads)+len(e.MayAffect) == 0
+	// What an unknown change needs rests on single runs, which is too little to dismiss harm.
+	canBeUnused := e.Effect != Existing && (e.row != nil || e.Effect == Changed || e.Effect == Safer)
+	e.IsUnused = o.HasAllWorkloads && canBeUnused && len(e.Workloads)+len(e.MayAffect) == 0
+}
+
+// untestedNotes names the user's workloads that have the fields of a known change which no run can show.
+func untestedNotes(rows []*row, workloads []Workload) (notes []string) {
+	for _, r := range lists.Filter(rows, func(r *row) bool { return r.IsUntested }) {
+		affected := lists.Filter(workloads, func(w Workload) bool { return r.isPossibleWith(w.Fields) })
+		if len(affected) > 0 {
+			names := lists.Map(affected, func(w Workload) string { return w.Name })
+			notes = append(notes, fmt.Sprintf("the runs do not test the known change %s, which may affect %s. %s",
+				r.ID, text.FirstAndMore(names), r.summary()))
+		}
+	}
+	return notes
 }
 
 // A feature lists fields, any of which turns it on. One that ends in a dot stands for all below it.

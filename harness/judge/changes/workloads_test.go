@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/recording"
 )
 
 func TestWhichWorkloadsAChangeAffects(t *testing.T) {
@@ -30,6 +31,8 @@ func TestWhichWorkloadsAChangeAffects(t *testing.T) {
 	}{
 		{name: "not shrunk", change: route, want: "[] [istio plain] fails"},
 		{name: "another router's object", change: route, needs: []string{nginx}, want: "[] [] passes"},
+		{name: "harm is never unused", change: route + "; breaks overload 2", needs: []string{nginx},
+			want: "[] [] fails"},
 		{name: "with unread sources", change: route, needs: []string{nginx}, hasUnread: true, want: "[] [] fails"},
 		{name: "any router", change: pods, needs: []string{nginx}, want: "[] [istio] fails"},
 		{name: "any analysis", change: pods, needs: []string{analysis}, want: "[] [istio] fails"},
@@ -56,34 +59,56 @@ func TestWhichWorkloadsAChangeAffects(t *testing.T) {
 	}
 }
 
-func TestHarmFromANewFieldCountsOnlyInAWorkload(t *testing.T) {
-	t.Parallel()
-	const harm = "Rollout app|spec.strategy.canary.replicaProgressThreshold.value|unset|50; guards|overload|unset|2 x"
-	fields := []string{"canary.replicaProgressThreshold"}
-	for number, want := range map[int]Effect{1: LessSafe, 2: Changed} {
-		entries, _ := Group(casesOf(1, fields, []string{harm}), Options{Component: "argo-rollouts",
-			OldRelease: "v1.8.3", NewRelease: "v1.9.2", Workloads: []Workload{{Case: number, Fields: fields}}})
-		if len(entries) != 1 || entries[0].Effect != want {
-			t.Errorf("with the workload in case %d: got %s, want %s", number, summarize(entries), want)
-		}
-	}
-}
-
 func TestProblemsOfBothVersionsAreListedOnce(t *testing.T) {
 	t.Parallel()
-	const nilMap = "controller|panic|unset|assignment to entry in nil map"
+	const nilMap = "assignment to entry in nil map"
 	alb := []string{"canary.trafficRouting.alb", "canary.trafficRouting.managedRoutes"}
 	var cases []Case
-	for i, problem := range []string{nilMap, nilMap, nilMap, "controller|panic|unset|index out of range"} {
+	for i, problem := range []string{nilMap, nilMap, nilMap, "index out of range"} {
 		cases = append(cases, Case{Number: i + 1})
-		cases[i].Problems = []states.Difference{differenceOf(3, 1, problem)}
+		cases[i].Problems = []states.Difference{differenceOf(3, 1, "breaks controller-panic 1")}
+		cases[i].Problems[0].Harm[0].Detail = problem
 	}
 	cases[0].Fields = alb
 	o := Options{Component: "argo-rollouts", OldRelease: "v1.10.1", NewRelease: "v1.10.1"}
 	got := summarize(GroupProblems(cases, o))
-	want := []string{"unknown in both versions expected [2 3]", "unknown in both versions expected [4]",
-		"alb-without-annotations in both versions expected [1]"}
+	want := []string{"unknown in both versions controller-panic passes [2 3]",
+		"unknown in both versions controller-panic passes [4]",
+		"alb-without-annotations in both versions controller-panic passes [1]"}
 	if got != strings.Join(want, ", ") {
 		t.Errorf("got %s, want %q", got, want)
+	}
+}
+
+func TestAChangeThatNoRunCanShowIsNamed(t *testing.T) {
+	t.Parallel()
+	o := between("v1.9.2", "v1.10.1")
+	o.Workloads = []Workload{{Name: "plain"}, {Name: "edge", Fields: of{"canary.trafficRouting.traefik"}}}
+	_, notes := Group(nil, o)
+	if len(notes) != 1 || !strings.Contains(notes[0], "traefik-api-group, which may affect edge.") {
+		t.Errorf("got %q", notes)
+	}
+}
+
+func TestKnownHarmFailsOnlyWithItsSettings(t *testing.T) {
+	t.Parallel()
+	istio := of{"canary.trafficRouting.istio"}
+	o := between("v1.8.3", "v1.9.2")
+	o.Workloads, o.HasAllWorkloads = []Workload{{Name: "own", Fields: istio, Case: 2}}, true
+	for _, c := range []struct {
+		name  string
+		first []states.Condition
+		fails bool
+	}{
+		{"routing by Services", []states.Condition{states.Promoted}, false},
+		{"routing by subsets", []states.Condition{states.Promoted, "subsets"}, true},
+		{"no run", nil, true},
+	} {
+		cases := casesOf(1, istio, of{"controller|outcome of the move|unset|" + recording.ControllerFails +
+			"; when subsets; when pods unavailable; breaks overload 2"}, nil)
+		cases[1].FirstConditions = c.first
+		if entries, _ := Group(cases, o); len(entries) != 1 || entries[0].Fails() != c.fails {
+			t.Errorf("%s: got %s", c.name, summarize(entries))
+		}
 	}
 }

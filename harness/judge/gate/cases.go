@@ -22,21 +22,13 @@ type CaseResult struct {
 	HasNoPods bool
 }
 
-// endsAtOnce reports whether both versions end the script with its first move.
-func (c CaseResult) endsAtOnce() bool { return c.SharedEnding != "" && c.Moves <= 1 }
-
-func (c CaseResult) isEndedByOneVersion() bool {
-	return slices.ContainsFunc(c.Differences(), func(d states.Difference) bool { return d.Changes[0].EndsScript() })
-}
-
 // Exercised states what the generated cases of a gate have compared.
 type Exercised struct {
 	Seed  int64 `json:"seed"`
 	Cases int   `json:"cases"`
-	// Moves counts the moves that were compared. DivergedMoves counts those that were not, because a change
-	// had put the versions at different points of an update.
-	Moves         int `json:"moves"`
-	DivergedMoves int `json:"divergedMoves"`
+	// Moves counts the moves that were compared, and MissingMoves those that were not.
+	Moves        int `json:"moves"`
+	MissingMoves int `json:"divergedMoves"`
 	// Races counts the cases in which a version did not agree with itself.
 	Races int `json:"races"`
 	// Features are those of the cases that were compared to the end. MissingFeatures are the others that the
@@ -53,7 +45,7 @@ func ExercisedBy(seed int64, cases []CaseResult, allFeatures, never []string) *E
 	var features []string
 	for _, c := range cases {
 		out.Moves += c.Moves
-		out.DivergedMoves += c.DivergedMoves
+		out.MissingMoves += c.MissingMoves
 		if c.Race != nil {
 			out.Races++
 		}
@@ -70,16 +62,27 @@ func ExercisedBy(seed int64, cases []CaseResult, allFeatures, never []string) *E
 // AddCases adds the results of cases, and the changes that they show.
 func (d *Decision) AddCases(cases []CaseResult, entries []changes.Entry) {
 	d.Changes = entries
-	isTested := slices.ContainsFunc(cases, func(c CaseResult) bool { return !c.endsAtOnce() })
+	compared, missing := 0, 0
+	for _, c := range lists.Filter(cases, func(c CaseResult) bool { return !c.isRepaired() }) {
+		compared, missing = compared+c.Moves, missing+c.MissingMoves
+	}
+	isTooFew := missing*comparedPerMissing > compared
 	for _, c := range cases {
 		isShown := func(e changes.Entry) bool { return slices.Contains(e.Cases, c.Number) }
 		cell := classifyCase(c, lists.Filter(entries, isShown))
-		if !isTested && cell.Class == Unchanged {
+		if isTooFew && c.MissingMoves > 0 && !cell.Class.Fails() {
 			cell.Class, cell.IsUnfinished = Inconclusive, true
+			cell.Reasons = lists.Unique(slices.Insert(cell.Reasons, 0, c.gap()))
 		}
 		d.Add(cell)
 	}
 }
+
+// comparedPerMissing is the number of moves that a gate must compare for each that it cannot, to come to a decision.
+const comparedPerMissing = 3
+
+// isRepaired reports whether only the new version can deploy the workload at all. It then cannot be worse.
+func (c CaseResult) isRepaired() bool { return c.FirstEnding != "" && !c.IsEndingShared }
 
 // ClassOf returns the class that a change alone gives a case.
 func ClassOf(e changes.Entry) UpgradeEffect {
@@ -98,7 +101,10 @@ func ClassOf(e changes.Entry) UpgradeEffect {
 func classifyCase(c CaseResult, entries []changes.Entry) CellResult {
 	id := compare.CellID{Scenario: c.Scenario, Cell: fmt.Sprint("case ", c.Number), Provider: c.Provider}
 	out := CellResult{CellID: id, Class: Unchanged, PairIndex: -1, Case: c.Number, Features: c.Features,
-		Difference: c.Difference, Race: c.Race, EndsEarly: c.SharedEnding != "", IsUnfinished: !c.IsComplete}
+		Race: c.Race, EndsEarly: c.IsEndingShared, IsUnfinished: !c.IsComplete}
+	if len(c.Differences) > 0 {
+		out.Difference = &c.Differences[0]
+	}
 	for _, e := range entries {
 		reason := e.Summary
 		if e.IsUndecided() {
@@ -110,8 +116,8 @@ func classifyCase(c CaseResult, entries []changes.Entry) CellResult {
 		out.Class = ClassOf(entries[0])
 	}
 	switch {
-	case c.SharedEnding != "":
-		out.Reasons = append(out.Reasons, "both versions stop before the last move: "+c.SharedEnding)
+	case c.FirstEnding != "":
+		out.Reasons = append(out.Reasons, c.gap())
 	case c.IsComplete || out.Class.Fails():
 	case c.Failure != "":
 		out.Class, out.Reasons = Inconclusive, slices.Insert(out.Reasons, 0, c.Failure)

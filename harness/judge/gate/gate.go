@@ -77,7 +77,7 @@ type CellResult struct {
 	// Difference is where the versions of such a case first differ, and Race where two runs of one version do.
 	Difference *states.Difference `json:"difference,omitempty"`
 	Race       *states.Difference `json:"race,omitempty"`
-	// EndsEarly is set if both versions stop at the same move of the script, as when both panic.
+	// EndsEarly is set if neither version gets past the first move, as when both panic.
 	EndsEarly bool `json:"endsEarly,omitempty"`
 	// IsUnfinished is set if the case has no usable result, as when a run has failed or is missing.
 	IsUnfinished bool `json:"unfinished,omitempty"`

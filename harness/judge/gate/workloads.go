@@ -2,6 +2,7 @@ package gate
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/changes"
@@ -42,7 +43,7 @@ func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, c
 			}
 		}
 		d.Workloads = append(d.Workloads, out)
-		if w.NotRun != "" || c.endsAtOnce() || c.HasNoPods {
+		if w.NotRun != "" || c.IsEndingShared || c.HasNoPods && !c.isRepaired() {
 			missing = append(missing, w.Name+" cannot run: "+out.Gap)
 		}
 	}
@@ -55,16 +56,16 @@ func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, c
 // gap returns why some moves of a case were not compared, or "".
 func (c CaseResult) gap() string {
 	switch {
-	case c.SharedEnding != "":
-		return "on both versions, " + c.SharedEnding
+	case c.IsEndingShared:
+		return "on both versions, " + c.FirstEnding
+	case c.isRepaired():
+		return "on the old version, " + c.FirstEnding + ", so no later move has a state to start from"
 	case !c.IsComplete:
 		return cmp.Or(c.Failure, "it has no complete run on each version")
 	case c.HasNoPods:
 		return "it gets no pod on either version, as when the API server rejects one of its objects"
-	case c.isEndedByOneVersion():
-		return "one version stops before the last move"
-	case c.DivergedMoves > 0:
-		return "a change leads the versions apart"
+	case c.MissingMoves > 0:
+		return fmt.Sprintf("the new version has not made %d of the %d moves", c.MissingMoves, c.Moves+c.MissingMoves)
 	}
 	return ""
 }

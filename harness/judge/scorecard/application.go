@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 const readinessRule findings.RuleID = "readiness-probe"
@@ -130,7 +131,8 @@ func (t judgedRun) measuredHarms() (out []harm) {
 		h := harm{finding: &f, cause: cause{f.FixLocation, string(c.Kind) + " " + c.Container}, isMeasured: true,
 			guards: []judge.GuardResult{{ID: judge.ErrorsGuard}}, AffectedAnswer: AffectedAnswer{Sentence: c.Sentence, Report: t.Report, Args: t.Args}}
 		if c.Failed > 0 && t.Verdict.Requests != nil {
-			h.Sentence = capitalize(fmt.Sprintf("%s lost %d of %d requests. %s", cmp.Or(t.column.Event, "the run"), c.Failed, t.Verdict.Requests.Sent, c.Sentence))
+			h.Sentence = text.Capitalize(fmt.Sprintf("%s lost %d of %d requests. %s",
+				cmp.Or(t.column.Event, "the run"), c.Failed, t.Verdict.Requests.Sent, c.Sentence))
 		}
 		isAboutStop := c.Field == judge.FieldPreStop && c.Container == a.Container && t.isExposed(a)
 		isStated, isRace := isAboutStop && t.Application.IsProxyDelayStated, isAboutStop && !isLossAllowed && t.racesAnyProxy(a)

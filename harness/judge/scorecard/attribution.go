@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // A harm is what one cause did in one run.
@@ -211,7 +212,7 @@ func (t judgedRun) lossAssumption(h harm) string {
 	case h.finding != nil && h.finding.Summary != "":
 		return h.finding.Summary
 	case t.Assumption == "" && r != nil && r.Warning != "":
-		return capitalize(r.Warning)
+		return text.Capitalize(r.Warning)
 	}
 	return t.Assumption
 }

@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
+	"reckon.dev/reckon/harness/util/text"
 )
 
 // describe says what a harm did, after what check predicts if the run is there to confirm that.
@@ -45,7 +44,7 @@ func (t judgedRun) describe(h harm) string {
 	if t.Verdict.Requests != nil && slices.ContainsFunc(h.guards[1:], lostRequests) {
 		out += "; " + describeRequests(t.Verdict.Requests)
 	}
-	out = capitalize(strings.TrimSuffix(out, ".")) + "."
+	out = text.Capitalize(strings.TrimSuffix(out, ".")) + "."
 	namesGuard := func(v findings.Violation) bool { return v.Guard != "" }
 	if t.column.Question == QuestionChange && h.finding != nil &&
 		(h.finding.Rule == "" || !slices.ContainsFunc(h.finding.Violations, namesGuard)) { // it has the cause
@@ -66,11 +65,6 @@ func (t judgedRun) describeImpact(g judge.GuardResult) string {
 		return fmt.Sprintf("exceeded the limit on %q", g.Name())
 	}
 	return fmt.Sprintf("exceeded the limit on %q (%s, limit %s)", g.Name(), judge.FormatValue(*g.Worst, g.Unit), judge.FormatValue(g.Limit, g.Unit))
-}
-
-func capitalize(text string) string {
-	first, size := utf8.DecodeRuneInString(text)
-	return string(unicode.ToUpper(first)) + text[size:]
 }
 
 func describeSafeRun(v *judge.Verdict) string {

@@ -1,205 +1,219 @@
 package states
 
 import (
-	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// ConfirmingRuns is the number of runs of each version that must show a difference. A race that both
-// versions lose half of the time then passes for a difference once in 500 cases that have it.
-const ConfirmingRuns = 5
-
-// A Difference is a move after which the runs of two versions have no value of a field in common.
+// A Difference is a step that ends differently on two versions, although both have started it from the same state.
 type Difference struct {
-	// Move counts from 1. It is 0 for the controller's start.
+	// Move is the number of the step. It is 0 for a difference in the requests of the whole script.
 	Move int `json:"move"`
-	// MoveName is the move's step in the recordings.
-	MoveName string   `json:"moveName"`
-	Changes  []Change `json:"changes"`
-	// Runs is the number of runs that show the difference, for the version that has fewer.
+	// MoveName is the step's name in the recordings, and Phrase that name without the number.
+	MoveName string             `json:"moveName"`
+	Phrase   string             `json:"-"`
+	Kind     recording.MoveKind `json:"-"`
+	// Conditions hold before the step. LaterConditions hold after it, on the old version.
+	Conditions      []Condition `json:"conditions,omitempty"`
+	LaterConditions []Condition `json:"-"`
+	// Changes lists the fields for which the runs of the two versions have no value in common.
+	Changes []Change `json:"changes"`
+	Harm    []Harm   `json:"harm,omitempty"`
+	// Repairs lists what only the old version breaks.
+	Repairs []Breach `json:"repairs,omitempty"`
+	// Runs is the number of runs that have made the step, for the version that has fewer.
 	Runs int `json:"runs"`
-	// FollowsDivergence is set if the versions had diverged before the move, which may explain all its changes.
-	FollowsDivergence bool `json:"-"`
+	// RunsNeeded is how many of them rule out a race.
+	RunsNeeded int `json:"-"`
+	// Stable and Current name the versions that a Rollout has in those roles after the step, on the old version.
+	Stable, Current string `json:"-"`
 }
+
+// A Role is the part that a version has in an update.
+type Role string
+
+// RoleOf returns the role of a version such as "v2" after the step: canary, stable or earlier. A version that is
+// both counts as the canary. It returns "" for any other text.
+func (d Difference) RoleOf(version string) Role {
+	switch {
+	case !versionName.MatchString(version):
+		return ""
+	case version == d.Current:
+		return "canary"
+	case version == d.Stable:
+		return "stable"
+	}
+	return "earlier"
+}
+
+var versionName = regexp.MustCompile(`^v\d+(#\d+)?$`)
 
 // A Comparison is the result of all runs of one case.
 type Comparison struct {
-	// Difference is the first one. It is nil if the versions agree wherever both have a run.
-	Difference *Difference
-	// Later holds the differences of further moves, which may all follow from the first.
-	Later []Difference
-	// Race is the first move, up to the Difference, after which two runs of one version differ.
+	// Differences are in the order of their steps.
+	Differences []Difference
+	// Race is the first step after which two runs of one version differ.
 	Race *Difference
-	// Moves counts the moves that both versions began alike, and DivergedMoves the others. Neither counts
-	// skipped ones.
-	Moves, DivergedMoves int
-	// IsComplete reports that the versions were compared up to the end of the script, or up to a move with
-	// which a version ends it.
-	IsComplete bool
-	// SharedEnding says how both versions ended the script early, if they did.
-	SharedEnding string
-	// Problems holds the harm that all runs of both versions show. Each has one change, whose old value is Unset.
+	// Problems holds the steps that break a guarantee in all runs of both versions. Each has one Harm.
 	Problems []Difference
+	// Moves counts the steps that both versions have made from the same state, and MissingMoves the other steps of
+	// the reference. Neither counts those that had nothing to act on.
+	Moves, MissingMoves int
+	// FirstConditions hold once the old version has deployed the workload. They are nil if it has not.
+	FirstConditions []Condition
+	// IsComplete reports that the reference has reached the end of its script, and that a run of the new version
+	// has followed it as far as it could.
+	IsComplete bool
+	// FirstEnding says why the old version cannot get past the first move, if that is so. No later move then has a
+	// state to start from. IsEndingShared is set if the new version cannot either.
+	FirstEnding    string
+	IsEndingShared bool
 }
 
-// Differences returns all differences in the order of their moves.
-func (c Comparison) Differences() []Difference {
-	if c.Difference == nil {
-		return nil
+// Compare compares the runs of two versions on one script. The first run of the old version is the reference, whose
+// steps the others have made again.
+func Compare(old, new []Run) (out Comparison) {
+	if len(old) == 0 {
+		return out
 	}
-	return append([]Difference{*c.Difference}, c.Later...)
-}
-
-// Compare compares the runs of two versions on a script with the given number of moves. A run may have
-// made only the first moves. A change counts at the move that causes it, and not again while it lasts, so
-// the lasting result of a race is not taken for a difference.
-func Compare(old, new []Run, moves int) (out Comparison) {
-	var lasting []Change
-	isEndedByOne := false
-	for i := 0; i <= moves; i++ {
-		before, after := movesAt(old, i), movesAt(new, i)
-		if len(before) == 0 || len(after) == 0 {
-			if !isEndedByOne {
-				out.SharedEnding = sharedEnding(old, new, i-1)
-			}
-			out.IsComplete = isEndedByOne || out.SharedEnding != ""
-			return out
-		}
-		if out.Race == nil {
-			out.Race = cmp.Or(raceOf(i, before), raceOf(i, after))
-		}
-		out.Problems = append(out.Problems, problemsOf(i, before, after)...)
-		hadDiverged := out.Difference != nil && slices.ContainsFunc(lasting, Change.Diverges)
-		all := after[0].State.ChangesFrom(before[0].State)
-		caused := lists.Filter(all, func(c Change) bool { return !slices.Contains(lasting, c) })
-		lasting = all
-		changes := disjointChanges(caused, before, after)
-		isEndedByOne = slices.ContainsFunc(changes, Change.EndsScript)
-		if len(changes) > 0 {
-			out.add(&Difference{i, before[0].Name, changes, min(len(before), len(after)), hadDiverged})
+	reference := old[0]
+	olds, news := StepsByNumber(old), StepsByNumber(new)
+	for _, step := range reference.Steps {
+		startsAlike := func(s Step) bool { return s.IsFollowing || isAtSamePoint(s, step) }
+		before, after := lists.Filter(olds[step.Number], startsAlike), lists.Filter(news[step.Number], startsAlike)
+		isSkipped := step.Outcome == recording.MoveSkipped
+		if len(after) > 0 {
+			out.compareStep(before, after)
 		}
 		switch {
-		case i == 0 || before[0].IsSkipped && after[0].IsSkipped:
-		case hadDiverged:
-			out.DivergedMoves++
-		default:
+		case len(after) > 0 && (!isSkipped || after[0].Outcome != step.Outcome):
 			out.Moves++
+		case !isSkipped:
+			out.MissingMoves++
 		}
 	}
-	out.add(compareRequests(old, new, moves, out.DivergedMoves > 0))
-	out.IsComplete = true
-	return out
-}
-
-func (c *Comparison) add(d *Difference) {
-	if c.Difference == nil {
-		c.Difference = d
-	} else if d != nil {
-		c.Later = append(c.Later, *d)
+	if d := compareRequests(old, new, out.Differences); d != nil {
+		out.Differences = append(out.Differences, *d)
 	}
-}
-
-func movesAt(runs []Run, i int) (out []Move) {
-	for _, r := range runs {
-		if i < len(r.Moves) {
-			out = append(out, r.Moves[i])
-		}
+	isWhole := func(r Run) bool { return !r.IsRerun && r.Failure == "" && len(r.Steps) > 0 }
+	out.IsComplete = isWhole(reference) && slices.ContainsFunc(new, isWhole)
+	if len(olds[1]) > 0 {
+		out.FirstConditions = olds[1][0].LaterConditions
+	}
+	if len(olds[1]) > 0 && len(news[1]) > 0 && !olds[1][0].HasState() {
+		out.FirstEnding, out.IsEndingShared = describeEnding(olds[1][0]), !news[1][0].HasState()
 	}
 	return out
 }
 
-// raceOf returns how the runs of one version differ after move i, or nil.
-func raceOf(i int, moves []Move) *Difference {
-	for _, m := range moves[1:] {
-		if changes := m.State.ChangesFrom(moves[0].State); len(changes) > 0 {
-			return &Difference{Move: i, MoveName: m.Name, Changes: changes, Runs: len(moves)}
+// StepsByNumber returns the steps of all runs.
+func StepsByNumber(runs []Run) map[int][]Step {
+	all := slices.Concat(lists.Map(runs, func(r Run) []Step { return r.Steps })...)
+	return lists.IndexBy(all, func(s Step) int { return s.Number })
+}
+
+// isAtSamePoint reports whether two runs that did not follow each other have begun a step at the same point of an
+// update, and with the same move.
+func isAtSamePoint(a, b Step) bool {
+	return a.Phrase == b.Phrase && a.StartsFailing == b.StartsFailing &&
+		!slices.ContainsFunc(a.Before.ChangesFrom(b.Before), Change.DecidesNextMoves)
+}
+
+func describeEnding(s Step) string {
+	if b := s.breachOf(NoPanic); b.Size > 0 {
+		return fmt.Sprintf("at %s, %s", nameOf(s), b.Detail)
+	}
+	return fmt.Sprintf("at %s, %s", nameOf(s), s.Outcome)
+}
+
+func nameOf(s Step) string { return fmt.Sprintf("%d: %s", s.Number, s.Phrase) }
+
+// legacyConfirmingRuns replaces ConfirmingRuns for a gate of an earlier release, which has stopped repeating a case
+// after as few runs.
+const legacyConfirmingRuns = 2
+
+func (c *Comparison) compareStep(old, new []Step) {
+	typicalOld, typicalNew := typicalOf(old), typicalOf(new)
+	d := Difference{Move: typicalOld.Number, MoveName: nameOf(typicalOld), Phrase: typicalOld.Phrase,
+		Kind: typicalOld.Kind, Conditions: typicalOld.Conditions, LaterConditions: typicalOld.LaterConditions,
+		Runs: min(len(old), len(new)), RunsNeeded: ConfirmingRuns}
+	for name, fields := range typicalOld.After {
+		if (Change{Object: name}).Kind() == kindRollout {
+			d.Stable, d.Current = fields["status.stableRS"], fields["status.currentPodHash"]
+		}
+	}
+	if typicalOld.Script == nil {
+		d.RunsNeeded = legacyConfirmingRuns
+	}
+	if shared := sharedBreaches(slices.Concat(old, new)); len(shared) > 0 {
+		problem, b := d, shared[0]                               // the less serious ones follow from it
+		if b.Guarantee == NoLoop && typicalNew.Rewritten != "" { // it tells the causes of loops apart
+			b.Detail += ", and rewrites its " + typicalNew.Rewritten
+		}
+		problem.Harm = []Harm{{Breach: b, Shown: len(new), NewRuns: len(new), OldRuns: len(old)}}
+		c.Problems = append(c.Problems, problem)
+	}
+	if changes := slices.Concat(raceOf(old), raceOf(new)); c.Race == nil && len(changes) > 0 {
+		race := d
+		race.Changes = changes
+		c.Race = &race
+	}
+	d.Changes = lists.Filter(changesOf(typicalOld, typicalNew), func(c Change) bool { return isDisjoint(c, old, new) })
+	d.Harm, d.Repairs = harmOf(old, new), repairsOf(old, new)
+	if len(d.Changes)+len(d.Harm) > 0 {
+		c.Differences = append(c.Differences, d)
+	}
+}
+
+// typicalOf returns the first step after which the controller was idle, or else the first.
+func typicalOf(steps []Step) Step { return steps[max(slices.IndexFunc(steps, Step.HasState), 0)] }
+
+// changesOf returns the fields that differ after a step, unless they have differed in the same way before it. If a
+// controller has not become idle, only that differs, unless both loop.
+func changesOf(old, new Step) []Change {
+	if !old.hasObjects() || !new.hasObjects() || old.HasState() != new.HasState() {
+		ending := func(s Step) State {
+			fields := s.After[ControllerObject]
+			return State{ControllerObject: {FieldPanic: fields[FieldPanic], FieldOutcome: fields[FieldOutcome]}}
+		}
+		return ending(new).ChangesFrom(ending(old))
+	}
+	changes := slices.DeleteFunc(new.After.ChangesFrom(old.After), func(c Change) bool {
+		return slices.Contains(old.Unsettled, c.Object) || slices.Contains(new.Unsettled, c.Object)
+	})
+	if new.PrecedesController { // its events are also about what it has had to catch up on
+		changes = slices.DeleteFunc(changes, func(c Change) bool { return c.Aspect() == AspectEvent })
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	if slices.ContainsFunc(changes, func(c Change) bool { return c.Kind() == kindReplicaSet && c.Field == "" }) {
+		changes = slices.DeleteFunc(changes, Change.hasUnknownVersion) // it gives a hash its name
+	}
+	lasting := new.Before.ChangesFrom(old.Before)
+	return slices.DeleteFunc(changes, func(c Change) bool {
+		hadOtherStart := !new.IsFollowing && old.Before.valueOf(c) != new.Before.valueOf(c)
+		return hadOtherStart || slices.Contains(lasting, c)
+	})
+}
+
+// raceOf returns how the runs of one version differ after a step.
+func raceOf(steps []Step) []Change {
+	for _, s := range steps[1:] {
+		if changes := changesOf(steps[0], s); len(changes) > 0 {
+			return changes
 		}
 	}
 	return nil
 }
 
-// sharedEnding returns how move i ended a run of each version, or "".
-func sharedEnding(old, new []Run, i int) string {
-	endsThere := func(r Run) bool { return r.IsCutShort && len(r.Moves) == i+1 }
-	ended, ok := lists.Find(old, endsThere)
-	if !ok || !slices.ContainsFunc(new, endsThere) {
-		return ""
-	}
-	last := ended.Moves[i]
-	if text := last.State[ControllerObject][FieldPanic]; text != "" {
-		return fmt.Sprintf("at %s, the controller panicked: %s", last.Name, text)
-	}
-	return fmt.Sprintf("at %s, %s", last.Name, last.State[ControllerObject][FieldOutcome])
-}
-
-// disjointChanges returns the candidates for which no run of one version has the value of a run of the other.
-func disjointChanges(candidates []Change, before, after []Move) []Change {
-	changes := lists.Filter(candidates, func(c Change) bool {
-		old, new := valuesOf(before, c), valuesOf(after, c)
-		return !slices.ContainsFunc(old, func(value string) bool { return slices.Contains(new, value) })
-	})
-	// If a move ended the script for one version only, all objects are missing in its state.
-	if ending := lists.Filter(changes, Change.EndsScript); len(ending) > 0 {
-		return ending
-	}
-	slices.SortStableFunc(changes, func(a, b Change) int { return rankOf(a) - rankOf(b) })
-	return changes
-}
-
-func valuesOf(moves []Move, c Change) []string {
-	return lists.Map(moves, func(m Move) string { return m.State.valueOf(c) })
-}
-
-// rankOf orders changes by how much they say about the cause: what the controller set comes before what
-// follows from it.
-func rankOf(c Change) int {
-	switch {
-	case c.Object == GuardsObject || c.Object == ControllerObject || strings.HasPrefix(c.Object, "Pod "):
-		return 3
-	case c.Field == "" || strings.HasPrefix(c.Field, "spec."):
-		return 0
-	case strings.HasPrefix(c.Field, "status.conditions"):
-		return 2
-	}
-	return 1
-}
-
-// One version makes more requests of a kind than the other if it makes requestFactor times as many, plus
-// requestSlack. The number of reconciles, and so of requests, varies with the order of watch events.
-const (
-	requestFactor = 3
-	requestSlack  = 20
-)
-
-// RequestsObject is the Change.Object of a difference in the number of API requests.
-const RequestsObject = "API requests"
-
-// compareRequests compares the runs that made exactly that many moves.
-func compareRequests(old, new []Run, moves int, haveDiverged bool) *Difference {
-	isComplete := func(r Run) bool { return len(r.Moves) == moves+1 && len(r.Requests) > 0 }
-	old, new = lists.Filter(old, isComplete), lists.Filter(new, isComplete)
-	if len(old) == 0 || len(new) == 0 {
-		return nil
-	}
-	var changes []Change
-	for _, request := range KeysOf(old[0].Requests, new[0].Requests) {
-		count := func(r Run) int { return r.Requests[request] }
-		before, after := lists.Map(old, count), lists.Map(new, count)
-		if isSeveralTimes(before, after) || isSeveralTimes(after, before) {
-			changes = append(changes, Change{RequestsObject, request, strconv.Itoa(before[0]), strconv.Itoa(after[0])})
-		}
-	}
-	if len(changes) == 0 {
-		return nil
-	}
-	return &Difference{moves, "the whole script", changes, min(len(old), len(new)), haveDiverged}
-}
-
-func isSeveralTimes(more, fewer []int) bool {
-	return slices.Min(more) >= requestFactor*slices.Max(fewer)+requestSlack
+// isDisjoint reports whether no run of one version has the value of a run of the other.
+func isDisjoint(c Change, old, new []Step) bool {
+	valueOf := func(s Step) string { return s.After.valueOf(c) }
+	oldValues := lists.Map(old, valueOf)
+	return !slices.ContainsFunc(new, func(s Step) bool { return slices.Contains(oldValues, valueOf(s)) })
 }

@@ -45,13 +45,20 @@ var Exceptions = []Exception{
 		Reason: "a run sets it to cause a reconcile",
 	},
 	{
+		Resource: recording.ResourceRollouts,
+		Paths:    []string{"status.currentStepHash"},
+		Reason:   "each version has its own way to compute it, so only its changes are compared",
+	},
+	{
 		Resource: recording.ResourceExperiments,
 		Paths:    []string{"status.templateStatuses[].lastTransitionTime"},
 		Reason:   "whether it is set depends on the order of two writes",
 	},
 	{
 		Resource: recording.ResourcePods,
-		Paths: []string{"metadata.name", "spec", "status.podIP", "status.containerStatuses",
+		Paths: []string{"metadata.name", "metadata.generateName", "spec", "status.podIP", "status.podIPs",
+			"status.hostIP", "status.hostIPs", "status.qosClass", "status.observedGeneration", "status.startTime",
+			"status.containerStatuses", "status.initContainerStatuses",
 			"status.conditions[].message", "status.conditions[].observedGeneration"},
 		Reason: "Kubernetes writes them, and the pod's ReplicaSet is compared",
 	},
@@ -75,10 +82,23 @@ var Exceptions = []Exception{
 	},
 }
 
+// exceptionsByPath indexes Exceptions, which are looked up for every field.
+var exceptionsByPath = indexExceptions()
+
+func indexExceptions() map[string][]Exception {
+	out := map[string][]Exception{}
+	for _, e := range Exceptions {
+		for _, path := range e.Paths {
+			out[path] = append(out[path], e)
+		}
+	}
+	return out
+}
+
 // ignores reports whether a field is left out. pattern is its path without the keys of list items.
 func (s Scope) ignores(resource, pattern string) bool {
-	return slices.ContainsFunc(Exceptions, func(e Exception) bool {
-		return e.Scope <= s && (e.Resource == "" || e.Resource == resource) && slices.Contains(e.Paths, pattern)
+	return slices.ContainsFunc(exceptionsByPath[pattern], func(e Exception) bool {
+		return e.Scope <= s && (e.Resource == "" || e.Resource == resource)
 	})
 }
 

@@ -13,10 +13,15 @@ import (
 )
 
 // sampleRun lists the records of one move: a resource and an object, or "log" and a line.
-const sampleRun = `replicasets.apps {"metadata": {"name": "app-h4sh1", "namespace": "first", "generation": 2, ` +
+const sampleRun = `deployments.apps {"metadata": {"name": "app", "generation": 4}}
+replicasets.apps {"metadata": {"name": "app-h4sh1"}}
+replicasets.apps {"metadata": {"annotations": {"scale-down-deadline": "2026-01-01T00:00:30Z"}, ` +
+	`"labels":{"rollouts-pod-template-hash": "h4sh1"}}}
+replicasets.apps {"metadata": {"name": "app-h4sh1", "namespace": "first", "generation": 2, ` +
 	`"uid": "11111111-1111-1111-1111-111111111111", "annotations": {"scale-down-deadline": "2026-01-01T02:00:01Z"}, ` +
 	`"labels": {"rollouts-pod-template-hash": "h4sh1", "reckon.dev/version": "v1"}}, "spec": {"replicas": 2}}
-rollouts.argoproj.io {"kind": "Rollout", "metadata": {"name": "app", "generation": 3}, "status": {` +
+rollouts.argoproj.io {"kind": "Rollout", "metadata": {"name": "app", "generation": 3}, ` +
+	`"spec": {"workloadRef": {"name": "app"}}, "status": {"workloadObservedGeneration": "4", "other": "5db547667d", ` +
 	`"observedGeneration": "3", "stableRS": "h4sh1", "message": "first/app-h4sh1 at 2026-01-01T00:00:01Z", ` +
 	`"conditions": [{"type": "A", "status": "True"}, {"type": "B", "status": "True"}]}}
 virtualservices.networking.istio.io {"kind": "VirtualService", "metadata": {"name": "app"}, ` +
@@ -62,8 +67,8 @@ func readSample(t testing.TB, text string) Run {
 func TestWhatCountsAsADifference(t *testing.T) {
 	t.Parallel()
 	original := readSample(t, sampleRun)
-	if len(original.Moves) != 2 {
-		t.Fatalf("got %d moves, want the start and one move", len(original.Moves))
+	if len(original.Steps) != 1 {
+		t.Fatalf("got %d steps, want one", len(original.Steps))
 	}
 	for _, c := range []struct{ name, old, new, want string }{
 		{"hash", "h4sh1", "0th3r", ""},
@@ -83,12 +88,19 @@ func TestWhatCountsAsADifference(t *testing.T) {
 		{"stale status", `"generation": 3`, `"generation": 4`,
 			"{Rollout app status.observedGeneration current outdated}"},
 		{"order of routes", `"x"}, {"name": "y"`, `"y"}, {"name": "x"`, "{VirtualService app spec.http x, y y, x}"},
+		{"empty label", `"labels": {`, `"labels": {"a": "", `, `{ReplicaSet v1 metadata.labels.a unset ""}`},
+		{"number as text", `"replicas": 2`, `"replicas": "2"`, `{ReplicaSet v1 spec.replicas 2 "2"}`},
+		{"hash without a ReplicaSet", "5db547667d", "6ddfc948b", ""},
+		{"stale template", `"workloadObservedGeneration": "4"`, `"workloadObservedGeneration": "3"`,
+			"{Rollout app status.workloadObservedGeneration current outdated}"},
+		{"length of a short delay", "00:00:30Z", "00:00:02Z",
+			"{controller scale-down delay of ReplicaSet v1 about 30s about 0s}"},
 		{"event", "RolloutUpdated", "", "{controller event RolloutUpdated present unset}"},
 		{"panic", "updated", "Recovered from panic: nil map", "{controller panic unset nil map}"},
 	} {
 		changed := readSample(t, strings.ReplaceAll(sampleRun, c.old, c.new))
 		got := ""
-		if d := Compare([]Run{original}, []Run{changed}, 1).Difference; d != nil {
+		for _, d := range Compare([]Run{original}, []Run{changed}).Differences {
 			got = strings.Trim(fmt.Sprint(d.Changes), "[]")
 		}
 		if got != c.want {
@@ -101,7 +113,7 @@ func FuzzARunEqualsItself(f *testing.F) {
 	f.Add(sampleRun)
 	f.Add(`pods {"metadata": {"labels": 1}, "status": [[null], {"name": ""}]}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		if d := Compare([]Run{readSample(t, text)}, []Run{readSample(t, text)}, 1).Difference; d != nil {
+		if d := Compare([]Run{readSample(t, text)}, []Run{readSample(t, text)}).Differences; d != nil {
 			t.Errorf("got %+v", d)
 		}
 	})

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"reckon.dev/reckon/harness/recording"
 )
 
 // Fields holds the values of one object by path, such as "status.conditions[Available].status". A
@@ -48,32 +46,12 @@ func (c Change) Kind() string {
 	return kind
 }
 
-// EndsScript reports whether the controller ended the script in one of the states.
-func (c Change) EndsScript() bool {
-	return c.Object == ControllerObject && (c.Field == FieldPanic ||
-		c.Field == FieldOutcome && (recording.EndsScript(c.Old) || recording.EndsScript(c.New)))
+// IsWording reports whether only the text of a message differs.
+func (c Change) IsWording() bool {
+	return strings.HasSuffix(c.Field, ".message") && c.Old != Unset && c.New != Unset
 }
 
-// progressFields lists, by kind, the starts of the fields that decide what the next moves do.
-var progressFields = map[string][]string{
-	"Deployment":  {"status.updatedReplicas"},
-	"StatefulSet": {"status.currentRevision", "status.updateRevision", "status.updatedReplicas"},
-	"Pod":         {FieldCount, "status.conditions[Ready].status"},
-	"AnalysisRun": {"status.phase"},
-	"Experiment":  {"status.phase"},
-	"Rollout": {"status.currentStepIndex", "status.abort", "status.stableRS", "status.pauseConditions",
-		"status.promoteFull", "status.canary.weights", "status.blueGreen.activeSelector"},
-}
-
-// Diverges reports whether the change puts two runs at different points of an update. While it lasts, the
-// same move can have any other effect in each.
-func (c Change) Diverges() bool {
-	if c.Field == "" {
-		return c.Kind() == "Pod" || c.Kind() == "Rollout" || c.Kind() == "Experiment"
-	}
-	isStart := func(start string) bool { return strings.HasPrefix(c.Field, start) }
-	return slices.ContainsFunc(progressFields[c.Kind()], isStart)
-}
+func (c Change) hasUnknownVersion() bool { return c.Old == unknownVersion || c.New == unknownVersion }
 
 // ChangesFrom returns the fields in which s differs from old, sorted by object and field.
 func (s State) ChangesFrom(old State) (out []Change) {

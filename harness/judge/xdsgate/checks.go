@@ -35,7 +35,8 @@ func (c *comparison) newProblems(config xdsdiff.Config) []Finding {
 	}
 	return lists.Map(lists.GroupBy(added, func(p Problem) string { return p.Rule }), func(problems []Problem) Finding {
 		f := Finding{Class: Breaking, Check: CheckValidation, Details: lists.Map(problems, Problem.String)}
-		f.ID, f.Summary = known.NewID("invalid", f.Details...), "The configuration is newly invalid: "+text.FirstAndMore(f.Details)
+		f.ID = known.NewID("invalid", f.Details...)
+		f.Summary = "The configuration is newly invalid: " + text.FirstAndMore(f.Details)
 		for _, p := range problems {
 			f.Proxies = union(f.Proxies, p.Proxies)
 		}
@@ -59,7 +60,8 @@ func (c *comparison) pushRegressions(sameIstiod bool) []Finding {
 		was, now := lists.Filter(before.Proxies, c.isCompared), lists.Filter(c.after.Pushes[i].Proxies, c.isCompared)
 		text := fmt.Sprintf("After %s, istiod now pushes to %d of %d proxies instead of %d", before.Change, len(now), r.Proxies, len(was))
 		if len(now) > len(was) {
-			out = append(out, Finding{ID: known.NewID("push", before.Change), Class: Behavior, Check: CheckPush, Summary: text,
+			out = append(out, Finding{ID: known.NewID("push", before.Change), Class: Behavior,
+				Check: CheckPush, Summary: text,
 				Proxies: without(union(now, nil), union(was, nil))})
 		} else if len(now) < len(was) {
 			r.Notes = append(r.Notes, text)

@@ -32,7 +32,8 @@ var knownRules = []knownRule{{
 	Row: known.Row{ID: "no-retry-on-503",
 		Summary:  "The default retry policy no longer covers status 503",
 		Releases: []string{"1.24.0"}, Reference: issues + "50506",
-		Restore: "retries.retryOn with 503, or EXCLUDE_UNSAFE_503_FROM_DEFAULT_RETRY=false in releases that still have it"},
+		Restore: "retries.retryOn with 503, or EXCLUDE_UNSAFE_503_FROM_DEFAULT_RETRY=false " +
+			"in releases that still have it"},
 	pattern: pattern{op: xdsdiff.Removed, path: `\.retriable_status_codes$`, before: `^\[503\]$`},
 }, {
 	Row: known.Row{ID: "inbound-retries",

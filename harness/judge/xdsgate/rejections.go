@@ -61,7 +61,8 @@ func (c *comparison) newRejections(reported []Finding) []Finding {
 	})
 	return lists.Map(groups, func(group []recording.XDSRejection) Finding {
 		first := group[0]
-		f := Finding{ID: known.NewID("rejected", lists.Map(group, rejectionKey)...), Class: Breaking, Check: CheckRejection,
+		f := Finding{ID: known.NewID("rejected", lists.Map(group, rejectionKey)...),
+			Class: Breaking, Check: CheckRejection,
 			Details: lists.Unique(lists.Map(group, DescribeRejection))}
 		f.Summary = "Newly rejected or ignored: " + text.FirstAndMore(f.Details)
 		if first.Kind != "" {

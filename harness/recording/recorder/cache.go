@@ -66,6 +66,15 @@ func (r *Recorder) WaitGone(ctx context.Context, resource, namespace, name strin
 	return nil
 }
 
+// WaitForVersion returns once the writes to a resource are recorded up to one with a resourceVersion.
+func (r *Recorder) WaitForVersion(ctx context.Context, resource string, version uint64) error {
+	watches := r.find(resource)
+	if len(watches) != 1 {
+		return fmt.Errorf("%s in one namespace: %w", resource, ErrNotRecorded)
+	}
+	return watches[0].cache.await(ctx, func() bool { return watches[0].cache.reached >= version })
+}
+
 // LatestObject returns the last recorded body of an object that exists.
 func (r *Recorder) LatestObject(resource, namespace, name string) (json.RawMessage, bool) {
 	for _, w := range r.find(resource) {

@@ -109,7 +109,8 @@ func (m *scraper) dropUnusedLines(page []byte) []byte {
 	var family, bucket string
 	isSelected := true
 	for line := range bytes.Lines(page) {
-		if declaration, ok := bytes.CutPrefix(line, []byte("# TYPE ")); ok {
+		declaration, isType := bytes.CutPrefix(line, []byte("# TYPE "))
+		if isType {
 			name, kind, _ := strings.Cut(strings.TrimSpace(string(declaration)), " ")
 			family, bucket, isSelected = name, "", m.selected(name)
 			if kind == "histogram" && !slices.Contains(m.BucketedHistograms, name) {
@@ -117,7 +118,8 @@ func (m *scraper) dropUnusedLines(page []byte) []byte {
 			}
 		}
 		name := line[:max(bytes.IndexAny(line, "{ "), 0)]
-		isUnused := string(name) == bucket || !isSelected && string(name) == family
+		isUnused := string(name) == bucket || bytes.HasPrefix(line, []byte("# HELP ")) ||
+			!isSelected && (isType || string(name) == family)
 		if isUnused && len(name) > 0 && bytes.HasSuffix(line, []byte("\n")) {
 			line = line[len(line)-1:]
 		}

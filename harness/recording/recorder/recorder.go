@@ -213,6 +213,11 @@ func (r *Recorder) RecordStepStart(name string) {
 	r.emit(recording.Record{Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 }
 
+// RecordMoveStart is RecordStepStart for a step of a repeatable run.
+func (r *Recorder) RecordMoveStart(name string, move recording.Move) {
+	r.emit(recording.Record{Step: &recording.StepEvent{Name: name, Phase: "begin", Move: &move}})
+}
+
 // RecordStepEnd records the end of a scenario step and its error, if any.
 func (r *Recorder) RecordStepEnd(name string, err error) {
 	step := &recording.StepEvent{Name: name, Phase: "end"}

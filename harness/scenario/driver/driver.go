@@ -62,9 +62,8 @@ type Driver struct {
 	// ProbeManager queries kube-controller-manager. ProbeController queries the controller under test,
 	// and is nil if that is kube-controller-manager.
 	ProbeManager, ProbeController Probe
-	// CountRequests returns how many API requests of each kind the running Argo Rollouts controller has
-	// made, such as "List pods". It is nil if Controller is.
-	CountRequests func(context.Context) (map[string]int, error)
+	// Repeatable is only set for a repeatable run.
+	Repeatable Repeatable
 	// ReservePorts reserves loopback ports on which nothing listens, until the cluster is removed. It
 	// is nil unless the API server is a local process.
 	ReservePorts func(n int) ([]int, error)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,13 +14,13 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/tools/gatepower/mutate/switches"
 	"reckon.dev/reckon/harness/util/lists"
@@ -38,11 +39,10 @@ type bench struct {
 	engine, mutated *engine.Engine
 	// newEngine returns an engine that has no cluster yet.
 	newEngine func() *engine.Engine
-	parts     engine.Artifacts
-	cases     []*testCase
-	parallel  int
-	// confirmingRuns replaces states.ConfirmingRuns.
-	confirmingRuns int
+	// parts holds the components of each side.
+	parts    map[plan.Side]engine.Artifacts
+	cases    []*testCase
+	parallel int
 	// watchers maps the name of a cell to a function that is called before each of its moves.
 	watchers *sync.Map
 }
@@ -55,8 +55,8 @@ type testCase struct {
 	recorded  report.RunData
 	// reachedAt holds the number of the move during which the run first reached each point, or 0.
 	reachedAt []int
-	// mu guards the runs of generated.Old, which all mutations share.
-	mu sync.Mutex
+	// checkpoints are those of the reference of generated.
+	checkpoints []recording.Checkpoint
 }
 
 // reaches returns whether the first moves of the case reach a point.
@@ -69,11 +69,11 @@ func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, erro
 	if err != nil {
 		return nil, err
 	}
-	b := &bench{gate: g, target: targets[o.component], parallel: o.parallel, confirmingRuns: o.runs,
-		watchers: &sync.Map{}}
+	b := &bench{gate: g, target: targets[o.component], parallel: o.parallel,
+		parts: map[plan.Side]engine.Artifacts{}, watchers: &sync.Map{}}
 	joined := p.Combined(g)
 	for _, c := range upgradegate.CasesOf(joined.Cells) {
-		b.cases = append(b.cases, &testCase{cell: c.Old.Cell, generated: c})
+		b.cases = append(b.cases, &testCase{cell: c.New.Cell, generated: c})
 	}
 	for _, cell := range joined.Cells {
 		if g.Cases == nil && cell.Role.Side == plan.SideOld {
@@ -94,8 +94,11 @@ func newBench(ctx context.Context, g *upgradegate.Gate, o options) (*bench, erro
 	}
 	b.engine = b.newEngine()
 	b.mutated = b.engine
-	if b.parts, err = b.engine.BuildComponents(ctx, b.cases[0].cell); err != nil {
-		return nil, err
+	for _, side := range []plan.Side{plan.SideOld, plan.SideNew} {
+		first, _ := lists.Find(joined.Cells, func(c plan.Cell) bool { return c.Role.Side == side })
+		if b.parts[side], err = b.engine.BuildComponents(ctx, first); err != nil {
+			return nil, err
+		}
 	}
 	if err := os.RemoveAll(b.engine.ResultsDir); err != nil {
 		return nil, err
@@ -141,6 +144,13 @@ func (b *bench) runUnchanged(ctx context.Context) error {
 		if err := errors.Join(f.Truncate(switches.MaxPoints), f.Close()); err != nil {
 			return err
 		}
+		cell := c.cell
+		if c.generated != nil {
+			if err := b.runReference(ctx, c, marksFile); err != nil {
+				return err
+			}
+			cell.Checkpoints = c.checkpoints
+		}
 		c.reachedAt = make([]int, switches.MaxPoints)
 		current := 1
 		collect := func(nextMove int) {
@@ -154,15 +164,12 @@ func (b *bench) runUnchanged(ctx context.Context) error {
 		}
 		b.watchers.Store(c.cell.Name, collect)
 		defer b.watchers.Delete(c.cell.Name)
-		return b.run(ctx, c.cell, marksFile, nil, func(run *engine.RunResult) error {
+		return b.run(ctx, cell, marksFile, nil, func(run *engine.RunResult) error {
 			collect(0)
-			if run == nil || run.Run.Verdict.Outcome == judge.Invalid {
+			if run.Run.Verdict.Outcome == judge.Invalid {
 				log.Printf("%s has no valid run", c.cell.Name)
 			}
-			if c.generated != nil {
-				return c.generated.Add(c.cell, run)
-			}
-			if run != nil {
+			if c.generated == nil {
 				c.recorded = run.Run
 			}
 			return nil
@@ -170,11 +177,18 @@ func (b *bench) runUnchanged(ctx context.Context) error {
 	})
 }
 
-// runLimit ends a run that a mutation makes hang.
-const runLimit = 5 * time.Minute
+// runReference runs a generated case on the old version.
+func (b *bench) runReference(ctx context.Context, c *testCase, marksFile string) error {
+	if !b.target.isShared { // a shared controller keeps the file with which its cluster has started
+		marksFile = ""
+	}
+	return b.run(ctx, c.generated.Old.Cell, marksFile, nil, func(run *engine.RunResult) (err error) {
+		c.checkpoints, err = run.Dir.ReadCheckpoints()
+		return cmp.Or(err, c.generated.Add(c.generated.Old.Cell, run))
+	})
+}
 
-// run runs a cell with some mutations. read gets the run before its files are removed, or nil if it
-// exceeded runLimit.
+// run runs a cell with some mutations. read gets the run before its files are removed.
 func (b *bench) run(ctx context.Context, cell plan.Cell, marksFile string, mutations []int,
 	read func(*engine.RunResult) error) error {
 	dir, err := os.MkdirTemp(b.engine.ResultsDir, "switches-")
@@ -182,37 +196,34 @@ func (b *bench) run(ctx context.Context, cell plan.Cell, marksFile string, mutat
 		return err
 	}
 	defer os.RemoveAll(dir)
-	parts, err := b.withSwitches(dir, marksFile, mutations)
+	parts, err := b.withSwitches(b.parts[cell.Role.Side], dir, marksFile, mutations)
 	if err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, runLimit)
-	defer cancel()
 	e := b.engine
 	if len(mutations) > 0 {
 		e = b.mutated
 	}
-	result, err := e.Run(limited, cell, parts, 1)
-	if result != nil && len(mutations) > 0 {
+	result, err := e.Run(ctx, cell, parts, 1)
+	if result != nil && marksFile == "" {
 		defer os.RemoveAll(string(result.Dir))
 	}
-	if err != nil && (limited.Err() == nil || ctx.Err() != nil) {
+	if err != nil {
 		return err
-	} else if err != nil {
-		result = nil
 	}
 	return read(result)
 }
 
 // withSwitches returns the components with a controller that has the mutations, and marks points in a file.
-func (b *bench) withSwitches(dir, marksFile string, mutations []int) (engine.Artifacts, error) {
-	controller := b.parts[b.target.component]
+func (b *bench) withSwitches(parts engine.Artifacts, dir, marksFile string,
+	mutations []int) (engine.Artifacts, error) {
+	controller := parts[b.target.component]
 	launcher := controller.Binaries[0]
 	script := fmt.Sprintf("#!/bin/sh\n%s=%q %s=%s exec %q \"$@\"\n", switches.MarksVariable, marksFile,
 		switches.MutationsVariable, strings.Join(lists.Map(mutations, strconv.Itoa), ","), launcher.Path)
 	launcher.Path = filepath.Join(dir, launcher.Name)
 	controller.Binaries = []toolchain.Binary{launcher}
-	parts := maps.Clone(b.parts)
+	parts = maps.Clone(parts)
 	parts[b.target.component] = controller
 	// A child that is forked while the script is open for writing would make it impossible to execute.
 	syscall.ForkLock.RLock()

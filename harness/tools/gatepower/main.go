@@ -31,21 +31,23 @@ import (
 )
 
 type options struct {
-	component                   string
-	version, source, drill, dir string
-	budget                      time.Duration
-	caseSeed                    int64
-	seed                        uint64
-	mutations, parallel, runs   int
-	shrunk                      int
-	only                        regexp.Regexp
-	cases                       []int
+	component             string
+	version, from, source string
+	drill, dir            string
+	budget                time.Duration
+	caseSeed              int64
+	seed                  uint64
+	mutations, parallel   int
+	shrunk                int
+	only                  regexp.Regexp
+	cases                 []int
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.component, "component", scenario.ArgoRollouts, "argo-rollouts or kubernetes")
 	flag.StringVar(&o.version, "version", "", "release of the component (default: v1.10.1, and v1.34.3 for kubernetes)")
+	flag.StringVar(&o.from, "from", "", "old version of the gate of argo-rollouts (default: the unchanged release)")
 	flag.StringVar(&o.source, "source", "",
 		`a copy of that release whose bugs are behind planted("NAME"), to test instead of mutations`)
 	flag.StringVar(&o.drill, "drill", "", "drill of the gate (default: the generated cases)")
@@ -61,7 +63,6 @@ func main() {
 		"test only the mutations of the sample whose description matches this regular expression")
 	flag.Uint64Var(&o.seed, "seed", 1, "seed of the sample of mutations")
 	flag.IntVar(&o.mutations, "mutations", 100, "size of the sample")
-	flag.IntVar(&o.runs, "runs", 2, "runs of each version that must show a difference; the gate itself makes 5")
 	flag.IntVar(&o.shrunk, "shrink", 0,
 		"print the entries of this many caught mutations of argo-rollouts, instead of the catch rate")
 	flag.IntVar(&o.parallel, "parallel", 14, "number of concurrent runs")
@@ -83,6 +84,9 @@ func run(ctx context.Context, o options) (err error) {
 	if !isKnown {
 		return fmt.Errorf("-component: got %q, expected argo-rollouts or kubernetes", o.component)
 	}
+	if o.from != "" && (t.isShared || o.drill != "") {
+		return errors.New("-from works only for the generated cases of argo-rollouts")
+	}
 	o.version = cmp.Or(o.version, t.version)
 	sources := filepath.Join(o.dir, o.component)
 	if err := t.copySources(ctx, o, sources); err != nil {
@@ -93,7 +97,8 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	version := sources + "@" + o.version
-	g := &upgradegate.Gate{Component: o.component, OldVersion: version, NewVersion: version, Drill: o.drill}
+	g := &upgradegate.Gate{Component: o.component, OldVersion: cmp.Or(o.from, version), NewVersion: version,
+		Drill: o.drill, SkipsUpgrade: o.drill != ""}
 	if t.component != o.component {
 		g.OldVersion, g.NewVersion = o.version, o.version
 		g.Versions = []string{t.component + "=" + version}
@@ -122,7 +127,7 @@ func run(ctx context.Context, o options) (err error) {
 	if t.isShared {
 		results, err = b.searchOnOwnClusters(ctx, points, mutations)
 	} else {
-		results, err = b.search(ctx, mutations)
+		results, err = b.search(ctx, points, mutations)
 	}
 	if err != nil {
 		fmt.Println("The search is incomplete, so more mutations may be caught than listed.")

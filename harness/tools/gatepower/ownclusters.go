@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"log"
 	"math"
 	"slices"
 	"strings"
@@ -24,7 +23,7 @@ const concurrentClusters = 3
 // controller run until one fails.
 func (b *bench) searchOnOwnClusters(ctx context.Context, points []mutate.Point,
 	mutations []int) (map[int]trial, error) {
-	s := &search{bench: b, results: map[int]trial{}}
+	s := &search{bench: b, points: points, results: map[int]trial{}}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentClusters)
 	for _, mutation := range lists.Filter(mutations, b.isReached) {
@@ -33,7 +32,6 @@ func (b *bench) searchOnOwnClusters(ctx context.Context, points []mutate.Point,
 			own := *b
 			own.mutated, own.parallel = b.newEngine(), max(b.parallel/concurrentClusters, 1)
 			t, err := own.tryUntilCaught(ctx, cases, mutation)
-			log.Printf("%s: %s", points[mutation], t.outcome)
 			if t.outcome != judge.Pass {
 				s.setResult(mutation, t)
 			}

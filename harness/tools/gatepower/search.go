@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/tools/gatepower/mutate"
 	"reckon.dev/reckon/harness/util/lists"
 )
 
@@ -22,15 +23,16 @@ const (
 // A search finds a failing case for each mutation. A mutation counts as caught only if it fails alone.
 type search struct {
 	*bench
-	mu sync.Mutex
+	points []mutate.Point
+	mu     sync.Mutex
 	// results holds the trials of the mutations that did not pass alone.
 	results map[int]trial
 }
 
 // search returns the trials of the mutations that do not pass the gate. The mutations that pass a short
 // trial go through all cases together, and are split only where a case differs.
-func (b *bench) search(ctx context.Context, mutations []int) (map[int]trial, error) {
-	s := &search{bench: b, results: map[int]trial{}}
+func (b *bench) search(ctx context.Context, points []mutate.Point, mutations []int) (map[int]trial, error) {
+	s := &search{bench: b, points: points, results: map[int]trial{}}
 	log.Printf("trying %d mutations alone", len(mutations))
 	if err := each(ctx, b, mutations, s.tryAlone); err != nil {
 		return s.results, err
@@ -94,6 +96,7 @@ func (s *search) tryTogether(ctx context.Context, c *testCase, mutations []int) 
 			misses++
 		}
 	}
+	log.Printf("%s keeps differing for no single mutation, so it may catch more than is listed", c.cell.Name)
 	return nil
 }
 
@@ -132,7 +135,7 @@ func (s *search) isolate(ctx context.Context, c *testCase, moves int, mutations 
 }
 
 func (s *search) setResult(mutation int, t trial) {
-	log.Printf("mutation %d: %s", mutation, t.outcome)
+	log.Printf("%s: %s (%.200s)", s.points[mutation], t.outcome, t.reason)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.results[mutation].outcome != judge.Fail {

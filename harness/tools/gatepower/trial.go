@@ -1,12 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -17,10 +17,10 @@ import (
 type trial struct {
 	outcome judge.Outcome
 	reason  string
-	// move is the first move after which a generated case differs, or 0.
+	// move is the first move after which a generated case differs unexpectedly, or 0.
 	move int
 	// generated holds the runs of such a case.
-	generated *upgradegate.Case
+	generated *caseRuns
 }
 
 func trialOf(result report.GateResult) trial {
@@ -29,11 +29,42 @@ func trialOf(result report.GateResult) trial {
 		if c.Class != gate.Unchanged && len(c.Reasons) > 0 {
 			out.reason = c.Cell + ": " + c.Reasons[0]
 		}
-		if c.Difference != nil {
-			out.move = max(c.Difference.Move, 1)
+	}
+	for _, e := range result.Changes {
+		if !e.IsExpected() && (out.move == 0 || e.Example.Move < out.move) {
+			out.move = e.Example.Move
 		}
 	}
 	return out
+}
+
+// caseRuns makes the runs of a generated case with some mutations.
+type caseRuns struct {
+	*upgradegate.Case
+	mutations []int
+	// checkpoints holds those of each cell that has run.
+	checkpoints map[string][]recording.Checkpoint
+}
+
+// runAll runs cells in order.
+func (r *caseRuns) runAll(ctx context.Context, b *bench, cells []plan.Cell) error {
+	for _, cell := range cells {
+		mutations := r.mutations
+		if cell.Role.Side == plan.SideOld {
+			mutations = nil
+		}
+		cell.Checkpoints = cell.Follows.Select(r.checkpoints[cell.Follows.Cell])
+		err := b.run(ctx, cell, "", mutations, func(run *engine.RunResult) (err error) {
+			if len(cell.Follows.Steps) == 0 {
+				r.checkpoints[cell.Name], err = run.Dir.ReadCheckpoints()
+			}
+			return cmp.Or(err, r.Add(cell, run))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // try runs the first moves of a case with mutations. With one mutation, it also makes the gate's reruns.
@@ -41,49 +72,32 @@ func (b *bench) try(ctx context.Context, c *testCase, moves int, mutations []int
 	if c.generated == nil {
 		return b.tryCell(ctx, c, mutations)
 	}
-	c.mu.Lock()
-	shortened := c.generated.Shortened(moves)
-	c.mu.Unlock()
-	cases := []*upgradegate.Case{shortened}
-	for cells := []plan.Cell{shortened.New.Cell}; len(cells) > 0; cells = upgradegate.Reruns(cases, changes.Options{}) {
-		for _, cell := range cells {
-			on := mutations
-			if cell.Rerun.Of == shortened.Old.Cell.Name {
-				on = nil
-			}
-			err := b.run(ctx, cell, "", on, func(run *engine.RunResult) error {
-				if on != nil {
-					return shortened.Add(cell, run)
-				}
-				c.mu.Lock()
-				defer c.mu.Unlock()
-				return errors.Join(c.generated.Add(cell, run), shortened.Add(cell, run))
-			})
-			if err != nil {
-				return trial{}, err
-			}
+	first := c.checkpoints[:min(moves, len(c.checkpoints))]
+	runs := &caseRuns{Case: c.generated.Shortened(moves), mutations: mutations,
+		checkpoints: map[string][]recording.Checkpoint{c.generated.Old.Cell.Name: first}}
+	cases := []*upgradegate.Case{runs.Case}
+	for cells := []plan.Cell{runs.New.Cell}; ; {
+		if err := runs.runAll(ctx, b, cells); err != nil {
+			return trial{}, err
 		}
-		if d := shortened.Compare().Difference; len(mutations) > 1 || d != nil && d.Runs >= b.confirmingRuns {
-			break
+		result, err := b.gate.Decide(upgradegate.GateRuns{}, cases, nil)
+		out := trialOf(result)
+		out.generated = runs
+		if err != nil || out.outcome != judge.OutcomeInconclusive || len(mutations) > 1 {
+			return out, err
+		}
+		cells = upgradegate.Reruns(cases, b.gate.Releases())
+		if len(cells) == 0 {
+			return out, nil
 		}
 	}
-	result, err := b.gate.Decide(upgradegate.GateRuns{}, cases, nil)
-	out := trialOf(result)
-	out.generated = shortened
-	if d := shortened.Compare().Difference; d != nil && d.Runs >= b.confirmingRuns {
-		out.outcome = judge.Fail
-	}
-	return out, err
 }
 
 // tryCell is try for a cell of a drill.
 func (b *bench) tryCell(ctx context.Context, c *testCase, mutations []int) (out trial, err error) {
 	err = b.run(ctx, c.cell, "", mutations, func(run *engine.RunResult) error {
-		var mutated []report.RunData
-		if run != nil {
-			mutated = append(mutated, run.Run)
-		}
-		result, err := b.gate.Decide(upgradegate.GateRuns{plan.SideOld: {c.recorded}, plan.SideNew: mutated}, nil, nil)
+		sides := upgradegate.GateRuns{plan.SideOld: {c.recorded}, plan.SideNew: {run.Run}}
+		result, err := b.gate.Decide(sides, nil, nil)
 		out = trialOf(result)
 		return err
 	})

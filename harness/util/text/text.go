@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Decimal formats v with as many digits as it needs, and without an exponent.
@@ -38,4 +40,13 @@ func Truncate(text string, width int) string {
 		return text
 	}
 	return string(runes[:max(0, width-2)]) + "…"
+}
+
+// Capitalize returns s with its first letter in upper case.
+func Capitalize(s string) string {
+	first, size := utf8.DecodeRuneInString(s)
+	if size == 0 {
+		return s
+	}
+	return string(unicode.ToUpper(first)) + s[size:]
 }

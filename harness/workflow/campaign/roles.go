@@ -58,3 +58,13 @@ func (g *GateSpec) isUpgrade(c plan.Cell) bool {
 	return !g.SkipsUpgrade && c.Drill == c.Scenario &&
 		slices.Contains([]string{"upgrade-noop", "kubernetes-upgrade"}, c.Scenario)
 }
+
+// SelectsAs reports whether two gates were given the same seed, cases and workloads. Either may be nil.
+func (o *CaseOptions) SelectsAs(other *CaseOptions) bool {
+	if o == nil || other == nil {
+		return o == other
+	}
+	isSame := func(a, b changes.Workload) bool { return a.Name == b.Name && slices.Equal(a.Fields, b.Fields) }
+	return o.Seed == other.Seed && slices.Equal(o.Only, other.Only) &&
+		slices.EqualFunc(o.Workloads, other.Workloads, isSame)
+}

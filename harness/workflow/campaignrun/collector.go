@@ -67,6 +67,7 @@ func (in *collector) store(r *expectedRun, f job.Frame) {
 		r.Err = errors.New(f.Error)
 	default:
 		r.Outcome, r.Err = in.owner.engine.ImportRun(r.Cell, r.Repetition, f.Recording)
+		in.owner.followed.add(r.Cell, r.Repetition, r.Outcome)
 	}
 	in.owner.progress.EndRun(r.active, r.Repetition, r.Outcome, r.Err)
 }

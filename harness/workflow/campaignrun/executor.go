@@ -88,7 +88,8 @@ type Executor struct {
 	parts    map[string]engine.Artifacts
 	campaign *campaign.Campaign
 	// done holds the runs that were completed before the campaign was resumed or merged.
-	done []campaign.CompletedRun
+	done     []campaign.CompletedRun
+	followed *followedRuns
 	// keepsClusters is set while KeepClusters applies.
 	keepsClusters bool
 }
@@ -96,7 +97,8 @@ type Executor struct {
 // New returns an Executor that runs cells with e and reports their progress to tracker.
 func New(e *engine.Engine, tracker *progress.Tracker, stderr io.Writer, o Options, hooks Hooks) *Executor {
 	e.OnProgress = tracker.ReportStep
-	return &Executor{Stderr: stderr, flags: o, hooks: hooks, engine: e, progress: tracker, parts: map[string]engine.Artifacts{}}
+	return &Executor{Stderr: stderr, flags: o, hooks: hooks, engine: e, progress: tracker,
+		parts: map[string]engine.Artifacts{}, followed: &followedRuns{byCell: map[string]followedRun{}}}
 }
 
 // RunPlanFunc runs every cell of a plan, as Executor.RunPlan does.
@@ -122,7 +124,12 @@ func (x *Executor) newSuite(p *plan.Plan) *scheduler.Suite {
 		Plan: p,
 		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
 			under := x.progress.StartRun(c)
-			out, err := x.engine.Run(ctx, c, x.parts[c.Name], repetition)
+			var out *engine.RunResult
+			c, err := x.followed.withCheckpoints(c)
+			if err == nil {
+				out, err = x.engine.Run(ctx, c, x.parts[c.Name], repetition)
+			}
+			x.followed.add(c, repetition, out)
 			x.progress.EndRun(under, repetition, out, err)
 			return out, err
 		},

@@ -119,11 +119,17 @@ func (x *Executor) collectFromJob(ctx context.Context, access *trust.Access, lef
 		within, cancel = context.WithTimeout(ctx, budget)
 		defer cancel()
 	}
-	for { // runs that do not fit in one Job go to the next, which has the same name
-		order, rest, err := job.WorkOrder{ReckonVersion: x.campaign.ReckonVersion, Parallel: x.runsPerPod()}.Fill(left, j.Shards)
+	for { // runs that do not fit in one Job, or follow one of its runs, go to the next, which has the same name
+		ready, waiting := x.followed.takeReady(left)
+		if len(ready) == 0 {
+			return in.results(), nil, nil
+		}
+		order := job.WorkOrder{ReckonVersion: x.campaign.ReckonVersion, Parallel: x.runsPerPod()}
+		order, rest, err := order.Fill(ready, j.Shards)
 		if err != nil {
 			return nil, nil, exit.UsageError(err)
 		}
+		rest = append(rest, waiting...)
 		keep := x.flags.KeepAfterRun && len(rest) == 0
 		found, err := j.Start(ctx, order, keep)
 		if err != nil {

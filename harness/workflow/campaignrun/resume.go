@@ -103,6 +103,9 @@ func (x *Executor) loadRuns(ctx context.Context, c *campaign.Campaign, parallel 
 		return nil, err
 	}
 	x.campaign = c
+	for _, r := range x.done {
+		x.followed.add(r.Cell, r.Repetition, &engine.RunResult{Dir: r.Dir, Run: r.Report})
+	}
 	old, err := x.addOldRuns(nil) // the test may have been killed before it added them
 	if err != nil {
 		return nil, err

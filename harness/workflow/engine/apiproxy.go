@@ -81,25 +81,6 @@ func (s *processRuntime) startProxiedRollouts(ctx context.Context, rec *recorder
 	return hooks, err
 }
 
-// kubeconfigForRollouts returns the cluster's kubeconfig. If the run delays the responses to writes, it
-// starts a proxy and returns the proxy's kubeconfig instead. end closes the proxy.
-func (s *processRuntime) kubeconfigForRollouts(ctx context.Context) (kubeconfig string, end func(), err error) {
-	r := s.run
-	needs := r.repeatable()
-	if needs == nil || needs.WriteDelay == 0 {
-		return r.cluster.Kubeconfig(), func() {}, nil
-	}
-	proxy, err := apiproxy.Start(ctx, apiproxy.Config{
-		Upstream: r.cluster.RESTConfig(), Dir: filepath.Dir(r.cluster.Kubeconfig()), WriteDelay: needs.WriteDelay,
-		Namespace: "-", // matches no request, so none is recorded
-		OnFailure: func(err error) { s.fail(&componentFault{"api-proxy", err}) },
-	})
-	if err != nil {
-		return "", nil, err
-	}
-	return proxy.Kubeconfig(), func() { _ = proxy.Close() }, nil // whatever remains is removed with the cluster
-}
-
 // startProxiedManager restarts kube-controller-manager behind the API proxy.
 func (s *processRuntime) startProxiedManager(ctx context.Context, rec *recorder.Recorder) (controllerHooks, error) {
 	r := s.run

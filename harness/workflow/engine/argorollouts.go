@@ -59,28 +59,21 @@ func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelC
 	if s.run.proxies(scenario.ArgoRollouts) {
 		return s.startProxiedRollouts(ctx, rec)
 	}
+	if s.run.repeatable() != nil {
+		return s.prepareScriptedRollouts(ctx, rec)
+	}
 	first := s.run.cell.Versions[scenario.ArgoRollouts]
-	if s.run.upgrades(scenario.ArgoRollouts) || s.run.repeatable() != nil {
-		kubeconfig, closeProxy, err := s.kubeconfigForRollouts(ctx)
-		if err != nil {
-			return controllerHooks{}, err
-		}
-		releases := &rolloutsUpgrader{runtime: s, rec: rec, kubeconfig: kubeconfig}
+	if s.run.upgrades(scenario.ArgoRollouts) {
+		releases := &rolloutsUpgrader{runtime: s, rec: rec}
 		if err := releases.start(ctx, first); err != nil {
-			closeProxy()
 			return controllerHooks{}, err
 		}
 		go watchPart(ctx, fail, argorollouts.ComponentName, releases.running[0].Process)
 		configure := func(st *driver.Driver) {
 			st.Controller = releases
 			st.ProbeController = releases.probe
-			st.CountRequests = releases.countRequests
 		}
-		end := func() {
-			releases.unwatch()
-			closeProxy()
-		}
-		return controllerHooks{configureDriver: configure, end: end}, nil
+		return controllerHooks{configureDriver: configure, end: releases.unwatch}, nil
 	}
 	started, err := s.startRolloutsRelease(ctx, rec, first, 0)
 	if err != nil {
@@ -104,26 +97,26 @@ func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder
 	if err != nil {
 		return nil, err
 	}
-	ports, err := host.ReservePorts(2)
-	if err != nil {
-		return nil, err
-	}
 	r.progressf("starting Argo Rollouts %s", version)
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	config := argorollouts.Config{
 		Binary: binary, Version: scenario.ModelVersion(version), Kubeconfig: r.cluster.Kubeconfig(),
-		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: instance > 0, InstanceNumber: instance,
+		LogDir: host.LogDir(), LeaderElect: instance > 0, InstanceNumber: instance,
 		OnLogLine: s.logLineHandler(rec, instance), Clock: r.engine.Clock, ExtraArgs: r.traefikFlags(),
-	}
-	if needs := r.repeatable(); needs != nil {
-		config.ExtraArgs = needs.ControllerArgs
 	}
 	if r.shares() {
 		config.WatchNamespace, config.LogDir = r.namespace, r.dir.FilePath(LogDir)
 	}
 	for _, apply := range options {
 		apply(&config)
+	}
+	if config.HealthPort == 0 {
+		ports, err := host.ReservePorts(2)
+		if err != nil {
+			return nil, err
+		}
+		config.HealthPort, config.MetricsPort = ports[0], ports[1]
 	}
 	if err := s.configurePlugins(ctx, host, &config); err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -13,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
@@ -50,51 +50,38 @@ func managerProbe(config *rest.Config, namespace string) (driver.Probe, error) {
 	}, nil
 }
 
+// activityMetrics lists the prefixes of the metrics from which activityOf reads.
+var activityMetrics = []string{"workqueue_adds_total", "workqueue_retries_total", "workqueue_work_duration_seconds",
+	"rollout_reconcile"}
+
 // rolloutsProbe returns a probe that scrapes the metrics of an Argo Rollouts controller.
 func rolloutsProbe(page recorder.MetricsEndpoint, namespace string) driver.Probe {
-	page.NamePrefixes = []string{"workqueue_adds_total", "workqueue_retries_total", "workqueue_work_duration_seconds", "rollout_reconcile"}
+	page.NamePrefixes = activityMetrics
 	return func(ctx context.Context) (driver.Activity, error) {
-		var out driver.Activity
 		samples, err := recorder.MetricsSampler("", 0, page).Sample(ctx) // a new sampler returns every value
-		for _, s := range samples {
-			// A work queue counts an addition only if it leads to a reconcile, so the difference of the
-			// two counters includes the items in progress, which workqueue_depth does not.
-			switch n, ours := int(s.Value), s.Labels["namespace"] == namespace; {
-			case s.Series == "workqueue_adds_total":
-				out.Queued += n
-			case s.Series == "workqueue_work_duration_seconds_count":
-				out.Queued -= n
-				out.Finished += n
-			case s.Series == "workqueue_retries_total": // counts every delayed addition, not only retries
-				out.Timers += n
-			case s.Series == "rollout_reconcile_count" && ours:
-				out.Reconciles += n
-			case s.Series == "rollout_reconcile_error" && ours:
-				out.Failures += n
-			}
-		}
-		return out, err
+		return activityOf(samples, namespace), err
 	}
 }
 
-// countRequests returns the API requests that the newest controller has made, by verb and resource.
-// Requests that failed are counted separately.
-func (c *rolloutsUpgrader) countRequests(ctx context.Context) (map[string]int, error) {
-	if err := c.CheckRunning(); err != nil {
-		return nil, err
-	}
-	page := recorder.MetricsEndpoint{URL: c.running[len(c.running)-1].MetricsURL,
-		NamePrefixes: []string{"controller_clientset_k8s_request_total"}}
-	samples, err := recorder.MetricsSampler("", 0, page).Sample(ctx)
-	out := map[string]int{}
+func activityOf(samples []recording.Sample, namespace string) (out driver.Activity) {
 	for _, s := range samples {
-		request := s.Labels["verb"] + " " + s.Labels["kind"]
-		if code := s.Labels["status_code"]; !strings.HasPrefix(code, "2") {
-			request += " with status " + code
+		// A work queue counts an addition only if it leads to a reconcile, so the difference of the
+		// two counters includes the items in progress, which workqueue_depth does not.
+		switch n, ours := int(s.Value), s.Labels["namespace"] == namespace; {
+		case s.Series == "workqueue_adds_total":
+			out.Queued += n
+		case s.Series == "workqueue_work_duration_seconds_count":
+			out.Queued -= n
+			out.Finished += n
+		case s.Series == "workqueue_retries_total": // counts every delayed addition, not only retries
+			out.Timers += n
+		case s.Series == "rollout_reconcile_count" && ours:
+			out.Reconciles += n
+		case s.Series == "rollout_reconcile_error" && ours:
+			out.Failures += n
 		}
-		out[request] += int(s.Value)
 	}
-	return out, err
+	return out
 }
 
 // probe queries the newest controller.

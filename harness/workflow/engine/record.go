@@ -57,7 +57,11 @@ var kubernetesUpgradeResources = []schema.GroupVersionResource{
 func (r *run) resources() []recorder.Resource {
 	if needs := r.repeatable(); needs != nil {
 		return lists.Map(needs.Resources, func(res scenario.Resource) recorder.Resource {
-			return recorder.Resource{GVR: res.GroupVersionResource, Namespace: r.namespace}
+			out := recorder.Resource{GVR: res.GroupVersionResource, Trim: recorder.TrimObject} // whole, to be restored
+			if !res.IsClusterScoped {
+				out.Namespace = r.namespace
+			}
+			return out
 		})
 	}
 	out := inNamespace(r.recordedNamespace(), workloadResources)
@@ -344,6 +348,7 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 		ReportProgress: func(step string) { r.progressf("%s", step); disturber.at(step) }, Versions: r.parts.versions(r.cell),
 	}
 	r.runtime.configureDriver(ctx, fail, rec, st)
+	r.configureRepeatable(st)
 	if st.ProbeManager, err = managerProbe(r.cluster.RESTConfig(), r.namespace); err != nil {
 		return err
 	}

@@ -21,8 +21,7 @@ type rolloutsUpgrader struct {
 	rec     *recorder.Recorder
 
 	// running lists the controllers that were started and not stopped, oldest first.
-	running    []*runningController
-	kubeconfig string
+	running []*runningController
 	// started counts all controllers ever started.
 	started int
 	// version is that of the controller that was started last. It may be a source directory.
@@ -45,16 +44,13 @@ func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	if r := c.runtime.run; r.scenario.UsesLeaderElection(r.params) {
 		instance = c.started
 	}
-	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, c.version, instance,
-		func(config *argorollouts.Config) { config.Kubeconfig = c.kubeconfig })
+	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, c.version, instance)
 	if err != nil {
 		return err
 	}
 	sampling, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	c.running = append(c.running, &runningController{Controller: controller, unwatch: cancel})
-	if c.runtime.run.repeatable() == nil {
-		go c.rec.RunSampler(sampling, metricsOf(controller))
-	}
+	go c.rec.RunSampler(sampling, metricsOf(controller))
 	return nil
 }
 
@@ -92,7 +88,11 @@ func (c *rolloutsUpgrader) Install(ctx context.Context, version string) error {
 }
 
 func (c *rolloutsUpgrader) Start(ctx context.Context, version string) error {
-	err := c.start(ctx, version)
+	return asUnhealthy(ctx, c.start(ctx, version))
+}
+
+// asUnhealthy marks the error of a controller's start as driver.ErrNotReached, if the controller is at fault.
+func asUnhealthy(ctx context.Context, err error) error {
 	_, crashed := errors.AsType[*process.ExitError](err)
 	if crashed || errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return fmt.Errorf("waiting for a healthy controller: %w: %w", driver.ErrNotReached, err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/bounded"
@@ -85,6 +86,7 @@ func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
 		return "", fmt.Errorf("creating the run directory: %w", err)
 	}
 	dir := RunDir(path)
+	p.Checkpoints = nil
 	if err := atomicfile.WriteJSON(dir.FilePath(PlanFile), p); err != nil {
 		return dir, fmt.Errorf("writing the run's plan: %w", err)
 	}
@@ -211,4 +213,14 @@ func ReadHeader(dir RunDir) (recording.Header, error) {
 		return h, fmt.Errorf("%s: %w", dir.FilePath(RecordingFile), err)
 	}
 	return h, nil
+}
+
+// ReadCheckpoints returns the state before each step of a repeatable run.
+func (d RunDir) ReadCheckpoints() ([]recording.Checkpoint, error) {
+	f, err := os.Open(d.FilePath(RecordingFile))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return states.ReadCheckpoints(f)
 }

@@ -61,6 +61,10 @@ type Cell struct {
 	Withheld       []userobjects.Withheld `json:"-"`
 	// Role is set for the cells of a gate.
 	Role Role `json:"role,omitzero"`
+	// Follows is set if each move starts from the state that another run had before it.
+	Follows Follows `json:"follows,omitzero"`
+	// Checkpoints holds those states. It is set for one run, and is not part of the plan.
+	Checkpoints []recording.Checkpoint `json:"checkpoints,omitempty"`
 	// Rerun is set if a gate added the cell to repeat another one.
 	Rerun Rerun `json:"rerun,omitzero"`
 	// Attempt is set by the scheduler for one run. It is not part of the plan.

@@ -121,7 +121,7 @@ func (p *Plan) Hash() string {
 	planned := *p
 	planned.Cells = slices.DeleteFunc(slices.Clone(p.Cells), Cell.IsRerun)
 	for i := range planned.Cells {
-		planned.Cells[i].Role = Role{} // it follows from the order of the cells
+		planned.Cells[i].Role, planned.Cells[i].Follows = Role{}, Follows{} // the order of the cells decides them
 	}
 	raw, err := json.Marshal(planned)
 	if err != nil {

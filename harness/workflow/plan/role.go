@@ -1,5 +1,10 @@
 package plan
 
+import (
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
 // A Side is the part of a gate that a cell belongs to.
 type Side string
 
@@ -15,4 +20,23 @@ type Role struct {
 	Side Side `json:"side"`
 	// Case is the number of a case whose states are compared, from 1. It is 0 for other cells.
 	Case int `json:"case,omitempty"`
+}
+
+// Follows names the cell whose run has the states from which another run starts its moves.
+type Follows struct {
+	Cell string `json:"cell"`
+	// Steps lists the steps to repeat on the same version, by their numbers. If it is empty, the run makes all steps.
+	Steps []int `json:"steps,omitempty"`
+}
+
+// Select returns the states that a run starts from, among all of the followed run.
+func (f Follows) Select(all []recording.Checkpoint) (out []recording.Checkpoint) {
+	if len(f.Steps) == 0 {
+		return all
+	}
+	byNumber := lists.IndexBy(all, func(c recording.Checkpoint) int { return c.Move.Number })
+	for _, number := range f.Steps {
+		out = append(out, byNumber[number]...)
+	}
+	return out
 }

@@ -97,31 +97,6 @@ func (r *Scheduler) startWorkers() {
 	})
 }
 
-// runQueue runs the cells of one queue of a batch.
-func (r *Scheduler) runQueue(batch plan.Batch, q plan.Queue) {
-	slots := make(chan struct{}, q.ConcurrentRuns)
-	var workers sync.WaitGroup
-	for _, c := range q.Cells {
-		t := r.taskOf(c)
-		for _, n := range r.suite.repetitions(c) {
-			slots <- struct{}{}
-			if batch.BacksOff {
-				r.pacer.backOff(t.ctx, func() int { return len(slots) - 1 })
-			}
-			isAlone, done := !batch.HasOverlap(), func() {}
-			if batch.IsPaced && !isAlone {
-				isAlone, done = r.pacer.admit(t.ctx, c)
-			}
-			workers.Go(func() {
-				r.finishOrDefer(t, r.run(t, n, recording.Attempt{Overlaps: !isAlone && c.IsSensitiveToLoad()}))
-				done()
-				<-slots
-			})
-		}
-	}
-	workers.Wait()
-}
-
 // finishOrDefer stores a result, unless the run has to be repeated alone.
 func (r *Scheduler) finishOrDefer(t *task, result Result) {
 	if result.Err != nil || !result.Outcome.NeedsRepeat() || t.ctx.Err() != nil {

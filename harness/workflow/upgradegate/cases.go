@@ -10,38 +10,40 @@ import (
 	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/judge/states"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/repeatable/casegen"
 	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
-// A Case is a test case whose states are compared, with its runs on both versions.
+// A Case is a test case whose states are compared, with its runs on both versions. The old version makes its script
+// once. That run is the reference, and all others start each move from the state that it had.
 type Case struct {
 	// Number is the case's position among those of its seed, from 1.
 	Number   int
 	Params   statescript.Params
 	Old, New Side
+	// failure says why a run has not reached the end of the script, if one has not.
+	failure string
 	// rounds counts how often Reruns has chosen the case.
 	rounds int
 	// variants holds the smaller cases that were run to shrink this one, by their parameters.
 	variants map[string]*Case
-	// compared caches the result of Compare for comparedRuns runs.
-	compared     states.Comparison
-	comparedRuns int
+	// compared caches the result of Compare.
+	compared *states.Comparison
 }
 
 // A Side is a case on one version.
 type Side struct {
 	Cell plan.Cell
 	Runs []states.Run
+	// source names the cell whose run has the states from which single steps are repeated.
+	source string
 	// reruns is the number of the latest rerun cell.
 	reruns int
-}
-
-func (s *Side) longestRun() states.Run {
-	return slices.MaxFunc(s.Runs, func(a, b states.Run) int { return len(a.Moves) - len(b.Moves) })
 }
 
 // sideOf returns the side that one of the case's cells belongs to.
@@ -52,18 +54,20 @@ func (c *Case) sideOf(cell plan.Cell) *Side {
 	return &c.New
 }
 
-// Add adds the run of one of the case's cells. run is nil if it has not taken place.
+// Add adds the run of one of the case's cells, after the run that it follows. run is nil if it has not taken place.
 func (c *Case) Add(cell plan.Cell, run *engine.RunResult) error {
 	side := c.sideOf(cell)
 	side.reruns = max(side.reruns, cell.Rerun.Number)
 	if cell.Rerun.IsVariant {
-		side = c.addVariant(paramsOf(cell)).sideOf(cell)
+		c = c.addVariant(paramsOf(cell))
 	}
 	if run == nil || run.Run.SeriesSet == nil { // it has no recording
 		return nil
 	}
 	read, err := readStates(run)
-	side.Runs = append(side.Runs, read)
+	if err == nil {
+		c.addRun(cell, run.Run.Header.Repetition, read)
+	}
 	return err
 }
 
@@ -73,23 +77,68 @@ func readStates(run *engine.RunResult) (states.Run, error) {
 		return states.Run{}, err
 	}
 	defer f.Close()
-	return states.ReadRun(f, run.Run.Verdict, run.Run.SeriesSet)
+	v := run.Run.Verdict
+	read, err := states.ReadRun(f, v, run.Run.SeriesSet)
+	hasExited := len(read.Steps) > 0 && read.Steps[len(read.Steps)-1].Outcome == recording.ControllerExited
+	if read.Failure == "" && !campaign.IsFinalOutcome(v.Outcome) && !hasExited {
+		read.Failure = cmp.Or(append(slices.Clone(v.Reasons), "the run has ended early")...)
+	}
+	return read, err
+}
+
+// addRun leaves out a run that has started its moves from other states than those of the reference.
+func (c *Case) addRun(cell plan.Cell, repetition int, run states.Run) {
+	side, follows := c.sideOf(cell), cell.Follows.Cell
+	run.IsRerun = len(cell.Follows.Steps) > 0
+	c.failure, c.compared = cmp.Or(run.Failure, c.failure), nil
+	switch isWhole := !run.IsRerun && run.Failure == "" && repetition <= 1; {
+	case run.IsLegacy && c.Old.source == "":
+	case run.IsLegacy, follows == "" && side == &c.New:
+		return
+	case follows == "" && isWhole:
+		c.Old.source, c.Old.Runs, c.New.source, c.New.Runs = cell.Name, nil, "", nil
+	case cmp.Or(follows, cell.Name) != c.Old.source && follows != c.New.source, c.Old.source == "":
+		return
+	case side == &c.New && !run.IsRerun && repetition <= 1 && (isWhole || c.New.source == ""):
+		c.New.source = cell.Name
+	}
+	side.Runs = append(side.Runs, run)
 }
 
 // Compare compares the runs so far.
 func (c *Case) Compare() states.Comparison {
-	if runs := len(c.Old.Runs) + len(c.New.Runs); runs != c.comparedRuns {
-		c.compared, c.comparedRuns = states.Compare(c.Old.Runs, c.New.Runs, len(c.Params.Script)), runs
+	if c.compared == nil {
+		c.compared = new(states.Compare(c.Old.Runs, c.New.Runs))
 	}
-	return c.compared
+	return *c.compared
 }
 
+// forGrouping returns the comparison of the case, without the problems of both versions that its script has caused.
 func (c *Case) forGrouping() changes.Case {
 	out := changes.Case{Number: c.Number, Fields: casegen.FieldsOf(c.Params), Comparison: c.Compare()}
 	out.Problems = lists.Filter(out.Problems, func(d states.Difference) bool {
-		harm := d.Changes[0]
-		return harm.Object != states.GuardsObject || c.Params.IsControllerAtFault(harm.Field, d.Move)
+		made := c.madeMoves(d.Move)
+		return made.IsControllerAtFault(d.Harm[0].Guarantee)
 	})
+	return out
+}
+
+// madeMoves returns the case with the moves that the reference has made up to a step, or all of them for the step 0.
+func (c *Case) madeMoves(last int) statescript.Params {
+	out := c.Params
+	reference := c.Old.Runs[0]
+	if reference.IsLegacy {
+		out.Script = out.Script[:cmp.Or(min(last, len(out.Script)), len(out.Script))]
+		return out
+	}
+	out.Script, out.Upgrades = nil, false
+	for _, step := range reference.Steps {
+		var m statescript.Move
+		_ = json.Unmarshal(step.Script, &m) // the run has written it
+		if step.Number == last || step.Outcome != recording.MoveSkipped && (last == 0 || step.Number < last) {
+			out.Script = append(out.Script, m)
+		}
+	}
 	return out
 }
 
@@ -98,47 +147,43 @@ func caseNumbered(cases []*Case, number int) *Case {
 	return found
 }
 
-// rerun returns a new cell that is like the side's, with other parameters.
-func (s *Side) rerun(own, params statescript.Params) plan.Cell {
+// rerun returns a new cell that is like the side's.
+func (s *Side) rerun(follows plan.Follows) plan.Cell {
 	s.reruns++
-	cell := withParams(s.Cell, own, params)
-	cell.Rerun = plan.Rerun{Of: cell.Name, Number: s.reruns}
+	cell := s.Cell
+	cell.Rerun, cell.Follows = plan.Rerun{Of: cell.Name, Number: s.reruns}, follows
 	cell.Name = fmt.Sprintf("%s rerun %d", cell.Name, s.reruns)
 	cell.Repetitions = 1
 	return cell
 }
 
-func withParams(cell plan.Cell, own, params statescript.Params) plan.Cell {
-	cell.ExpectedDurationSec *= float64(len(params.Script)) / float64(len(own.Script))
-	cell.Params, _ = json.Marshal(params) // they were planned from JSON
-	return cell
+// rerunBoth returns the cells of a new reference, and of a run of the new version that follows it.
+func (c *Case) rerunBoth() []plan.Cell {
+	reference := c.Old.rerun(plan.Follows{})
+	return []plan.Cell{reference, c.New.rerun(plan.Follows{Cell: reference.Name})}
 }
 
-// firstMoves returns the case's parameters with the start of its script, which has at least one move.
-func (c *Case) firstMoves(moves int) statescript.Params {
-	out := c.Params
-	out.Script = out.Script[:min(max(moves, 1), len(out.Script))]
-	return out
-}
-
-// Shortened returns a copy of the case with at most the given number of moves, and the old version's runs.
-func (c *Case) Shortened(moves int) *Case {
-	params := c.firstMoves(moves)
-	return &Case{Number: c.Number, Params: params,
-		Old: Side{Cell: withParams(c.Old.Cell, c.Params, params), Runs: slices.Clone(c.Old.Runs)},
-		New: Side{Cell: withParams(c.New.Cell, c.Params, params)}}
-}
-
-func caseResults(cases []*Case) (out []gate.CaseResult) {
-	for _, c := range cases {
-		result := gate.CaseResult{Number: c.Number, Scenario: c.New.Cell.Scenario, Provider: c.New.Cell.Provider,
-			Features: c.Params.Features, Comparison: c.Compare()}
+func caseResults(cases []*Case) []gate.CaseResult {
+	return lists.Map(cases, func(c *Case) gate.CaseResult {
+		out := gate.CaseResult{Number: c.Number, Scenario: c.New.Cell.Scenario, Provider: c.New.Cell.Provider,
+			Features: c.Params.Features, Comparison: c.Compare(), Failure: c.failure}
 		runs := slices.Concat(c.Old.Runs, c.New.Runs)
-		result.HasNoPods = result.IsComplete && !slices.ContainsFunc(runs, states.Run.HasPods)
-		for _, r := range runs {
-			result.Failure = cmp.Or(result.Failure, r.Failure)
+		out.HasNoPods = out.IsComplete && !slices.ContainsFunc(runs, states.Run.HasPods)
+		if out.FirstEnding != "" {
+			out.MissingMoves += len(c.Params.Script.Certain()) - 1
 		}
-		out = append(out, result)
+		return out
+	})
+}
+
+// Shortened returns a copy of the case with the first steps of its reference, and no other run.
+func (c *Case) Shortened(steps int) *Case {
+	out := &Case{Number: c.Number, Params: c.Params, Old: c.Old, New: Side{Cell: c.New.Cell}}
+	out.Old.Runs = nil
+	if c.Old.source != "" {
+		reference := c.Old.Runs[0]
+		reference.Steps = reference.Steps[:min(steps, len(reference.Steps))]
+		out.Old.Runs = []states.Run{reference}
 	}
 	return out
 }

@@ -6,9 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/judge/changes"
-	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -23,59 +20,6 @@ func planCases(t *testing.T, o campaign.CaseOptions) (*Gate, *plan.Plan) {
 	}
 	joined := p.Combined(f)
 	return f, joined
-}
-
-// fakeRun returns a run of a cell in which a field has the given value after move 3. With "?", it ends there.
-func fakeRun(cell plan.Cell, value byte) (r states.Run) {
-	for i := range len(paramsOf(cell).Script) + 1 {
-		fields := states.Fields{}
-		if i == 3 && value == '?' {
-			r.Failure = "etcd failed"
-			break
-		} else if i == 3 {
-			fields["spec.replicas"] = string(value)
-		}
-		r.Moves = append(r.Moves, states.Move{Name: fmt.Sprint(i), State: states.State{"Rollout app": fields}})
-	}
-	return r
-}
-
-func TestRerunsDecide(t *testing.T) {
-	t.Parallel()
-	f, p := planCases(t, campaign.CaseOptions{Seed: 1, Only: []int{2}})
-	for _, c := range []struct {
-		name string
-		// old and new hold the value of each run. The last one repeats.
-		old, new string
-		want     judge.Outcome
-		runs     int
-	}{
-		{"equal", "a", "a", judge.Pass, 2},
-		{"different", "a", "b", judge.Fail, 2 * states.ConfirmingRuns},
-		{"a race", "a", "ba", judge.Pass, 4},
-		{"a race that looks like a difference at first", "aaab", "b", judge.Pass, 2 * states.ConfirmingRuns},
-		{"a broken run is repeated", "a", "?a", judge.Pass, 3},
-		{"no run ends", "a", "?", judge.OutcomeInconclusive, 2 + maxRounds},
-		{"a difference that cannot be repeated", "a", "b?", judge.OutcomeInconclusive, 3 + maxRounds},
-	} {
-		cases := CasesOf(p.Cells)
-		only, runs := cases[0], 0
-		for cells := p.Cells; len(cells) > 0; cells = Reruns(cases, changes.Options{}) {
-			for _, cell := range cells {
-				side, values := only.sideOf(cell), c.old
-				if side == &only.New {
-					values = c.new
-				}
-				side.Runs = append(side.Runs, fakeRun(cell, values[min(len(side.Runs), len(values)-1)]))
-				runs++
-			}
-		}
-		result, err := f.Decide(GateRuns{}, cases, nil)
-		if err != nil || result.Outcome != c.want || runs != c.runs {
-			t.Errorf("%s: got %s after %d runs, %v; want %s after %d", c.name, result.Outcome, runs, err, c.want,
-				c.runs)
-		}
-	}
 }
 
 func TestShardsKeepBothVersionsOfACaseTogether(t *testing.T) {

@@ -15,13 +15,19 @@ import (
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/repeatable/casegen"
+	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
+// Releases returns the options that select the known changes between the gate's versions.
+func (f *Gate) Releases() changes.Options {
+	return changes.Options{Component: f.Component, OldRelease: scenario.ModelVersion(f.OldVersion),
+		NewRelease: scenario.ModelVersion(f.NewVersion)}
+}
+
 // changeOptions returns what decides whether a change between the gate's versions is expected.
-func (f *Gate) changeOptions() (changes.Options, error) {
-	accept, err := f.acceptances()
-	o := changes.Options{Component: f.Component, OldRelease: scenario.ModelVersion(f.OldVersion),
-		NewRelease: scenario.ModelVersion(f.NewVersion), Accept: accept}
+func (f *Gate) changeOptions() (o changes.Options, err error) {
+	o = f.Releases()
+	o.Accept, err = f.acceptances()
 	if f.Cases != nil {
 		o.Workloads, o.HasAllWorkloads = f.Cases.Workloads, len(f.Cases.Workloads) > 0 && len(f.Cases.Unread) == 0
 	}
@@ -52,13 +58,21 @@ func (f *Gate) addCases(d *gate.Decision, cases []*Case) (notes []string, err er
 	return notes, nil
 }
 
-// addExamples gives each entry the smallest case that has shown it, and a command that repeats that.
+// addExamples gives each entry the smallest case that has shown it, and a command that runs a drill which has.
 func (f *Gate) addExamples(entries []changes.Entry, cases []*Case, o changes.Options) (err error) {
-	for i, e := range entries {
-		s := shrink(e, cases, o)
-		entries[i].SetExample(s.example, s.needs, o)
-		entries[i].Script = s.smallest.Script.Phrases()
-		if entries[i].Command, err = f.prepareRepeat(e.ID, s); err != nil {
+	for i := range entries {
+		e := &entries[i]
+		source := caseNumbered(cases, e.Example.Case)
+		made, drill := source.madeMoves(e.Example.Move), source.Params
+		if s := shrink(*e, cases, o); s.isShown {
+			e.SetExample(s.example, s.needs, o)
+			source, made, drill = s.source, s.smallest, s.smallest
+		}
+		e.Script = made.Script.Phrases()
+		if !e.IsSteady() || source.Old.Runs[0].IsLegacy { // this release would not make the same moves
+			continue
+		}
+		if e.Command, err = f.prepareRepeat(*e, source.Number, drill); err != nil {
 			return err
 		}
 	}
@@ -69,7 +83,7 @@ func (f *Gate) addExamples(entries []changes.Entry, cases []*Case, o changes.Opt
 const changesDir = "changes"
 
 // prepareRepeat returns a command that shows a change again. In a campaign, it saves the drill that the command runs.
-func (f *Gate) prepareRepeat(id string, s *shrinking) ([]string, error) {
+func (f *Gate) prepareRepeat(e changes.Entry, number int, drill statescript.Params) ([]string, error) {
 	command := []string{"reckon", "gate", f.Component, f.OldVersion, f.NewVersion}
 	if f.KubernetesVersion != "" {
 		command = append(command, "--kubernetes", f.KubernetesVersion)
@@ -77,16 +91,16 @@ func (f *Gate) prepareRepeat(id string, s *shrinking) ([]string, error) {
 	switch {
 	case f.Cases == nil:
 		return append(command, "--drill", f.Drill, "--skip-upgrade"), nil
-	case f.isUserCase(s.source.Number) && (f.campaignDir == "" || s.entry.Known != nil):
+	case f.isUserCase(number) && (f.campaignDir == "" || e.Known != nil):
 		// Whether a known change fails can depend on the user's Rollouts.
 		reference, flag := f.userRollouts()
 		return append(command, "--seed", fmt.Sprint(f.Cases.Seed), flag, reference), nil
 	case f.campaignDir == "":
-		return append(command, "--seed", fmt.Sprint(f.Cases.Seed), "--case", strconv.Itoa(s.source.Number)), nil
+		return append(command, "--seed", fmt.Sprint(f.Cases.Seed), "--case", strconv.Itoa(number)), nil
 	}
-	file := filepath.Join(f.campaignDir, changesDir, id+".yaml")
-	s.smallest.Features, s.smallest.Notes = nil, nil
-	entry := drillEntry{Name: s.smallest.ScenarioName(), Params: s.smallest}
+	file := filepath.Join(f.campaignDir, changesDir, e.ID+".yaml")
+	drill.Features, drill.Notes = nil, nil
+	entry := drillEntry{Name: drill.ScenarioName(), Params: drill}
 	// JSONToYAML accepts any YAML. It turns the entry's one line into blocks that a user can edit.
 	text, err := yaml.JSONToYAML(drillOf("change", []drillEntry{entry}))
 	if err == nil {
@@ -96,7 +110,7 @@ func (f *Gate) prepareRepeat(id string, s *shrinking) ([]string, error) {
 		err = atomicfile.WriteFile(file, text)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("saving the drill of the change %s: %w", id, err)
+		return nil, fmt.Errorf("saving the drill of the change %s: %w", e.ID, err)
 	}
 	return append(command, "--drill", file, "--skip-upgrade"), nil
 }

@@ -90,7 +90,8 @@ func (f *Gate) Decide(sides GateRuns, cases []*Case, codes []int, more ...gate.C
 	if f.Istio.Against != "" {
 		oldName, newName = f.Istio.Against, "the working tree"
 	}
-	c, err := resolve.CompareRunSets(oldName, sides[plan.SideOld], newName, sides[plan.SideNew], compare.Options{Mesh: mesh})
+	c, err := resolve.CompareRunSets(oldName, sides[plan.SideOld], newName, sides[plan.SideNew],
+		compare.Options{Mesh: mesh})
 	if err != nil {
 		return report.GateResult{}, err
 	}
@@ -148,12 +149,16 @@ func (f *Gate) manifest(p *plan.Plan) campaign.Manifest {
 
 // gateOf returns the gate that started a campaign.
 func gateOf(m *campaign.Manifest) Gate {
+	var cases *campaign.CaseOptions
+	if m.Gate.Cases != nil {
+		cases = new(*m.Gate.Cases) // planning changes them
+	}
 	return Gate{
 		Overrides: m.OverridesForResume(), Drill: m.Drill, Component: m.Gate.Component, OldVersion: m.Gate.OldVersion,
 		NewVersion: m.Gate.NewVersion, oldQuery: m.Gate.OldQuery, newQuery: m.Gate.NewQuery,
 		ManifestsPath: m.Gate.ManifestsPath, BaselinesDir: m.Gate.BaselinesDir,
 		MaxSearchedScripts: m.Gate.SearchCellCount,
-		Chaos:              m.Gate.Chaos, Istio: m.Gate.Istio, Settings: m.Gate.Settings, Cases: m.Gate.Cases,
+		Chaos:              m.Gate.Chaos, Istio: m.Gate.Istio, Settings: m.Gate.Settings, Cases: cases,
 		SkipsUpgrade: m.Gate.SkipsUpgrade,
 	}
 }
@@ -175,7 +180,12 @@ func (f *Gate) Resume(ctx context.Context, x *campaignrun.Executor, name string,
 			return nil, err
 		}
 		joined = p.Combined(f)
-		joined.Cells = append(joined.Cells, lists.Filter(c.Plan.Cells, plan.Cell.IsRerun)...)
+		isStored := plan.Cell.IsRerun
+		if hasEarlierCases(&c.Manifest) {
+			f.Cases, isStored = c.Gate.Cases, isCase
+			joined.Cells = slices.DeleteFunc(joined.Cells, isCase)
+		}
+		joined.Cells = append(joined.Cells, lists.Filter(c.Plan.Cells, isStored)...)
 		return joined, nil
 	})
 	if err != nil && f.HasNothingNewer() {

@@ -70,14 +70,18 @@ func entryOf(number int, params statescript.Params) drillEntry {
 // generate returns a drill of the generated cases, and of those for the user's Rollouts.
 func (f *Gate) generate() (*drills.Drill, error) {
 	numbers := f.Cases.Numbers()
-	all := casegen.TableOf(f.Component).Generate(f.Cases.Seed, slices.Max(numbers))
+	all := casegen.TableOf(f.Component).Generate(f.Cases.Seed, slices.Max(numbers), f.Releases().NewFields()...)
 	own, err := f.userEntries(len(all) + 1)
 	if err != nil {
 		return nil, err
 	}
 	name := generatedDrills[f.Component]
 	entries := lists.Map(numbers, func(n int) drillEntry { return entryOf(n, all[n-1]) })
-	return drills.Load(name, drillOf(name, append(entries, own...)))
+	entries = append(entries, own...)
+	for i := range entries {
+		entries[i].Params.Upgrades = !f.SkipsUpgrade
+	}
+	return drills.Load(name, drillOf(name, entries))
 }
 
 // CasesOf returns the cases among a gate's cells, without runs.
@@ -152,4 +156,12 @@ func (f *Gate) rerunCases(ctx context.Context, x *campaignrun.Executor,
 		err = cmp.Or(err, readErr)
 	}
 	return all, codes, err
+}
+
+// hasEarlierCases reports whether a release has stored a gate in which each version made the scripts by itself. This
+// release would generate other cases for it.
+func hasEarlierCases(m *campaign.Manifest) bool {
+	isNewCase := func(c plan.Cell) bool { return c.Role.Case > 0 && c.Role.Side == plan.SideNew }
+	i := slices.IndexFunc(m.Plan.Cells, isNewCase)
+	return i >= 0 && m.Plan.Cells[i].Follows.Cell == ""
 }

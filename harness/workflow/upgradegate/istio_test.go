@@ -147,9 +147,11 @@ func TestIstioGateExitCodes(t *testing.T) {
 		"fail only on breaking":  {onlyBreaking, sides, exit.CodePass, "--fail-on behavior"},
 		"all accepted in a file": {acceptAll, sides, exit.CodePass, "that you have not accepted"},
 		"same recording":         {Gate{}, runsOf(old, old), exit.CodePass, "no proxy's configuration changes"},
-		"repeated runs":          {acceptAll, runsOf(slices.Repeat(old, 2), slices.Repeat(new, 2)), exit.CodePass, "PASSED"},
-		"no configuration":       {acceptAll, runsOf(old, []report.RunData{truncated}), exit.CodeInconclusive, "has no valid run"},
-		"no run":                 {acceptAll, runsOf(old, nil), exit.CodeInconclusive, "UNDECIDED"},
+		"repeated runs": {acceptAll, runsOf(slices.Repeat(old, 2), slices.Repeat(new, 2)),
+			exit.CodePass, "PASSED"},
+		"no configuration": {acceptAll, runsOf(old, []report.RunData{truncated}),
+			exit.CodeInconclusive, "has no valid run"},
+		"no run": {acceptAll, runsOf(old, nil), exit.CodeInconclusive, "UNDECIDED"},
 	} {
 		c.gate.SetTarget("istio", april, august)
 		result, err := c.gate.Decide(c.sides, nil, nil)

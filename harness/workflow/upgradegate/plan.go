@@ -12,7 +12,6 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/manifest/rolloutvalidation"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
@@ -30,15 +29,22 @@ type GatePlan struct {
 }
 
 // Combined merges the plans for the old version, the new version and the upgrade into one, and gives each cell
-// its role.
+// its role. The new version's run of a case follows the old one's.
 func (p GatePlan) Combined(f *Gate) *plan.Plan {
 	if f.BaselinesDir != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill, Resolved: p.old.Resolved}
 	}
 	all := plan.InterleavePlans(f.withRoles(p.old, plan.SideOld), f.withRoles(p.new, plan.SideNew),
 		f.withRoles(p.upgrades, plan.SideUpgrade))
+	references := map[int]string{}
+	for i, c := range all.Cells {
+		if c.Role.Case > 0 {
+			all.Cells[i].Follows.Cell = references[c.Role.Case]
+			references[c.Role.Case] = c.Name
+		}
+	}
 	// The upgrade takes longest, so start it first. Otherwise it would run alone at the end.
-	if i := slices.IndexFunc(all.Cells, func(c plan.Cell) bool { return c.Role.Side == plan.SideUpgrade }); i > 0 {
+	if i := slices.IndexFunc(all.Cells, isUpgrade); i > 0 {
 		all.Cells = slices.Concat(all.Cells[i:i+1], all.Cells[:i], all.Cells[i+1:])
 	}
 	return all
@@ -246,59 +252,6 @@ func planVersion(d *drills.Drill, o plan.Overrides, component, version string) (
 		return nil, fmt.Errorf("drill %s does not use %s; choose a drill that does", d.Metadata.Name, component)
 	}
 	return p, nil
-}
-
-// upgradeScenarios maps a component to the scenario that upgrades it while idle workloads are
-// deployed. These scenarios take the two versions and the manifests as parameters.
-var upgradeScenarios = map[string]string{scenario.ArgoRollouts: "upgrade-noop", scenario.Kubernetes: "kubernetes-upgrade"}
-
-// planUpgrade plans the upgrade from the old version to the new one, if the component has a
-// scenario for that. These cells use both versions, so they are not compared with other cells.
-func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
-	name, way := upgradeScenarios[f.Component], intermediateReleases(f.OldVersion, f.NewVersion)
-	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --manifests.
-	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !scenario.IsNewerRelease(f.NewVersion, f.OldVersion))
-	if name == "" || far && f.ManifestsPath == "" {
-		if f.ManifestsPath != "" {
-			return nil, fmt.Errorf("%s is not supported for %s; it works only for argo-rollouts and kubernetes, "+
-				"and for istio without --drill", f.manifestsFlag(), f.Component)
-		}
-		return &plan.Plan{}, nil
-	}
-	d := drills.ForScenario(name)
-	o := plan.Overrides{
-		ParamAssignments: []string{"from=" + f.OldVersion, "to=" + f.NewVersion},
-		Versions:         f.Versions, KubernetesVersion: f.KubernetesVersion, Provider: f.Provider, NodeImage: f.NodeImage,
-		Repetitions: f.Repetitions, Parallel: f.Parallel,
-		DefaultKubernetes: f.DefaultKubernetes, DefaultPrometheus: f.DefaultPrometheus, RealTime: f.RealTime, Resolver: f.Resolver,
-	}
-	if f.Component == scenario.Kubernetes {
-		o.ParamAssignments = append(o.ParamAssignments, "through=["+strings.Join(way, ", ")+"]")
-	} else {
-		d.Spec.Cluster.KubernetesVersion = beside.Spec.Cluster.KubernetesVersion
-	}
-	if f.ManifestsPath != "" {
-		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.manifestsReference()), map[string]string{"fleet": f.manifestsFlag()}
-	} else if f.Component == scenario.ArgoRollouts && f.RolloutPath != "" && f.RolloutPath != "-" {
-		// The sample Rollouts must not decide a gate on the user's Rollout.
-		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.RolloutPath), map[string]string{"fleet": "--rollout"}
-	}
-	return plan.New(d, o, rolloutvalidation.Validator)
-}
-
-// intermediateReleases returns the latest known Kubernetes release of each minor version between
-// from and to. A control plane is upgraded one minor version at a time.
-func intermediateReleases(from, to string) []string {
-	newest := map[string]string{}
-	for _, v := range toolchain.ComponentByName(scenario.Kubernetes).Known {
-		minor := semver.MajorMinor(v)
-		between := scenario.IsNewerRelease(minor, semver.MajorMinor(scenario.ModelVersion(from))) &&
-			scenario.IsNewerRelease(semver.MajorMinor(scenario.ModelVersion(to)), minor)
-		if between && (newest[minor] == "" || scenario.IsNewerRelease(v, newest[minor])) {
-			newest[minor] = v
-		}
-	}
-	return slices.SortedFunc(maps.Values(newest), semver.Compare)
 }
 
 // gateSearchMoves is the maximum number of user actions in a sequence that `reckon gate --search`

@@ -1,24 +1,35 @@
 package upgradegate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
+	"path/filepath"
 	"reflect"
 	"slices"
 
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/parallel"
+	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/resolve"
+	"reckon.dev/reckon/harness/workflow/scheduler"
 )
 
 // DecideRecorded decides from the recordings in dir. Both versions and the upgrade must have been recorded.
 func (f *Gate) DecideRecorded(ctx context.Context, dir string, p GatePlan, printResult PrintGateFunc) error {
-	cases := CasesOf(p.Combined(f).Cells)
-	if err := f.addRecordedRuns(ctx, dir, cases); err != nil {
+	cells := p.Combined(f).Cells
+	if earlier := f.findEarlierGate(dir, p.new.Drill); earlier != nil {
+		cells, f.Cases = earlier.Plan.Cells, earlier.Gate.Cases
+		p.upgrades = &plan.Plan{Drill: p.upgrades.Drill, Cells: lists.Filter(cells, isUpgrade)}
+	}
+	cases := CasesOf(cells)
+	if err := f.addRecordedRuns(ctx, dir, cases, cells); err != nil {
 		return err
 	}
 	sides := GateRuns{}
@@ -48,6 +59,23 @@ func (f *Gate) DecideRecorded(ctx context.Context, dir string, p GatePlan, print
 	return printResult(result, sides)
 }
 
+// findEarlierGate returns the latest campaign in dir that is this gate, if an earlier release has stored it.
+func (f *Gate) findEarlierGate(dir, drill string) *campaign.Manifest {
+	stored, _ := campaign.FindBelow(dir, func(m *campaign.Manifest) bool { // loading the runs reports the error
+		g := m.Gate
+		return g != nil && g.Component == f.Component && g.OldVersion == f.OldVersion && g.NewVersion == f.NewVersion &&
+			g.Cases.SelectsAs(f.Cases) && m.Plan.Drill == drill
+	})
+	if len(stored) == 0 {
+		return nil
+	}
+	latest := slices.MaxFunc(stored, func(a, b campaign.MergeInput) int { return a.StartTime.Compare(b.StartTime) })
+	if !hasEarlierCases(latest.Manifest) {
+		return nil
+	}
+	return latest.Manifest
+}
+
 // HasGeneratedRuns reports whether dir holds a recording of a generated case.
 func HasGeneratedRuns(dir string) bool {
 	dirs, _ := resolve.FindRunDirs(dir) // loading the runs reports the error
@@ -57,41 +85,59 @@ func HasGeneratedRuns(dir string) bool {
 	})
 }
 
-// addRecordedRuns adds the runs in dir that have a case's versions, its objects and the start of its script.
-func (f *Gate) addRecordedRuns(ctx context.Context, dir string, cases []*Case) error {
+// addRecordedRuns adds the runs in dir that have a case's versions and parameters, in the order of their start. A
+// run without a role gets that of the cell with its name.
+func (f *Gate) addRecordedRuns(ctx context.Context, dir string, cases []*Case, cells []plan.Cell) error {
 	if len(cases) == 0 {
 		return nil
 	}
-	found := 0
+	var dirs []engine.RunDir
 	for _, version := range slices.Compact([]string{f.OldVersion, f.NewVersion}) {
-		dirs, err := resolve.FindRunsOf(ctx, dir, f.Component, version)
+		some, err := resolve.FindRunsOf(ctx, dir, f.Component, version)
 		if err != nil {
 			return err
 		}
-		for _, d := range dirs {
-			p, err := d.ReadPlan()
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return unusableRecording(d, err)
-			}
-			i := slices.IndexFunc(cases, func(c *Case) bool { return err == nil && c.isRunBy(p.Cell) })
-			if i < 0 {
-				continue
-			}
-			run, err := engine.Judge(d, engine.PredictFromHeader)
-			if err == nil {
-				err = cases[i].Add(p.Cell, &engine.RunResult{Dir: d, Run: run})
-			}
-			if err != nil {
-				return unusableRecording(d, err)
-			}
-			found++
+		dirs = append(dirs, some...)
+	}
+	slices.SortFunc(dirs, func(a, b engine.RunDir) int { // the name of a run begins with its time
+		return cmp.Compare(filepath.Base(string(a)), filepath.Base(string(b)))
+	})
+	var results []scheduler.Result
+	for _, d := range dirs {
+		p, err := d.ReadPlan()
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return unusableRecording(d, err)
+		}
+		planned, _ := lists.Find(cells, func(c plan.Cell) bool { return c.Name == p.Cell.Name })
+		p.Cell.Role = cmp.Or(p.Cell.Role, planned.Role)
+		if slices.ContainsFunc(cases, func(c *Case) bool { return c.isRunBy(p.Cell) }) {
+			results = append(results, scheduler.Result{Cell: p.Cell, Outcome: &engine.RunResult{Dir: d}})
 		}
 	}
-	if found == 0 && f.Cases != nil {
+	if err := judgeAll(results); err != nil {
+		return err
+	}
+	if len(results) == 0 && f.Cases != nil {
 		return exit.UsageError(fmt.Errorf("--recorded: %s has no recording of these generated cases; pass the "+
 			"--seed, --budget, --case and --kubernetes of that gate, or remove the flag to run them", dir))
 	}
-	return nil
+	_, err := addRuns(cases, results)
+	return err
+}
+
+// judgeAll reads the recording of each result.
+func judgeAll(results []scheduler.Result) error {
+	errs := make([]error, len(results))
+	parallel.For(len(results), func(i int) {
+		run := results[i].Outcome
+		var err error
+		if run.Run, err = engine.Judge(run.Dir, engine.PredictFromHeader); err != nil {
+			errs[i] = unusableRecording(run.Dir, err)
+		}
+	})
+	return cmp.Or(errs...)
 }
 
 // isRunBy reports whether a cell of another campaign ran the case, or its first moves.

@@ -1,6 +1,7 @@
 package upgradegate
 
 import (
+	"maps"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/changes"
@@ -9,72 +10,67 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// maxRounds is how often a case is rerun. A change takes one or two rounds, and so does a race.
-const maxRounds = 5
-
-// A demand asks for runs of one case.
-type demand struct {
-	// runs is how many runs of each version must reach the move with the number reached.
-	runs, reached int
-	// moves is the length of the script of each new run.
-	moves int
-}
+const (
+	// maxRounds is how often a case is rerun. A change takes three rounds, and intermittent harm five.
+	maxRounds = 12
+	// maxRestarts is how often a case is run again because a run has failed.
+	maxRestarts = 2
+	// maxOpenEntries limits the entries that are confirmed. Further ones would add nothing to a gate that has failed.
+	maxOpenEntries = 8
+	// stepsPerRerun limits the steps of one rerun, so that several reruns can execute side by side.
+	stepsPerRerun = 6
+)
 
 // Reruns returns the cells to run next. It returns none once every case is decided, or cannot be.
-//
-// The shortest cases that show an unexpected change are repeated once. If the change stays and too few
-// cases show it, one of them is repeated until states.ConfirmingRuns runs of each version do.
 func Reruns(cases []*Case, o changes.Options) (out []plan.Cell) {
-	demands := map[int][]demand{}
 	entries, _ := changes.Group(lists.Map(cases, (*Case).forGrouping), o)
-	for _, e := range lists.Filter(entries, changes.Entry.IsUndecided) {
-		open := lists.Filter(e.Evidence, func(o changes.Occurrence) bool {
-			return caseNumbered(cases, o.Case).rounds < maxRounds
-		})
-		unrepeated := lists.Filter(open, func(o changes.Occurrence) bool { return o.Runs < 2 })
-		missing := changes.ConfirmingCases - (len(open) - len(unrepeated))
-		for _, o := range unrepeated[:min(len(unrepeated), missing)] {
-			demands[o.Case] = append(demands[o.Case], demand{2, o.Move, caseNumbered(cases, o.Case).lastEffectOf(o)})
-		}
-		if len(unrepeated) == 0 && len(open) > 0 {
-			o := open[0]
-			demands[o.Case] = append(demands[o.Case], demand{states.ConfirmingRuns, o.Move, o.Move})
-		}
-	}
+	open := lists.Filter(entries, func(e changes.Entry) bool { return e.Fails() || len(e.Demands()) > 0 })
+	demands := slices.Concat(lists.Map(open[:min(len(open), maxOpenEntries)], changes.Entry.Demands)...)
 	for _, c := range cases {
-		if moves := len(c.Params.Script); !c.Compare().IsComplete && len(demands[c.Number]) == 0 {
-			demands[c.Number] = []demand{{1, moves, moves}} // a run is missing, or ended early
+		desired := map[int]int{}
+		for _, d := range lists.Filter(demands, func(d changes.Demand) bool { return d.Case == c.Number }) {
+			desired[d.Step] = max(desired[d.Step], d.Runs)
 		}
-		if len(demands[c.Number]) > 0 && c.rounds < maxRounds {
+		isRestart := !c.Compare().IsComplete && c.rounds < maxRestarts
+		if isRestart || len(desired) > 0 && c.rounds < maxRounds {
 			c.rounds++
-			out = slices.Concat(out, c.satisfy(&c.Old, demands[c.Number]), c.satisfy(&c.New, demands[c.Number]))
+			out = append(out, c.satisfy(desired)...)
 		}
 	}
 	return out
 }
 
-// lastEffectOf returns the last move whose difference can follow from an occurrence. If that is a race, one
-// rerun up to there explains all of them.
-func (c *Case) lastEffectOf(o changes.Occurrence) int {
-	last := o.Move
-	if slices.ContainsFunc(o.Changes, states.Change.Diverges) {
-		for _, d := range c.Compare().Later {
-			if d.FollowsDivergence {
-				last = max(last, d.Move)
-			}
-		}
+// satisfy returns the cells that complete the case, or else those after which each step has the desired number of runs
+// on both versions.
+func (c *Case) satisfy(desired map[int]int) []plan.Cell {
+	switch {
+	case c.Old.source == "":
+		return c.rerunBoth()
+	case len(desired) == 0 || c.New.source == "":
+		return []plan.Cell{c.New.rerun(plan.Follows{Cell: c.Old.source})}
 	}
-	return last
+	return slices.Concat(c.repeat(&c.Old, desired), c.repeat(&c.New, desired))
 }
 
-// satisfy returns as many reruns of a side as it needs to meet the demands.
-func (c *Case) satisfy(side *Side, demands []demand) (out []plan.Cell) {
-	slices.SortFunc(demands, func(a, b demand) int { return b.moves - a.moves })
-	for _, d := range demands {
-		existing := lists.Count(side.Runs, func(r states.Run) bool { return len(r.Moves) > d.reached })
-		for range d.runs - existing - len(out) {
-			out = append(out, side.rerun(c.Params, c.firstMoves(d.moves)))
+// repeat returns the reruns of one side. The step 0 stands for the whole script.
+func (c *Case) repeat(side *Side, desired map[int]int) (out []plan.Cell) {
+	for range desired[0] - lists.Count(side.Runs, func(r states.Run) bool { return !r.IsRerun && r.Failure == "" }) {
+		out = append(out, side.rerun(plan.Follows{Cell: c.Old.source}))
+	}
+	made := states.StepsByNumber(side.Runs)
+	var steps []int
+	for _, step := range slices.Sorted(maps.Keys(desired)) {
+		if missing := desired[step] - len(made[step]) - len(out); step > 0 && missing > 0 {
+			steps = append(steps, slices.Repeat([]int{step}, missing)...)
 		}
+	}
+	for some := range slices.Chunk(steps, stepsPerRerun) {
+		cell := side.rerun(plan.Follows{Cell: side.source, Steps: some})
+		cell.ExpectedDurationSec = min(cell.ExpectedDurationSec, float64(len(some))*repeatedStepSeconds)
+		out = append(out, cell)
 	}
 	return out
 }
+
+// repeatedStepSeconds is the time of a step, with its restore and the start of the controller.
+const repeatedStepSeconds = 2.5

@@ -33,23 +33,6 @@ func (c *Case) addVariant(params statescript.Params) *Case {
 	return c.variants[key]
 }
 
-// madeMoves returns the case with the moves that its runs made up to an occurrence.
-func (c *Case) madeMoves(o changes.Occurrence) statescript.Params {
-	out := c.firstMoves(o.Move)
-	planned := out.Script
-	out.Script = planned[:1:1]
-	old, new := c.Old.longestRun(), c.New.longestRun()
-	for i := 2; i <= len(planned); i++ {
-		switch {
-		case !old.Moves[i].IsSkipped:
-			out.Script = append(out.Script, planned[i-1].Resolved(old.Moves[i].Name))
-		case !new.Moves[i].IsSkipped:
-			out.Script = append(out.Script, planned[i-1].Resolved(new.Moves[i].Name))
-		}
-	}
-	return out
-}
-
 // A shrinking looks for the smallest variant of a case that shows a change. It removes ever smaller groups of
 // parts. It depends only on the variants that have run, so it continues after a resume or a merge.
 type shrinking struct {
@@ -63,18 +46,23 @@ type shrinking struct {
 	// smallest is the smallest case so far, and example is where it shows the change.
 	smallest statescript.Params
 	example  changes.Occurrence
-	// needs is set once no part of smallest can be removed.
+	// needs is set once no part of smallest can be removed, and another run of it has shown the change.
 	needs []string
+	// isShown is set at the same time.
+	isShown bool
 	// pending holds the variants that must run before the shrinking can go on.
 	pending []statescript.Params
 }
 
 // shrink returns how far the variants so far shrink an entry.
 func shrink(e changes.Entry, cases []*Case, o changes.Options) *shrinking {
+	if !isShrunk(e) {
+		return &shrinking{}
+	}
 	var best *shrinking
 	for _, occurrence := range e.Evidence {
 		c := caseNumbered(cases, occurrence.Case)
-		origin := c.madeMoves(occurrence)
+		origin := c.madeMoves(occurrence.Move)
 		s := &shrinking{entry: e, options: o, source: c, origin: origin, parts: casegen.PartsOf(origin),
 			smallest: origin, example: occurrence}
 		s.run()
@@ -128,6 +116,10 @@ func (s *shrinking) run() {
 		}
 		size = (size + 1) / 2
 	}
+	_, s.isShown = s.find(s.confirmation())
+	if !s.isShown {
+		return
+	}
 	proven := lists.Filter(kept, func(i int) bool { return s.isProvenNeed(i, removed) })
 	s.needs = lists.Unique(lists.Map(proven, func(i int) string { return s.parts[i].Field }))
 	if !s.origin.HasRollout() { // a case keeps its kind
@@ -150,33 +142,52 @@ func (s *shrinking) guess() []int {
 // by a variant that has no valid run, or whose Rollout is invalid without the field.
 func (s *shrinking) isProvenNeed(part int, removed []int) bool {
 	result := s.source.variants[variantKey(s.without(slices.Concat(removed, []int{part})))].Compare()
-	return s.parts[part].Field != "" && result.IsComplete && result.SharedEnding == ""
+	return s.parts[part].Field != "" && result.IsComplete && result.FirstEnding == ""
 }
 
 func (s *shrinking) without(removed []int) statescript.Params {
 	return casegen.Without(s.origin, lists.Map(removed, func(i int) casegen.Part { return s.parts[i] }))
 }
 
-// showsWithout reports whether the change shows without some parts. It adds a variant that has not run to
-// s.pending.
+// showsWithout reports whether the change shows without some parts, and keeps the smallest case that does.
 func (s *shrinking) showsWithout(removed []int) bool {
 	params := s.without(removed)
+	occurrence, ok := s.find(params)
+	if !ok {
+		return false
+	}
+	shortest := s.source.variants[variantKey(params)].madeMoves(occurrence.Move)
+	if sizeOf(shortest) <= sizeOf(s.smallest) {
+		s.smallest, s.example = shortest, occurrence
+	}
+	return true
+}
+
+// confirmation returns the smallest case as a variant that has not run yet.
+func (s *shrinking) confirmation() statescript.Params {
+	out := s.smallest
+	out.Features, out.Notes = nil, []string{"This is the smallest case that shows " + s.entry.ID + "."}
+	return out
+}
+
+// find returns where a variant shows the change. It adds a variant that has not run to s.pending.
+func (s *shrinking) find(params statescript.Params) (_ changes.Occurrence, ok bool) {
 	variant := s.source.variants[variantKey(params)]
 	if variant == nil {
 		s.pending = append(s.pending, params)
-		return false
+		return changes.Occurrence{}, false
 	}
-	occurrence, ok := s.entry.FindIn(variant.forGrouping(), s.options)
-	if shortest := variant.firstMoves(occurrence.Move); ok && sizeOf(shortest) <= sizeOf(s.smallest) {
-		s.smallest, s.example = shortest, occurrence
-	}
-	return ok
+	return s.entry.FindIn(variant.forGrouping(), s.options)
 }
 
 func sizeOf(p statescript.Params) int { return len(casegen.PartsOf(p)) }
 
-// nextVariants returns the cells that shrink the failing changes that are not known, the worst first, and then
-// the problems of both versions that are not known. budget is a number of cases.
+// isShrunk reports whether the gate looks for the smallest case of an entry. One run of a variant says nothing about a
+// change that only some runs show.
+func isShrunk(e changes.Entry) bool { return e.Fails() && e.Known == nil && e.IsSteady() }
+
+// nextVariants returns the cells that shrink the failing changes that are not known, the worst first. budget is a
+// number of cases.
 func nextVariants(cases []*Case, o changes.Options, budget int) (out []plan.Cell) {
 	// reserve keeps variants for the changes that come first, so that the budget finishes some.
 	const reserve = 25
@@ -184,10 +195,8 @@ func nextVariants(cases []*Case, o changes.Options, budget int) (out []plan.Cell
 	for _, c := range cases {
 		left -= len(c.variants)
 	}
-	compared := lists.Map(cases, (*Case).forGrouping)
-	entries, _ := changes.Group(compared, o)
-	entries = append(lists.Filter(entries, changes.Entry.Fails), changes.GroupProblems(compared, o)...)
-	for _, e := range lists.Filter(entries, func(e changes.Entry) bool { return e.Known == nil }) {
+	entries, _ := changes.Group(lists.Map(cases, (*Case).forGrouping), o)
+	for _, e := range entries {
 		s := shrink(e, cases, o)
 		if len(s.pending) > left {
 			break
@@ -208,9 +217,10 @@ func (c *Case) variantCells(params statescript.Params) (out []plan.Cell) {
 		return nil
 	}
 	c.addVariant(params)
-	for _, side := range []*Side{&c.Old, &c.New} {
-		cell := side.rerun(c.Params, params)
+	for _, cell := range c.rerunBoth() {
 		cell.Rerun.IsVariant = true
+		cell.ExpectedDurationSec *= float64(len(params.Script)) / float64(len(c.Params.Script))
+		cell.Params, _ = json.Marshal(params) // they were planned from JSON
 		out = append(out, cell)
 	}
 	return out

@@ -3,6 +3,7 @@ package upgradegate
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/repeatable/casegen"
+	"reckon.dev/reckon/scenarios/repeatable/statescript"
 )
 
 func rolloutText(name, spec string) string {
@@ -103,20 +105,18 @@ func TestAUsersCaseIsSmallAndHasNoValueOrAddress(t *testing.T) {
 	}
 }
 
-// runWithFault has a change that needs a rollbackWindow.
+// withFault has a change that needs a rollbackWindow.
 func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 	t.Parallel()
 	for spec, want := range map[string][]string{
 		paused: {"PASSED", "shop/a, shop/b: no change in its test case.",
 			"none of your Rollouts uses", "rollbackWindow"},
-		windowed: {"FAILED", "shop/b: affected by rollout-a-", "shop/a: no change in its test case.", "Affects: shop/b"},
+		windowed: {"FAILED", "shop/b: affected by metadata-", "shop/a: no change in its test case.", "Affects: shop/b"},
 	} {
 		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", spec))
-		cases := CasesOf(p.Cells)
-		runWithFaultUntilDone(t, f, cases, p.Cells)
-		result, err := f.Decide(GateRuns{}, cases, nil)
-		if err != nil || len(result.Changes) != 1 {
-			t.Fatalf("got %+v, %v; want one change", result.Changes, err)
+		result, _ := withFault.runGate(t, f, CasesOf(p.Cells), p.Cells)
+		if len(result.Changes) != 1 {
+			t.Fatalf("got %+v, want one change", result.Changes)
 		}
 		var text strings.Builder
 		if err := report.WriteGateText(&text, result, report.TextOptions{}); err != nil {
@@ -136,15 +136,14 @@ func TestAChangeFailsOnlyIfARolloutHasItsFeature(t *testing.T) {
 func TestAFailedVariantProvesNoNeed(t *testing.T) {
 	t.Parallel()
 	f, p := planManifests(t, rolloutText("a", paused))
-	cases := CasesOf(p.Cells)
-	runWithFaultUntilDone(t, f, cases, p.Cells)
-	for _, variant := range cases[0].variants {
-		if !slices.Contains(casegen.FieldsOf(variant.Params), "rollbackWindow") {
-			variant.New.Runs = nil
+	var failsWithoutWindow fakeController = func(side plan.Side, made statescript.Params) ending {
+		if made.Workload().Name() == "app" && !slices.Contains(casegen.FieldsOf(made), "rollbackWindow") {
+			return breaksRun
 		}
+		return withFault(side, made)
 	}
-	if result, err := f.Decide(GateRuns{}, cases, nil); err != nil || result.Outcome != judge.Fail {
-		t.Errorf("got %s with %+v, %v", result.Outcome, result.Changes, err)
+	if result, _ := failsWithoutWindow.runGate(t, f, CasesOf(p.Cells), p.Cells); result.Outcome != judge.Fail {
+		t.Errorf("got %s with %+v", result.Outcome, result.Changes)
 	}
 }
 
@@ -162,14 +161,39 @@ func TestWhatDidNotRunLeavesTheGateUndecided(t *testing.T) {
 		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", c.strategy))
 		cases := CasesOf(p.Cells)
 		for _, each := range cases {
-			run := fakeRun(each.Old.Cell, 'a')
-			if c.hasPods {
-				run = runWithFault(each.Old.Cell, false)
+			run := withFault.run(each.Old.Cell, each.Params)
+			for _, step := range run.Steps {
+				maps.DeleteFunc(step.After, func(name string, _ states.Fields) bool { return !c.hasPods })
 			}
 			each.Old.Runs, each.New.Runs = []states.Run{run}, []states.Run{run}
 		}
 		if result, err := f.Decide(GateRuns{}, cases, nil); err != nil || result.Outcome != c.want {
 			t.Errorf("%s: got %s, %v; want %s", c.name, result.Outcome, err, c.want)
+		}
+	}
+}
+
+func TestAVersionThatCannotStartIsNotChargedToTheOther(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		failing []plan.Side
+		want    judge.Outcome
+	}{
+		{[]plan.Side{plan.SideOld}, judge.Pass},
+		{[]plan.Side{plan.SideNew}, judge.Fail},
+		{[]plan.Side{plan.SideOld, plan.SideNew}, judge.OutcomeInconclusive},
+	} {
+		f, p := planManifests(t, rolloutText("a", paused))
+		f.Cases.Count = 0 // nothing is shrunk
+		cases := CasesOf(p.Cells)
+		var controller fakeController = func(side plan.Side, made statescript.Params) ending {
+			if made.Workload().Name() == "a" && slices.Contains(c.failing, side) {
+				return panics
+			}
+			return usual
+		}
+		if result, _ := controller.runGate(t, f, cases, p.Cells); result.Outcome != c.want {
+			t.Errorf("%v: got %s with %+v", c.failing, result.Outcome, result.Changes)
 		}
 	}
 }

@@ -1,4 +1,5 @@
-# As kwok v0.8.0 ships it: kustomize/stage/pod/fast/pod-complete.yaml. Pods of a Job succeed at once.
+# Based on kustomize/stage/pod/fast/pod-complete.yaml of kwok v0.8.0. Pods of a Job succeed at once,
+# unless the annotation reckon.dev/scripted-exit leaves their end to the script.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -10,6 +11,8 @@ spec:
   selector:
     matchExpressions:
     - key: '.metadata.deletionTimestamp'
+      operator: 'DoesNotExist'
+    - key: '.metadata.annotations["reckon.dev/scripted-exit"]'
       operator: 'DoesNotExist'
     - key: '.status.phase'
       operator: 'In'

@@ -23,7 +23,13 @@ import (
 // deploy creates all objects under the old controller. It records those that the API server rejects
 // and waits for the other Rollouts to become Healthy.
 func (s *upgradeScript) deploy(ctx context.Context) error {
-	err := upgrades.CreateObjects(ctx, s.st, slices.Concat(s.manifests.Dependencies, s.manifests.Rollouts))
+	objects := slices.Clone(s.manifests.Dependencies)
+	for i, ro := range s.manifests.Rollouts {
+		if !s.JudgesNewOnly || !s.members[i].Rejected { // a controller that keeps panicking would end the run
+			objects = append(objects, ro)
+		}
+	}
+	err := upgrades.CreateObjects(ctx, s.st, objects)
 	if err != nil {
 		return err
 	}

@@ -53,6 +53,10 @@ type InventoryEntry struct {
 // Key returns "namespace/name".
 func (m InventoryEntry) Key() string { return m.Namespace + "/" + m.Name }
 
+func (m InventoryEntry) is(ro manifest.Object) bool {
+	return m.Namespace == ro.GetNamespace() && m.Name == ro.GetName()
+}
+
 // inventory builds the Inventory of f.
 func (p *Params) inventory(f *manifest.Set) *Inventory {
 	out := &Inventory{Digest: f.Digest, Problems: manifest.Remarks(f.Problems), UnknownDocuments: f.UnknownKindObjects,
@@ -65,7 +69,10 @@ func (p *Params) inventory(f *manifest.Set) *Inventory {
 		if reason := p.rejectionReason(f, ro); reason != "" && !m.Rejected {
 			m.UntestableReason, m.Rejected = reason, true
 		}
-		if panics := p.validator.Spec(f, ro).Panics; out.Panic == "" {
+		if p.SkipsUntestable && m.UntestableReason != "" {
+			continue
+		}
+		if panics := p.validator.Spec(f, ro).Panics; out.Panic == "" && !p.JudgesNewOnly {
 			if own := rolloutproblem.Affecting(scenario.ModelVersion(p.FromVersion), panics); len(own) > 0 {
 				out.Panic = m.Key() + ": " + own[0].String()
 			}

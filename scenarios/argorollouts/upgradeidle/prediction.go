@@ -59,7 +59,11 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		out = k.restrictToLive(out)
 	}
 	k.addRejectedGuard(&out, in.Guards)
-	outcome.AddControllerGuards(&out, in.Guards, &outcome.Predicted{Panic: p.Inventory.Panic})
+	firstStep := ""
+	if p.JudgesNewOnly {
+		firstStep = k.upgrades[0].step(stepStart)
+	}
+	outcome.AddControllerGuardsFrom(firstStep, &out, in.Guards, &outcome.Predicted{Panic: p.Inventory.Panic})
 	return out, nil
 }
 

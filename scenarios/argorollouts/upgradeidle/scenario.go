@@ -28,6 +28,8 @@ type Params struct {
 	KeepPaused       bool              `json:"paused" doc:"leave your Rollouts at an indefinite pause, instead of promoting them before the upgrade"`
 	IdlePeriod       scenario.Duration `json:"calm" doc:"how long the Rollouts must be idle before the controller is replaced"`
 	WatchDuration    scenario.Duration `json:"watch" min:"1s" doc:"how long to observe the Rollouts after each version change"`
+	JudgesNewOnly    bool              `json:"newOnly,omitempty" doc:"leave out what the initial version does wrong"`
+	SkipsUntestable  bool              `json:"skipUntestable,omitempty" doc:"leave out the Rollouts that cannot settle"`
 	// Inventory holds what was read from the manifests when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 	// OnLiveCluster is set if the Rollouts already existed on a user's cluster.

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/upgrades"
 )
 
@@ -67,6 +68,9 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
 	s := &upgradeScript{Params: p, st: st, manifests: adapted(f), members: p.Inventory.Rollouts, states: objectCache{},
 		commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}
+	s.manifests.Rollouts = lists.Filter(s.manifests.Rollouts, func(ro manifest.Object) bool {
+		return slices.ContainsFunc(s.members, func(m InventoryEntry) bool { return m.is(ro) })
+	})
 	return s.run(ctx)
 }
 

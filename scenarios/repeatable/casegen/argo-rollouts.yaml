@@ -14,7 +14,7 @@
 #
 # Every duration is a whole number of hours, because the move wait advances timers by hours.
 
-caseDuration: 18s
+caseDuration: 20s
 defaultBudget: 8m
 neverExercised:
 - metric providers other than web, Prometheus and Job
@@ -42,7 +42,9 @@ anchors:
 - &check {templates: [{templateName: check}]}
 - &web {web: {url: "http://scripted.invalid/web", jsonPath: "{$.value}"}}
 - &judged {name: rate, provider: *web, successCondition: result >= 1, failureCondition: result <= 0}
-- &job {spec: {containers: [{name: test, image: test}], restartPolicy: Never}}
+- &job
+  metadata: {annotations: {reckon.dev/scripted-exit: "true"}}
+  spec: {containers: [{name: test, image: test}], restartPolicy: Never}
 - &labels {labels: {role: new}, annotations: {note: new}}
 - &otherLabels {labels: {role: old, tier: old}, annotations: {other: old}}
 - &baseline {name: baseline, specRef: stable}
@@ -263,7 +265,7 @@ features:
     - {kind: VirtualNode, metadata: {name: canary}, spec: {}}
   - name: router plugin
     weight: 2
-    gives: [canary, routed, hosts, plugin, headers, mirrors, weightedExperiments, maxWeight]
+    gives: [canary, routed, hosts, plugin, headers, weightedExperiments, maxWeight]
     services: [stable, canary]
     canary: *hosts
     routing: {<<: *managed, plugins: {reckon/router: {url: "http://scripted.invalid/plugin/router"}}}
@@ -425,12 +427,10 @@ features:
     - pause: {}
   - name: header and mirror routes
     needs: [plugin]
-    steps:
-    - setWeight: 20
-    - setHeaderRoute: *headers
-    - pause: {}
-    - setMirrorRoute: {name: mirror, match: [{path: {prefix: /}}]}
-    - pause: {}
+    steps: [{setWeight: 20}, {setHeaderRoute: *headers}, {pause: {}}]
+    when: last # up to v1.9, the mirror step makes the Rollout invalid
+    edit: {canary: {steps: [{setMirrorRoute: {name: mirror, match: [{path: {prefix: /}}]}}, {pause: {}}]}}
+    moves: [update, ready all]
 - name: step
   needs: [canary]
   pick: 2
@@ -737,7 +737,7 @@ features:
     objects:
     - kind: AnalysisTemplate
       metadata: {name: check}
-      spec: {metrics: [{name: rate, provider: {job: {metadata: *labels, spec: {template: *job}}}}]}
+      spec: {metrics: [{name: rate, provider: {job: {metadata: *labels, spec: {backoffLimit: 0, template: *job}}}}]}
   - name: Job that does not end
     limit: 2
     objects:

@@ -14,8 +14,9 @@ import (
 )
 
 // Generate returns the first n cases of a seed. Each case takes the options, and pairs of options, that
-// the earlier ones have used least, so the first cases add the most.
-func (t *Table) Generate(seed int64, n int) []statescript.Params {
+// the earlier ones have used least, so the first cases add the most. No case has a field whose path ends with one of
+// omitted, such as "experiment.dryRun".
+func (t *Table) Generate(seed int64, n int, omitted ...string) []statescript.Params {
 	g := generator{Table: t, random: rand.New(rand.NewPCG(uint64(seed), 0)), uses: map[[2]string]int{}}
 	out := make([]statescript.Params, n)
 	for i := range out {
@@ -25,10 +26,11 @@ func (t *Table) Generate(seed int64, n int) []statescript.Params {
 		for _, c := range chosen {
 			out[i].SMIVersion += c.SMIVersion
 			out[i].StaleReads = out[i].StaleReads || c.StaleReads
-			if c.Name != unsetName {
+			if c.Name != unsetName && !c.hasAnyOf(omitted) {
 				out[i].Features = append(out[i].Features, c.id)
 			}
 		}
+		out[i] = withoutFields(out[i], omitted)
 	}
 	return out
 }
@@ -148,26 +150,28 @@ func proceed(times int) statescript.Script { return slices.Repeat(phrases("proce
 // movesPerUpdate is the number of options whose moves interrupt one update.
 const movesPerUpdate = 3
 
-// updateLength estimates the number of times that the move proceed has something to do in an update.
-func updateLength(workload manifest) int {
+func replicasOf(workload manifest) int {
 	replicas, _ := tree.Get(map[string]any(workload), "spec", "replicas").(float64)
-	return max(int(replicas), 1) + len(tree.ListAt(workload, stepsPath...))/2 + 2
+	return max(int(replicas), 1)
 }
 
-// scriptOf returns a script of updates, each of which the moves of some options interrupt at random points.
-// The move proceed costs nothing once an update is over.
+// updateLength estimates the number of times that the move proceed has something to do in an update.
+func updateLength(workload manifest) int {
+	return replicasOf(workload) + len(tree.ListAt(workload, stepsPath...))/2 + 2
+}
+
+// scriptOf returns the ordinary life of a workload, and then updates, each of which the moves of some options
+// interrupt at random points. The move proceed costs nothing once an update is over.
 func (g *generator) scriptOf(chosen []choice, workload manifest) statescript.Script {
 	length := updateLength(workload)
 	byMoment := lists.IndexBy(lists.Filter(chosen, choice.hasMoves), func(c choice) moment { return c.When })
 	during := byMoment[""]
 	g.random.Shuffle(len(during), func(i, j int) { during[i], during[j] = during[j], during[i] })
 
-	script := slices.Concat(phrases("create, ready all"), proceed(2))
+	script := ordinaryLife(workload)
 	idle := byMoment[whenIdle]
-	headStart := 2 // so that the router sets a weight before a move can make the controller loop
 	for interruptions := range slices.Chunk(during, movesPerUpdate) {
-		script = slices.Concat(script, phrases("update"), proceed(headStart))
-		headStart = 0
+		script = slices.Concat(script, phrases("update"))
 		for _, c := range interruptions {
 			script = slices.Concat(script, proceed(g.random.IntN(length/len(interruptions)+2)), c.script())
 		}

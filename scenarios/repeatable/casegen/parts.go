@@ -161,9 +161,7 @@ func FieldsOf(p statescript.Params) []string {
 
 // Without returns a copy of a case without some of its parts, and without the objects that only they needed.
 func Without(p statescript.Params, parts []Part) statescript.Params {
-	var d draft
-	text, _ := json.Marshal(p.Objects) // they were decoded from JSON
-	_ = json.Unmarshal(text, &d.objects)
+	d := draft{objects: deepCopy(p.Objects)}
 	d.script = lists.Map(p.Script, func(m statescript.Move) *statescript.Move { return &m })
 	for _, part := range parts {
 		part.remove(&d)
@@ -248,3 +246,9 @@ func referenced(p statescript.Params) []manifest {
 }
 
 func hasWorkloadRef(o manifest) bool { return tree.MapAt(o, "spec", "workloadRef") != nil }
+
+func deepCopy[T statescript.Params | []manifest](value T) (out T) {
+	text, _ := json.Marshal(value) // it was decoded from JSON
+	_ = json.Unmarshal(text, &out)
+	return out
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -25,10 +26,14 @@ const (
 	maxPause = 400 * time.Millisecond
 	// backoffTime is twice the longest delay of a reconcile after failures (utils/queue/queue.go, v1.10.1).
 	backoffTime = 20 * time.Second
+	// restartTime is how long a run waits for the retry of a controller whose reconciles keep failing.
+	restartTime = time.Second
 	// A controller loops if one move causes maxActivity reconciles or changes, or if maxFruitless in a row
 	// change nothing. Most moves cause under 20.
 	maxActivity  = 250
 	maxFruitless = 60
+	// It also loops if it writes one object maxRewrites times before it is idle. Most moves cause under 10.
+	maxRewrites = 24
 	// stallTime is how long nothing may happen while work is pending. It only ends a run that hangs.
 	stallTime = 90 * time.Second
 )
@@ -36,8 +41,6 @@ const (
 // idleness holds what is known about the controller's work queues. The controller publishes what is
 // queued, but not what is about to be queued after a delay.
 type idleness struct {
-	// resources are the recorded resources.
-	resources []string
 	// last is the result of the latest probe, and version identifies the objects at that time.
 	last    driver.Activity
 	version objectsVersion
@@ -45,6 +48,8 @@ type idleness struct {
 	awaitsFirst bool
 	// keepsFailing is set if the reconciles had lasting failures when the controller was last idle.
 	keepsFailing bool
+	// hasRestarted is set once the current wait has restarted the controller to end a backoff.
+	hasRestarted bool
 	// earlierFailures is reconciles.failures at the run's latest write, or when another object than the
 	// Rollout last changed.
 	earlierFailures int
@@ -54,6 +59,14 @@ type idleness struct {
 	activity int
 	// fruitless counts the successful reconciles of the Rollout since the latest change.
 	fruitless int
+	// rewrites counts the changes of each object since the run began to wait, and mostRewrites is the highest count.
+	rewrites     map[string]rewrites
+	mostRewrites int
+}
+
+type rewrites struct {
+	version uint64
+	count   int
 }
 
 // An objectsVersion changes with every recorded write.
@@ -66,9 +79,27 @@ type objectsVersion struct {
 	changedAt time.Duration
 }
 
-func (i *idleness) beginMove() { i.activity, i.fruitless = 0, 0 }
+func (i *idleness) beginMove() { i.activity, i.fruitless, i.mostRewrites = 0, 0, 0 }
 
-func (i *idleness) isLooping() bool { return i.activity > maxActivity || i.fruitless > maxFruitless }
+func (i *idleness) isLooping() bool {
+	return i.activity > maxActivity || i.fruitless > maxFruitless || i.mostRewrites > maxRewrites
+}
+
+// countRewrites takes the current objects. Kubernetes changes a workload's status for each of its pods, so those
+// objects do not count.
+func (i *idleness) countRewrites(objects []recording.Object) {
+	followPods := []string{recording.ResourcePods, recording.ResourceReplicaSets, recording.ResourceDeployments}
+	if i.rewrites == nil {
+		i.rewrites = map[string]rewrites{}
+	}
+	for _, o := range objects {
+		id := o.Resource + "/" + o.Name
+		if seen := i.rewrites[id]; seen.version != o.ResourceVersion && !slices.Contains(followPods, o.Resource) {
+			i.rewrites[id] = rewrites{o.ResourceVersion, seen.count + 1}
+			i.mostRewrites = max(i.mostRewrites, seen.count+1)
+		}
+	}
+}
 
 // observe takes the result of a probe and the current objects. It reports whether anything happened.
 func (i *idleness) observe(now driver.Activity, version objectsVersion) (isActive bool) {
@@ -87,13 +118,8 @@ func (i *idleness) observe(now driver.Activity, version objectsVersion) (isActiv
 }
 
 func (s *session) objectsVersion() (out objectsVersion) {
-	if s.idleness.resources == nil {
-		for _, r := range s.params.needs().Resources {
-			s.idleness.resources = append(s.idleness.resources, r.GroupResource().String())
-		}
-	}
-	for _, resource := range s.idleness.resources {
-		for _, o := range s.Recorder.Objects(resource, s.Namespace) {
+	for _, resource := range s.resources {
+		for _, o := range s.Recorder.Objects(resource, "") {
 			out.sum += o.ResourceVersion
 			out.count++
 			if resource != recording.ResourceRollouts {
@@ -105,26 +131,34 @@ func (s *session) objectsVersion() (out objectsVersion) {
 	return out
 }
 
-// awaitIdle waits until Kubernetes has nothing left to do, the controller's work queues are empty, and
-// nothing has changed for quietTime before and after the probe.
+// awaitIdle starts the controller if need be. It waits until Kubernetes has nothing left to do, the controller's
+// work queues are empty, and nothing has changed for quietTime before and after the probe.
 func (s *session) awaitIdle(ctx context.Context) error {
 	if !s.params.HasRollout() {
 		return s.awaitManager(ctx)
 	}
+	if err := s.startController(ctx); err != nil {
+		return err
+	}
 	activeAt := s.Clock.Now()
+	s.idleness.rewrites, s.idleness.hasRestarted = nil, false
 	for pause := quietTime; ; {
-		if err := s.awaitKubernetes(ctx, pause); err != nil {
+		if err := s.awaitLull(ctx, pause); err != nil {
 			return err
 		}
 		version, logged := s.objectsVersion(), s.log.read()
 		now, err := s.ProbeController(ctx)
 		switch {
+		case logged.hasPanicked:
+			return observation(recording.ControllerPanics)
 		case now.Stopped:
 			return observation(recording.ControllerExited)
 		case err != nil && s.Clock.Since(activeAt) > stallTime:
 			return fmt.Errorf("probing the controller: %w", err)
 		case err != nil:
 			continue
+		case logged.startedAt > 0 && now.Queued+now.Finished == 0:
+			return missingSignal("the metrics of its work queues")
 		}
 		if version.sumOfOthers != s.idleness.version.sumOfOthers {
 			s.idleness.earlierFailures = logged.failures
@@ -149,8 +183,47 @@ func (s *session) awaitIdle(ctx context.Context) error {
 				s.idleness.keepsFailing = logged.keepFailing()
 				return nil
 			}
+		case logged.keepFailing() && !s.idleness.hasRestarted:
+			if err := s.restartIfWaiting(ctx, version, logged); err != nil {
+				return err
+			}
 		case s.staysQuiet(ctx, version, logged, backoffTime):
-			return observation(recording.ControllerIgnores)
+			return logged.explainSilence(now)
+		}
+	}
+}
+
+// restartIfWaiting restarts a controller that waits long for its next retry, because a new process has no backoff.
+func (s *session) restartIfWaiting(ctx context.Context, version objectsVersion, logged reconciles) error {
+	if !s.staysQuiet(ctx, version, logged, restartTime) {
+		return nil
+	}
+	if err := s.stopController(ctx); err != nil {
+		return err
+	}
+	err := s.startController(ctx)
+	s.idleness.hasRestarted = true
+	return err
+}
+
+// awaitLull waits until a probe is worth its cost: the controller's log shows no work, or so much that it may loop.
+func (s *session) awaitLull(ctx context.Context, quiet time.Duration) error {
+	const maxTime, maxStarts = 3 * time.Second, 20
+	start, first := s.Clock.Now(), s.log.read()
+	for {
+		before := s.log.read()
+		if err := s.awaitKubernetes(ctx, quiet); err != nil {
+			return err
+		}
+		now, version := s.log.read(), s.objectsVersion()
+		isOverdue := s.Clock.Since(start) > maxTime || now.starts-first.starts > maxStarts || s.idleness.isLooping()
+		if !isOverdue && (now != before || now.isRunning) {
+			continue
+		}
+		// A consistent list takes as long as the API server needs to deliver earlier writes.
+		err := s.Recorder.Sync(ctx, recording.ResourceReplicaSets)
+		if err != nil || s.objectsVersion() == version || s.idleness.isLooping() {
+			return err
 		}
 	}
 }
@@ -174,7 +247,8 @@ func (s *session) expectsReconcile(logged reconciles, version objectsVersion) bo
 		return false
 	}
 	ro := s.rollout()
-	return ro != nil && (s.idleness.awaitsFirst || logged.isDue(ro.ResourceVersion, version.changedAt))
+	awaitsFirst := s.idleness.awaitsFirst || logged.startedAt == 0
+	return ro != nil && (awaitsFirst || logged.isDue(ro.ResourceVersion, version.changedAt))
 }
 
 // staysQuiet waits for the given time, and reports whether no object has changed and no line has been
@@ -199,20 +273,20 @@ func (s *session) awaitKubernetes(ctx context.Context, quiet time.Duration) erro
 		if now := s.objectsVersion(); now != before {
 			before, changedAt, quiet = now, s.Clock.Now(), quietTime
 			s.idleness.activity++
+			s.idleness.countRewrites(s.objects())
 			continue
+		}
+		if err := s.collectThawed(ctx); err != nil {
+			return err
 		}
 		pending := s.pendingKubernetesWork()
 		if pending != "" && s.Clock.Since(changedAt) > stallTime {
 			return fmt.Errorf("%s did not settle within %s: %w", pending, stallTime, context.DeadlineExceeded)
 		}
-		if pending != "" {
-			quiet = min(2*quiet, maxPause)
-			continue
+		if pending == "" {
+			break
 		}
-		// A consistent list takes as long as the API server needs to deliver earlier writes.
-		if err := s.Recorder.Sync(ctx, recording.ResourceReplicaSets); err != nil || s.objectsVersion() == before {
-			return err
-		}
+		quiet = min(2*quiet, maxPause)
 	}
 	return nil
 }

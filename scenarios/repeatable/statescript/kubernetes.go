@@ -59,11 +59,18 @@ func (s *session) pendingStatus() string {
 		}
 	}
 	for _, job := range recordedObjects[batchv1.Job](s, resourceJobs) {
-		if len(job.Status.Conditions) == 0 || job.Status.CompletionTime == nil && !ptr.Deref(job.Spec.Suspend, false) {
+		isSuspended := ptr.Deref(job.Spec.Suspend, false) && len(job.Status.Conditions) > 0
+		if !isFinishedJob(job) && !isSuspended && !slices.ContainsFunc(ownedBy(job, pods), awaitsExit) {
 			return "Job " + job.Name
 		}
 	}
 	return ""
+}
+
+func isFinishedJob(job *batchv1.Job) bool {
+	return slices.ContainsFunc(job.Status.Conditions, func(c batchv1.JobCondition) bool {
+		return c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed
+	})
 }
 
 func ownedBy[T metav1.Object](owner metav1.Object, all []T) []T {
@@ -74,7 +81,7 @@ func isSettledPod(pod *corev1.Pod) bool {
 	switch {
 	case pod.DeletionTimestamp != nil:
 		return false
-	case pod.Status.Phase == corev1.PodSucceeded:
+	case pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
 		return true
 	}
 	return pod.Status.Phase == corev1.PodRunning &&
@@ -109,8 +116,12 @@ func isSettledPDB(pdb *policyv1.PodDisruptionBudget, pods []*corev1.Pod) bool {
 
 func isSettledReplicaSet(rs *appsv1.ReplicaSet, pods []*corev1.Pod, now time.Time) bool {
 	cannotCreatePods := len(rs.Status.Conditions) > 0 // ReplicaFailure is the only condition
+	isFrozen := rs.DeletionTimestamp != nil
+	if selector, err := metav1.LabelSelectorAsSelector(rs.Spec.Selector); err == nil && isFrozen { // it releases no pod
+		pods = lists.Filter(pods, func(pod *corev1.Pod) bool { return selector.Matches(labels.Set(pod.Labels)) })
+	}
 	return rs.Status.ObservedGeneration == rs.Generation &&
-		(cannotCreatePods || len(pods) == int(ptr.Deref(rs.Spec.Replicas, 1))) &&
+		(cannotCreatePods || isFrozen || len(pods) == int(ptr.Deref(rs.Spec.Replicas, 1))) &&
 		int(rs.Status.Replicas) == len(pods) &&
 		ptr.Deref(rs.Status.TerminatingReplicas, 0) == 0 &&
 		int(rs.Status.ReadyReplicas) == lists.Count(pods, isReady) &&
@@ -128,23 +139,28 @@ func isSettledDeployment(d *appsv1.Deployment, replicaSets []*appsv1.ReplicaSet)
 		d.Status.ReadyReplicas == ready && d.Status.AvailableReplicas == available
 }
 
-// pendingGarbage names an object whose owner is gone, or whose dependents are being released.
 func (s *session) pendingGarbage() string {
+	if garbage := s.garbage(); len(garbage) > 0 {
+		return "the orphan " + garbage[0].Name
+	}
+	return ""
+}
+
+// garbage returns the objects whose owner is gone, or whose dependents are being released.
+func (s *session) garbage() []*metav1.PartialObjectMetadata {
 	var all []*metav1.PartialObjectMetadata
 	exists := map[types.UID]bool{}
-	for _, resource := range s.idleness.resources {
+	for _, resource := range s.resources {
 		for _, o := range recordedObjects[metav1.PartialObjectMetadata](s, resource) {
 			all = append(all, o)
 			exists[o.UID] = true
 		}
 	}
-	for _, o := range all {
+	return lists.Filter(all, func(o *metav1.PartialObjectMetadata) bool {
 		hasOwner := slices.ContainsFunc(o.OwnerReferences, func(owner metav1.OwnerReference) bool {
 			return exists[owner.UID]
 		})
-		if len(o.OwnerReferences) > 0 && !hasOwner || slices.Contains(o.Finalizers, metav1.FinalizerOrphanDependents) {
-			return "the orphan " + o.Name
-		}
-	}
-	return ""
+		return len(o.OwnerReferences) > 0 && !hasOwner ||
+			slices.Contains(o.Finalizers, metav1.FinalizerOrphanDependents)
+	})
 }

@@ -26,6 +26,9 @@ func (s *session) awaitManager(ctx context.Context) error {
 			s.idleness.activity++
 			continue
 		}
+		if err := s.collectThawed(ctx); err != nil {
+			return err
+		}
 		pending, isOutdated := cmp.Or(s.pendingPod(), s.pendingGarbage()), s.pendingStatus() != ""
 		switch {
 		case pending != "" && s.Clock.Since(changedAt) > stallTime:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -19,8 +20,11 @@ type Move moves.Move
 // A Script is a list of moves.
 type Script []Move
 
-// MoveAbort is the name of the move that aborts an update.
-const MoveAbort = "abort"
+// Names of the moves that abort an update, and that hand the objects to the new version of a gate.
+const (
+	MoveAbort   = string(recording.MoveAbort)
+	MoveUpgrade = string(recording.MoveUpgrade)
+)
 
 // Names of the other moves that package moves does not have.
 const (
@@ -121,7 +125,10 @@ func init() {
 		shared(moves.RestartPods, "", (*session).restartPods),
 		shared(moves.Resync, "", (*session).resync),
 		keyword(moveRestartController, moves.GroupController, "stops the controller and starts it again",
-			(*session).restartController).forRollouts(),
+			(*session).nothingMore).forRollouts(),
+		keyword(MoveUpgrade, moves.GroupController,
+			"restarts Argo Rollouts, and applies the Rollout's strategy again; in a gate, the new version takes over "+
+				"the objects of the old one", (*session).reapply),
 		shared(moves.Wait, "advances the timers by whole hours, within seconds", (*session).wait).withCheck(checkWait),
 	}
 	for i := range moveTable {
@@ -188,3 +195,8 @@ func (Script) ValueHelp() string { return Grammar.Examples() }
 
 // MoveHelp describes each move.
 func (Script) MoveHelp() []scenario.MoveHelp { return Grammar.Describe() }
+
+// Certain returns the moves that are a step in any state. The move proceed often has nothing to do.
+func (s Script) Certain() Script {
+	return lists.Filter(s, func(m Move) bool { return m.Keyword != moveProceed })
+}

@@ -3,7 +3,6 @@ package statescript
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,7 +19,7 @@ import (
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/mergepatch"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/scenarios/shared/moves"
@@ -29,30 +28,31 @@ import (
 // secretName names the Secret that every run has, for the arguments of analyses. Its key is "token".
 const secretName = "scripted"
 
-// create creates the workload last, so that the controller finds all that it refers to.
-func (s *session) create(ctx context.Context, _ Move) error {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: secretName},
-		StringData: map[string]string{"token": "scripted-token"}}
-	if err := s.Client.Create(ctx, secret); err != nil {
-		return err
-	}
-	workload := s.params.Workload()
-	for _, m := range s.params.Objects {
-		if m.ID() == workload.ID() {
-			continue
-		}
+// setUp creates the objects that are not recorded, and that no checkpoint therefore has.
+func (s *session) setUp(ctx context.Context) error {
+	for _, m := range lists.Filter(s.params.Objects, Manifest.isSetUp) {
 		if err := s.createObject(ctx, m); err != nil {
 			return err
 		}
 	}
-	if err := s.awaitIdle(ctx); err != nil {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: secretName},
+		StringData: map[string]string{"token": "scripted-token"}}
+	return s.Client.Create(ctx, secret)
+}
+
+// create creates the objects that the controller acts on last, so that it finds all that they refer to.
+func (s *session) create(ctx context.Context, _ Move) error {
+	workload := s.params.Workload()
+	others := lists.Filter(s.params.Objects, func(m Manifest) bool { return m.ID() != workload.ID() && !m.isSetUp() })
+	isReconciled := func(m Manifest) bool { return m.Kind() == kindExperiment || m.Kind() == kindAnalysisRun }
+	if err := s.createAll(ctx, slices.DeleteFunc(slices.Clone(others), isReconciled)); err != nil {
+		return err
+	}
+	if err := s.createAll(ctx, lists.Filter(others, isReconciled)); err != nil {
 		return err
 	}
 	s.idleness.awaitsFirst = true
-	if err := s.createObject(ctx, workload); err != nil {
-		return err
-	}
-	if err := s.awaitIdle(ctx); err != nil {
+	if err := s.createAll(ctx, []Manifest{workload}); err != nil {
 		return err
 	}
 	isInvalid := func(c v1alpha1.RolloutCondition) bool { return c.Type == v1alpha1.InvalidSpec }
@@ -65,18 +65,31 @@ func (s *session) create(ctx context.Context, _ Move) error {
 		nested([]any{map[string]any{}}, "metadata", "managedFields"), false)
 }
 
+// createAll creates objects, and waits until the controller is idle.
+func (s *session) createAll(ctx context.Context, objects []Manifest) error {
+	if len(objects) == 0 {
+		return nil
+	}
+	for _, m := range objects {
+		if err := s.createObject(ctx, m); err != nil {
+			return err
+		}
+	}
+	return s.awaitIdle(ctx)
+}
+
 // nextMove returns what the workload waits for, or the move proceed if it waits for nothing.
 func (s *session) nextMove() Move {
 	ro := s.rollout()
 	switch {
 	case len(s.newPods()) > 0:
-		return Move{Keyword: moveReady, Arguments: moves.Arguments{Operand: "1"}}
-	case !s.params.HasRollout() && len(s.unavailablePods()) > 0 && s.waits < maxWaits:
+		return readyOne
+	case !s.params.HasRollout() && len(s.unavailablePods()) > 0 && s.Waits < maxWaits:
 		return waitAnHour
 	case ro == nil || ro.Spec.Paused || ro.Status.Abort: // only another move can continue it
 	case len(ro.Status.PauseConditions) > 0 && !hasTimedPause(ro):
 		return Move{Keyword: movePromote}
-	case s.waits >= maxWaits && stepOf(ro) == s.waitingStep: // waiting does not help
+	case s.Waits >= maxWaits && stepOf(ro) == s.WaitingStep: // waiting does not help
 	case len(ro.Status.PauseConditions) > 0 || s.hasRunningTimer(ro):
 		return waitAnHour
 	}
@@ -89,11 +102,11 @@ var waitAnHour = Move{Arguments: moves.Arguments{Wait: new(scenario.Duration(tim
 const maxWaits = 4
 
 func (s *session) countWait(m Move) {
-	if step := stepOf(s.rollout()); m.Wait == nil || step != s.waitingStep {
-		s.waits, s.waitingStep = 0, step
+	if step := stepOf(s.rollout()); m.Wait == nil || step != s.WaitingStep {
+		s.Waits, s.WaitingStep = 0, step
 	}
 	if m.Wait != nil {
-		s.waits++
+		s.Waits++
 	}
 }
 
@@ -143,12 +156,12 @@ func (s *session) skipIfUnchanged(version string) error {
 }
 
 func (s *session) update(ctx context.Context, _ Move) error {
-	return s.deploy(ctx, slices.Max(s.deployed)+1)
+	return s.deploy(ctx, slices.Max(s.Deployed)+1)
 }
 
 func (s *session) rollBack(ctx context.Context, m Move) error {
-	version := cmp.Or(m.RollbackRevision, s.deployed[max(len(s.deployed)-2, 0)])
-	if version == s.deployed[len(s.deployed)-1] || !slices.Contains(s.deployed, version) {
+	version := cmp.Or(m.RollbackRevision, s.Deployed[max(len(s.Deployed)-2, 0)])
+	if version == s.Deployed[len(s.Deployed)-1] || !slices.Contains(s.Deployed, version) {
 		return errSkipped
 	}
 	return s.deploy(ctx, version)
@@ -156,7 +169,7 @@ func (s *session) rollBack(ctx context.Context, m Move) error {
 
 // deploy changes the version label of the pod template, which is the Deployment's with workloadRef.
 func (s *session) deploy(ctx context.Context, version int) error {
-	s.deployed = append(s.deployed, version)
+	s.Deployed = append(s.Deployed, version)
 	patch := nested(fmt.Sprint("v", version), "spec", "template", "metadata", "labels", recording.VersionLabel)
 	if name := tree.StringAt(s.params.find(KindRollout), "spec", "workloadRef", "name"); name != "" {
 		return s.mergePatch(ctx, KindDeployment, name, patch, false)
@@ -182,15 +195,15 @@ func (s *session) resync(ctx context.Context, _ Move) error {
 
 // resyncPatch returns a patch whose only effect is a reconcile.
 func (s *session) resyncPatch() Manifest {
-	s.resyncs++
-	return nested(strconv.Itoa(s.resyncs), "metadata", "labels", "reckon.dev/resync")
+	s.Resyncs++
+	return nested(strconv.Itoa(s.Resyncs), "metadata", "labels", "reckon.dev/resync")
 }
 
 // restartPods waits for a new second, because the controller restarts only the pods of earlier ones.
 func (s *session) restartPods(ctx context.Context, _ Move) error {
 	if !s.params.HasRollout() { // as kubectl does, but with a value that every run has
-		s.restarts++
-		return s.patchWorkload(ctx, nested(strconv.Itoa(s.restarts), "spec", "template", "metadata", "annotations",
+		s.Restarts++
+		return s.patchWorkload(ctx, nested(strconv.Itoa(s.Restarts), "spec", "template", "metadata", "annotations",
 			"kubectl.kubernetes.io/restartedAt"))
 	}
 	if err := s.awaitNextSecond(ctx, recording.ResourcePods); err != nil {
@@ -223,21 +236,20 @@ func (s *session) patch(ctx context.Context, m Move) error {
 	kind := cmp.Or(Manifest(m.Patch).Kind(), workload.Kind())
 	name := cmp.Or(Manifest(m.Patch).Name(), workload.Name())
 	changes := mergepatch.Apply(m.Patch, map[string]any{"kind": nil})
-	apply := func(ctx context.Context, patch Manifest) error {
-		if kind == workload.Kind() {
-			return s.patchWorkload(ctx, patch)
-		}
-		return s.mergePatch(ctx, kind, name, patch, false)
-	}
 	live := s.reference(kind, name)
-	err := s.Client.Get(ctx, client.ObjectKeyFromObject(live), live)
-	undo := func(context.Context) error { return errSkipped }
-	if err == nil {
-		undo = func(ctx context.Context) error { return apply(ctx, inverse(changes, live.Object)) }
-		err = apply(ctx, changes)
+	if err := s.Client.Get(ctx, client.ObjectKeyFromObject(live), live); err != nil {
+		s.Undo = append(s.Undo, undo{})
+		return err
 	}
-	s.undo = append(s.undo, undo)
-	return err
+	s.Undo = append(s.Undo, undo{kind, name, inverse(changes, live.Object)})
+	return s.patchObject(ctx, kind, name, changes)
+}
+
+func (s *session) patchObject(ctx context.Context, kind, name string, patch Manifest) error {
+	if kind == s.params.Workload().Kind() {
+		return s.patchWorkload(ctx, patch)
+	}
+	return s.mergePatch(ctx, kind, name, patch, false)
 }
 
 // inverse returns the merge patch that restores the fields of old that patch changes.
@@ -263,12 +275,7 @@ func (s *session) orphan(ctx context.Context, _ Move) error {
 }
 
 func (s *session) deleteDeclared(ctx context.Context, declared Manifest, options ...client.DeleteOption) error {
-	s.undo = append(s.undo, func(ctx context.Context) error {
-		if declared.ID() == s.params.Workload().ID() {
-			s.deployed = append(s.deployed, 1)
-		}
-		return client.IgnoreAlreadyExists(s.createObject(ctx, declared))
-	})
+	s.Undo = append(s.Undo, undo{Kind: declared.Kind(), Name: declared.Name()})
 	if err := s.Client.Delete(ctx, s.reference(declared.Kind(), declared.Name()), options...); err != nil {
 		return err
 	}
@@ -276,7 +283,7 @@ func (s *session) deleteDeclared(ctx context.Context, declared Manifest, options
 }
 
 func (s *session) dropReplicaSet(ctx context.Context, _ Move) error {
-	version := fmt.Sprint("v", s.deployed[len(s.deployed)-1])
+	version := fmt.Sprint("v", s.Deployed[len(s.Deployed)-1])
 	for _, rs := range slices.Backward(inStableOrder[appsv1.ReplicaSet](s, recording.ResourceReplicaSets)) {
 		if rs.Spec.Template.Labels[recording.VersionLabel] == version {
 			return cmp.Or(s.Client.Delete(ctx, s.reference(kindReplicaSet, rs.Name)), s.Recorder.Sync(ctx))
@@ -286,16 +293,25 @@ func (s *session) dropReplicaSet(ctx context.Context, _ Move) error {
 }
 
 func (s *session) revert(ctx context.Context, _ Move) error {
-	if len(s.undo) == 0 {
+	if len(s.Undo) == 0 {
 		return errSkipped
 	}
-	undo := s.undo[len(s.undo)-1]
-	s.undo = s.undo[:len(s.undo)-1]
-	return undo(ctx)
+	u := s.Undo[len(s.Undo)-1]
+	s.Undo = s.Undo[:len(s.Undo)-1]
+	switch {
+	case u.Kind == "":
+		return errSkipped
+	case u.Patch != nil:
+		return s.patchObject(ctx, u.Kind, u.Name, u.Patch)
+	case u.Kind == s.params.Workload().Kind():
+		s.Deployed = append(s.Deployed, 1)
+	}
+	return client.IgnoreAlreadyExists(s.createObject(ctx, s.params.declared(u.Kind+"/"+u.Name)))
 }
 
 func (s *session) setResult(_ context.Context, m Move) error {
-	s.endpoint.setResult(m.Operand)
+	_, calls := s.endpoint.state()
+	s.endpoint.setState(m.Operand, calls)
 	return nil
 }
 
@@ -318,15 +334,5 @@ func (s *session) terminate(ctx context.Context, _ Move) error {
 	return result
 }
 
-func (s *session) restartController(ctx context.Context, _ Move) error {
-	if err := cmp.Or(s.recordRequests(ctx), s.Controller.Stop(ctx)); err != nil {
-		return err
-	}
-	if err := s.Controller.Start(ctx, ""); errors.Is(err, driver.ErrNotReached) {
-		return observation(recording.ControllerExited)
-	} else if err != nil {
-		return err
-	}
-	s.idleness = idleness{awaitsFirst: true}
-	return nil
-}
+// nothingMore performs a move that consists of the hand-over with which its step begins.
+func (s *session) nothingMore(context.Context, Move) error { return nil }

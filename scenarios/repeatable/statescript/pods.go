@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -83,12 +83,9 @@ func (s *session) newPods() []*corev1.Pod {
 // maxReadyPods ends the move "ready all" if the controller keeps replacing the pods.
 const maxReadyPods = 50
 
-func (s *session) ready(ctx context.Context, m Move) error {
-	count, err := strconv.Atoi(m.Operand)
-	if err != nil {
-		count = maxReadyPods
-	}
-	return s.setGates(ctx, count, corev1.ConditionTrue, s.newPods)
+// ready makes one pod ready. The script repeats it for more.
+func (s *session) ready(ctx context.Context, _ Move) error {
+	return s.setGates(ctx, 1, corev1.ConditionTrue, s.newPods)
 }
 
 func (s *session) lose(ctx context.Context, m Move) error {
@@ -111,7 +108,7 @@ func (s *session) switchGates(ctx context.Context, selection moves.PodSelection,
 // roleTest returns a test for the pods that now have a role. Every pod has the role "". Without a Rollout, the
 // stable pods are those of earlier versions, if there are any.
 func (s *session) roleTest(role string) func(*corev1.Pod) bool {
-	isCurrent := func(pod *corev1.Pod) bool { return versionOf(pod) == s.deployed[len(s.deployed)-1] }
+	isCurrent := func(pod *corev1.Pod) bool { return versionOf(pod) == s.Deployed[len(s.Deployed)-1] }
 	isEarlier := func(pod *corev1.Pod) bool { return !isCurrent(pod) }
 	switch ro := s.rollout(); {
 	case role == "":
@@ -182,4 +179,22 @@ func (s *session) setGates(ctx context.Context, count int, status corev1.Conditi
 		}
 	}
 	return nil
+}
+
+// awaitsExit reports whether a pod belongs to a Job whose result the script has yet to decide.
+func awaitsExit(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodRunning && pod.Annotations[cluster.ScriptedExitAnnotation] != ""
+}
+
+// endJobPod ends one such pod. It succeeds if measurements pass, and otherwise fails.
+func (s *session) endJobPod(ctx context.Context, _ time.Time) (bool, error) {
+	pod, ok := lists.Find(recordedObjects[corev1.Pod](s, recording.ResourcePods), awaitsExit)
+	if !ok {
+		return false, nil
+	}
+	phase := corev1.PodFailed
+	if result, _ := s.endpoint.state(); result == resultPasses {
+		phase = corev1.PodSucceeded
+	}
+	return true, s.mergePatch(ctx, kindPod, pod.Name, nested(string(phase), "status", "phase"), true)
 }

@@ -30,6 +30,7 @@ const (
 type Params struct {
 	Objects    []Manifest `json:"objects" doc:"the objects that the move create applies, with one Rollout"`
 	Script     Script     `json:"script" doc:"the moves"`
+	Upgrades   bool       `json:"upgrades,omitempty" doc:"make the move upgrade in each new situation, such as a pause"`
 	StaleReads bool       `json:"staleReads,omitempty" doc:"let the controller read an outdated cache"`
 	SMIVersion string     `json:"smiVersion,omitempty" doc:"the API version of TrafficSplits, if it is not v1alpha1"`
 	Features   []string   `json:"features,omitempty" doc:"what the objects and moves exercise, for reports"`
@@ -50,7 +51,6 @@ var RolloutScenario = scenario.Definition[*Params]{
 	Script:                (*Params).run,
 	ExpectedDuration:      (*Params).expectedDuration,
 	NeedsDedicatedCluster: (*Params).needsOwnCluster,
-	Releases:              (*Params).releases,
 	Repeatable:            (*Params).needs,
 }
 
@@ -74,13 +74,6 @@ func defaultParams() *Params {
 // not read, and for another version of a CRD.
 func (p *Params) needsOwnCluster() bool {
 	return p.find(kindClusterTemplate) != nil || p.SMIVersion != ""
-}
-
-func (p *Params) releases() map[string][]string {
-	if !slices.ContainsFunc(p.Script, func(m Move) bool { return m.Keyword == moveRestartController }) {
-		return nil
-	}
-	return map[string][]string{scenario.ArgoRollouts: {""}}
 }
 
 // trafficGuards are the guards whose values follow from the order of writes alone.

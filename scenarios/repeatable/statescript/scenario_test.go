@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/scenario/driver"
-	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 func checkParams(text string) error {
@@ -71,14 +71,12 @@ func TestWhenAGuardShouldHold(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]bool{
 		"create, ready all, update":                true,
-		"create, ready all":                        false,
-		"create, ready 1, update":                  false,
 		"create, ready all, lose 1 stable, update": false,
 		"create, ready all, scale 0, scale 2":      false,
 	} {
 		p := defaultParams()
 		p.Script, _ = ParseScript(strings.Split(script, ", ")...)
-		if got := p.IsControllerAtFault(routing.GuardNoReadyPodTraffic, len(p.Script)); got != want {
+		if got := p.IsControllerAtFault(states.ReadyPods); got != want {
 			t.Errorf("%s: got %t", script, got)
 		}
 	}

@@ -4,19 +4,16 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"reflect"
 	"strconv"
-	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -27,21 +24,50 @@ import (
 // A session is one run of a script.
 type session struct {
 	*driver.Driver
+	memory
 	params   *Params
 	endpoint *endpoint
-	idleness idleness
-	log      reconcileLog
-	decoded  map[decodedKey]decodedObject
-	// deployed lists the numbers of the versions in the order of their deployment.
-	deployed []int
-	// undo holds a function for each patch and deletion that has not been reverted.
-	undo              []func(context.Context) error
-	resyncs, restarts int
-	// awaitedKinds lists the kinds of which a timer has expired in real time.
-	awaitedKinds []string
-	// waits counts the latest moves that were all waits at the step waitingStep.
-	waits       int
-	waitingStep int32
+	// resources are the recorded resources.
+	resources []string
+	idleness  idleness
+	log       reconcileLog
+	decoded   map[decodedKey]decodedObject
+	// isRunning is set while the controller runs. frozen holds the objects that a restore has yet to write.
+	isRunning bool
+	frozen    []storedObject
+	restores  int
+	// thawed holds the objects that have been frozen.
+	thawed map[types.UID]bool
+	// isReapplied is set if the move upgrade has changed the Rollout. The next move starts without that change, so
+	// that its effects are reported once.
+	isReapplied bool
+	// situations lists those in which the run has made the move upgrade by itself.
+	situations [][]states.Condition
+}
+
+// memory is what a script remembers between its moves. A checkpoint stores it.
+type memory struct {
+	// Deployed lists the numbers of the versions in the order of their deployment.
+	Deployed []int `json:"deployed"`
+	// Undo holds an entry for each patch and deletion that has not been reverted.
+	Undo     []undo `json:"undo,omitempty"`
+	Resyncs  int    `json:"resyncs,omitempty"`
+	Restarts int    `json:"restarts,omitempty"`
+	// AwaitedKinds lists the kinds of which a timer has expired in real time.
+	AwaitedKinds []string `json:"awaitedKinds,omitempty"`
+	// Waits counts the latest moves that were all waits at the step WaitingStep.
+	Waits       int   `json:"waits,omitempty"`
+	WaitingStep int32 `json:"waitingStep,omitempty"`
+	// Address and Result are those of the endpoint.
+	Address string `json:"address"`
+	Result  string `json:"result"`
+}
+
+// An undo reverts a move. It patches the object, or without a patch creates it again. The zero value does nothing.
+type undo struct {
+	Kind  string   `json:"kind,omitempty"`
+	Name  string   `json:"name,omitempty"`
+	Patch Manifest `json:"patch,omitzero"`
 }
 
 // An observation is the error of a move that is recorded and compared. It does not invalidate the run.
@@ -50,78 +76,6 @@ type observation string
 func (o observation) Error() string { return string(o) }
 
 const errSkipped = observation(recording.MoveSkipped)
-
-func (p *Params) run(ctx context.Context, d *driver.Driver) error {
-	e, err := startEndpoint(d.Recorder.LogLineRecorder(recording.EndpointComponent))
-	if err != nil {
-		return err
-	}
-	defer e.close()
-	s := &session{Driver: d, params: p, endpoint: e, deployed: []int{1}, decoded: map[decodedKey]decodedObject{}}
-	d.Recorder.ObserveLogLines(func(line string) { s.log.add(line, d.Recorder.Elapsed()) })
-	for i, m := range p.Script {
-		err := s.runMove(ctx, i+1, m)
-		observed, isObserved := errors.AsType[observation](err)
-		switch {
-		case ctx.Err() != nil:
-			return context.Cause(ctx)
-		case err != nil && !isObserved:
-			return fmt.Errorf("move %d (%s): %w", i+1, m, err)
-		case recording.EndsScript(string(observed)):
-			return nil
-		}
-	}
-	return s.recordRequests(ctx)
-}
-
-// runMove makes a move and waits until the controller is idle, as one step of the recording.
-func (s *session) runMove(ctx context.Context, number int, m Move) (err error) {
-	step := fmt.Sprintf("%d: %s", number, m)
-	if m.Keyword == moveProceed {
-		m = s.nextMove()
-		if m.Keyword != moveProceed {
-			step += " (" + m.String() + ")"
-		}
-	}
-	s.Recorder.RecordStepStart(step)
-	defer func() { s.Recorder.RecordStepEnd(step, err) }()
-	if m.Keyword == moveProceed {
-		return errSkipped
-	}
-	s.ReportProgress(step)
-	s.countWait(m)
-	err = s.awaitNextSecond(ctx, recording.ResourceReplicaSets, recording.ResourceAnalysisRuns,
-		recording.ResourceExperiments)
-	if err != nil {
-		return err
-	}
-	s.idleness.beginMove()
-	s.idleness.earlierFailures = s.log.read().failures
-	err = m.definition().perform(s, ctx, m)
-	if apierrors.IsInvalid(err) || apierrors.IsNotFound(err) { // what the CRD accepts can differ between versions
-		err = observation("the API server refuses the move: " + string(apierrors.ReasonForError(err)))
-	}
-	if err != nil {
-		return err
-	}
-	if err := s.settle(ctx); err != nil {
-		return err
-	}
-	if s.rollout() != nil && s.idleness.keepsFailing {
-		return observation(recording.ControllerFails)
-	}
-	return nil
-}
-
-// Resolved returns the move that a step of a recording has made for m. They differ only for the move proceed.
-func (m Move) Resolved(step string) Move {
-	if _, phrase, ok := strings.Cut(step, " ("); ok && m.Keyword == moveProceed {
-		if made, err := ParseScript(strings.TrimSuffix(phrase, ")")); err == nil {
-			return made[0]
-		}
-	}
-	return m
-}
 
 // settle waits until the controller is idle, and no short timer is running.
 func (s *session) settle(ctx context.Context) error {
@@ -133,19 +87,6 @@ func (s *session) settle(ctx context.Context) error {
 			return err
 		}
 	}
-}
-
-// recordRequests records the API requests of the running controller.
-func (s *session) recordRequests(ctx context.Context) error {
-	if !s.params.HasRollout() { // other runs share kube-controller-manager
-		return nil
-	}
-	counts, err := s.CountRequests(ctx)
-	for request, n := range counts {
-		s.Recorder.RecordExternal(recording.Record{Sample: &recording.Sample{Series: recording.ControllerRequestsMetric,
-			Labels: map[string]string{recording.RequestLabel: request}, Value: float64(n)}})
-	}
-	return err
 }
 
 // A decodedKey identifies an object in one Go type.
@@ -169,7 +110,7 @@ type object[T any] interface {
 // recordedObjects returns the latest recorded version of a resource's objects, sorted by name. The caller
 // must not modify them.
 func recordedObjects[T any, P object[T]](s *session, resource string) []*T {
-	return lists.Map(s.Recorder.Objects(resource, s.Namespace), func(o recorder.ObjectState) *T {
+	return lists.Map(s.Recorder.Objects(resource, ""), func(o recorder.ObjectState) *T {
 		key := decodedKey{resource, o.Name, reflect.TypeFor[T]()}
 		if s.decoded[key].version != o.ResourceVersion {
 			value := P(new(T))
@@ -223,16 +164,20 @@ func (s *session) identify(o *unstructured.Unstructured, kind, name string) {
 	}
 }
 
-// encode returns the JSON of a manifest, with the run's namespace and the address of its endpoint.
-func (s *session) encode(m Manifest) []byte {
+// encode returns the JSON of a manifest for an object of a kind, with the run's namespace and the address of its
+// endpoint. In a Rollout, the plugins insert that address.
+func (s *session) encode(kind string, m Manifest) []byte {
 	text, _ := json.Marshal(m) // it was decoded from JSON
 	text = bytes.ReplaceAll(text, []byte(userobjects.NamespacePlaceholder), []byte(s.Namespace))
-	return bytes.ReplaceAll(text, []byte(EndpointURL), []byte(s.endpoint.url))
+	if kind == KindRollout {
+		return text
+	}
+	return bytes.ReplaceAll(text, []byte(EndpointURL), []byte("http://"+s.endpoint.address+"/"))
 }
 
 func (s *session) createObject(ctx context.Context, m Manifest) error {
 	o := &unstructured.Unstructured{}
-	if err := json.Unmarshal(s.encode(m), &o.Object); err != nil {
+	if err := json.Unmarshal(s.encode(m.Kind(), m), &o.Object); err != nil {
 		return err
 	}
 	s.identify(o, m.Kind(), m.Name())
@@ -245,7 +190,7 @@ func (s *session) createObject(ctx context.Context, m Manifest) error {
 // mergePatch patches an object, or its status subresource.
 func (s *session) mergePatch(ctx context.Context, kind, name string, patch Manifest, isStatus bool) (err error) {
 	o := s.reference(kind, name)
-	raw := client.RawPatch(types.MergePatchType, s.encode(patch))
+	raw := client.RawPatch(types.MergePatchType, s.encode(kind, patch))
 	if isStatus {
 		err = s.Client.Status().Patch(ctx, o, raw)
 	} else {
@@ -265,8 +210,5 @@ func (s *session) awaitWrite(ctx context.Context, kind string, o client.Object) 
 		return nil
 	}
 	version, _ := strconv.ParseUint(o.GetResourceVersion(), 10, 64)
-	_, err := s.Recorder.WaitForObject(ctx, resource, s.Namespace, func(state recorder.ObjectState) bool {
-		return state.ResourceVersion >= version
-	})
-	return err
+	return s.Recorder.WaitForVersion(ctx, resource, version)
 }

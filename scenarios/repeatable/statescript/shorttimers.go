@@ -24,7 +24,7 @@ func isNear(at, now time.Time) bool { return at.Sub(now).Round(time.Hour) == 0 }
 func (s *session) holdShortTimer(ctx context.Context) (bool, error) {
 	now := s.Clock.Now()
 	for _, hold := range []func(context.Context, time.Time) (bool, error){
-		s.holdScaleDown, s.holdMeasurements, s.holdStepPlugin, s.awaitJobResult,
+		s.endJobPod, s.holdScaleDown, s.holdMeasurements, s.holdStepPlugin, s.awaitJobResult,
 	} {
 		if held, err := hold(ctx, now); held || err != nil {
 			return held, err
@@ -101,7 +101,7 @@ func (s *session) holdStepPlugin(ctx context.Context, now time.Time) (bool, erro
 // awaitsFinishedJob reports whether the controller has yet to read the result of a measurement's Job.
 func (s *session) awaitsFinishedJob(m *v1alpha1.Measurement) bool {
 	isItsJob := func(job *batchv1.Job) bool {
-		return job.Name == m.Metadata["job-name"] && job.Status.CompletionTime != nil
+		return job.Name == m.Metadata["job-name"] && isFinishedJob(job)
 	}
 	return m.ResumeAt != nil && !m.Phase.Completed() &&
 		slices.ContainsFunc(recordedObjects[batchv1.Job](s, resourceJobs), isItsJob)

@@ -130,9 +130,9 @@ func (s *session) wait(ctx context.Context, m Move) error {
 	}
 	all := s.timedObjects()
 	leader, _ := lists.Find(all, func(t timedObject) bool {
-		return t.canLead && !slices.Contains(s.awaitedKinds, t.kind)
+		return t.canLead && !slices.Contains(s.AwaitedKinds, t.kind)
 	})
-	s.awaitedKinds = append(s.awaitedKinds, leader.kind)
+	s.AwaitedKinds = append(s.AwaitedKinds, leader.kind)
 	for _, t := range all {
 		now := s.Clock.Now().Truncate(time.Second)
 		base := now.Add(-overshoot)

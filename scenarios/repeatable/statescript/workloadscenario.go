@@ -17,6 +17,7 @@ import (
 type WorkloadParams struct {
 	Objects  []Manifest `json:"objects" doc:"what the move create applies, with one Deployment or StatefulSet"`
 	Script   Script     `json:"script" doc:"the moves"`
+	Upgrades bool       `json:"upgrades,omitempty" doc:"make the move upgrade in each new situation, such as a pause"`
 	Features []string   `json:"features,omitempty" doc:"what the objects and moves exercise, for reports"`
 }
 
@@ -46,7 +47,7 @@ func defaultWorkloadParams() *WorkloadParams {
 }
 
 func (w *WorkloadParams) params() *Params {
-	return &Params{Objects: w.Objects, Script: w.Script, Features: w.Features}
+	return &Params{Objects: w.Objects, Script: w.Script, Upgrades: w.Upgrades, Features: w.Features}
 }
 
 func (w *WorkloadParams) check(map[string]string) error {

@@ -13,6 +13,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/mergepatch"
 	"reckon.dev/reckon/harness/util/tree"
 	"reckon.dev/reckon/harness/util/yamlpos"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
@@ -135,6 +136,10 @@ func scriptMetric(s *userobjects.Set, o *unstructured.Unstructured, metric strin
 	case userobjects.Get(o, provider+".job") != nil:
 		s.Replace(o, provider+".job.spec.template.spec.schedulerName", nil, reasonScripted)
 		s.Replace(o, provider+".job.spec.template.spec.restartPolicy", "Never", reasonScripted)
+		s.Replace(o, provider+".job.spec.backoffLimit", 0, reasonScripted)
+		annotations := provider + ".job.spec.template.metadata.annotations"
+		s.Replace(o, annotations, mergepatch.Apply(tree.MapAt(o.Object, yamlpos.SplitPath(annotations)...),
+			map[string]any{cluster.ScriptedExitAnnotation: "true"}), reasonScripted)
 		return
 	case userobjects.Get(o, provider+".prometheus") != nil:
 		s.Redact(o, provider+".prometheus", map[string]string{"address": statescript.EndpointURL, "query": "up"},

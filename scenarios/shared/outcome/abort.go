@@ -8,7 +8,6 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/plural"
-	"reckon.dev/reckon/scenarios/shared/routing"
 )
 
 // abortCausePattern matches status.message after an abort by the controller. A user's abort has no
@@ -91,7 +90,7 @@ func abortedPodsFinding(pods int) finding {
 // findAbortedTraffic finds the first move that leaves traffic with an aborted version, although the controller has
 // completed the abort.
 func (t *timeline) findAbortedTraffic() finding {
-	points, moves := pointsOf(t.set, routing.SeriesAbortedTraffic), t.moves()
+	points, moves := pointsOf(t.set, recording.AbortedTrafficSeries), t.moves()
 	for i := range moves {
 		end := t.endOf(moves, i)
 		last := t.indexAt(end)

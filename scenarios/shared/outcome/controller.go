@@ -9,6 +9,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // controllerComponent is the recording.Log.Component of the Argo Rollouts controller.
@@ -83,6 +84,11 @@ func (d *PanicLoopDetector) Observe(at time.Duration, line string) error {
 // AddControllerGuards adds the guards on the log of the Argo Rollouts controller. They cover the whole
 // recording. predicted may be nil. Call it after setting p.ComputeExtraSeries.
 func AddControllerGuards(p *judge.Prediction, limits map[string]float64, predicted *Predicted) {
+	AddControllerGuardsFrom("", p, limits, predicted)
+}
+
+// AddControllerGuardsFrom is AddControllerGuards for the log from the start of a step on.
+func AddControllerGuardsFrom(firstStep string, p *judge.Prediction, limits map[string]float64, predicted *Predicted) {
 	var panics, errorLoop *finding
 	if predicted != nil {
 		panics, errorLoop = &finding{}, &finding{}
@@ -101,18 +107,23 @@ func AddControllerGuards(p *judge.Prediction, limits map[string]float64, predict
 		fromLog(seriesCrashes, "panics that ended the controller", crashPattern),
 		fromLog(seriesErrors, "failed reconciles", errorPattern))
 	addSeries(p, func(set *series.Set) map[string]finding {
-		if len(pointsOf(set, seriesLogLines)) == 0 {
-			skipped := finding{skipReason: "the controller's log was not recorded"}
-			return map[string]finding{judge.ControllerPanicGuard: skipped, GuardErrorLoop: skipped}
+		in, isReached := set.ResolveWindow(series.Window{FirstStep: firstStep})
+		skipped := finding{skipReason: "the controller's log was not recorded"}
+		switch {
+		case !isReached:
+			skipped.skipReason = fmt.Sprintf("the run ended before the step %q", firstStep)
+		case len(pointsOf(set, seriesLogLines)) > 0:
+			return map[string]finding{judge.ControllerPanicGuard: findPanic(set, in.From),
+				GuardErrorLoop: findErrorLoop(set, in.From)}
 		}
-		return map[string]finding{judge.ControllerPanicGuard: findPanic(set), GuardErrorLoop: findErrorLoop(set)}
+		return map[string]finding{judge.ControllerPanicGuard: skipped, GuardErrorLoop: skipped}
 	})
 }
 
-func findPanic(set *series.Set) finding {
-	what, panics := "crash with a panic", pointsOf(set, seriesCrashes)
+func findPanic(set *series.Set, from time.Duration) finding {
+	what, panics := "crash with a panic", pointsFrom(set, seriesCrashes, from)
 	if len(panics) == 0 {
-		what, panics = "panic", pointsOf(set, seriesRecoveredPanics)
+		what, panics = "panic", pointsFrom(set, seriesRecoveredPanics, from)
 	}
 	if len(panics) == 0 {
 		return finding{}
@@ -124,9 +135,9 @@ func findPanic(set *series.Set) finding {
 		impact: fmt.Sprintf("the controller %s (%s)", what, unescape(panics[0].Value.Text))}
 }
 
-func findErrorLoop(set *series.Set) (out finding) {
+func findErrorLoop(set *series.Set, from time.Duration) (out finding) {
 	loops := map[string]*loop{}
-	for _, p := range pointsOf(set, seriesErrors) {
+	for _, p := range pointsFrom(set, seriesErrors, from) {
 		if slices.ContainsFunc(expectedErrors, func(part string) bool { return strings.Contains(p.Value.Text, part) }) {
 			continue
 		}
@@ -163,4 +174,8 @@ func pointsOf(set *series.Set, name string) []series.Point {
 		return s.Points
 	}
 	return nil
+}
+
+func pointsFrom(set *series.Set, name string, from time.Duration) []series.Point {
+	return lists.Filter(pointsOf(set, name), func(p series.Point) bool { return p.Time >= from })
 }

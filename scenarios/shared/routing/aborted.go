@@ -5,14 +5,10 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// SeriesAbortedTraffic holds the percentage of production traffic that goes to an aborted version, and as its text the
-// owner of those pods. It exists only if a Rollout is aborted.
-const SeriesAbortedTraffic = "routing.aborted-traffic"
-
 // recordAbortedTraffic follows the pods that have the version label of an aborted update, whoever owns them.
 func (m *meter) recordAbortedTraffic(at *series.ObjectChange) {
 	status := &m.workload.Status
-	if !status.Abort && m.out[SeriesAbortedTraffic] == nil {
+	if !status.Abort && m.out[recording.AbortedTrafficSeries] == nil {
 		return
 	}
 	var worst series.Value
@@ -23,7 +19,7 @@ func (m *meter) recordAbortedTraffic(at *series.ObjectChange) {
 			}
 		}
 	}
-	m.out.set(SeriesAbortedTraffic, at, worst)
+	m.out.set(recording.AbortedTrafficSeries, at, worst)
 }
 
 // trafficTo returns the percentage of a route's traffic that goes to a version, and the owner of its pods.

@@ -28,7 +28,7 @@ type history struct {
 	recorded map[string]bool // by resource
 	// podResource is the resource that the pods are read from.
 	podResource string
-	// isNew is true if the workload was created during the recording.
+	// isNew is true if the workload was created during the recording, and not restored with its pods.
 	isNew bool
 	// owners and selector identify the workload's pods.
 	owners   map[series.Owner]bool
@@ -54,7 +54,7 @@ func newHistory(w recording.Workload, changes []series.ObjectChange, end time.Du
 	var first *series.ObjectChange
 	for i, c := range changes {
 		if spec, ok := c.Decoded.(*workload); ok && first == nil {
-			first, h.isNew = &changes[i], c.Type == recording.Added
+			first, h.isNew = &changes[i], c.Type == recording.Added && spec.Status.Replicas == 0
 			h.owners[series.Owner{Kind: spec.Spec.WorkloadRef.Kind, Name: spec.Spec.WorkloadRef.Name, Controller: true}] = true
 			if s, err := metav1.LabelSelectorAsSelector(spec.Spec.Selector); err == nil && !s.Empty() {
 				h.selector = s

@@ -68,6 +68,7 @@ type workload struct {
 		}
 	}
 	Status struct {
+		Replicas                 int
 		StableRS, CurrentPodHash string
 		Abort                    bool
 		PauseConditions          []struct{}

@@ -90,6 +90,9 @@ func Collect(f *manifest.Set, workload manifest.Object, pods PodKind, keptArgs .
 	s.addSurroundings(f, workload, deployed)
 	s.Substitutions = append(s.Substitutions, OmittedContainers(f, workload, pods)...)
 	s.sizeClaims()
+	if Get(s.TemplateSource(), "spec.template") == nil { // a partial one would hide that its Deployment is missing
+		return s
+	}
 	s.SetVersion("v1")
 	if pods == SimulatedPods {
 		s.simulatePods(f.AutoscalerFor(workload))

@@ -32,6 +32,7 @@ const probeTimeout = 5 * time.Second
 type probes struct {
 	plan   blueprint
 	http   *http.Client
+	etcd   *http.Client
 	client clientset.Interface
 }
 
@@ -45,10 +46,17 @@ func newProbes(c *Cluster) (*probes, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &probes{plan: c.plan, http: client, client: set}, nil
+	etcd, err := c.creds.etcdClient()
+	if err != nil {
+		return nil, err
+	}
+	return &probes{plan: c.plan, http: client, etcd: etcd, client: set}, nil
 }
 
-func (p *probes) close() { p.http.CloseIdleConnections() }
+func (p *probes) close() {
+	p.http.CloseIdleConnections()
+	p.etcd.CloseIdleConnections()
+}
 
 // get reports whether a health endpoint returns 200. A connection error counts as unhealthy.
 func (p *probes) get(ctx context.Context, url string) bool {

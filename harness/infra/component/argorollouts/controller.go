@@ -36,8 +36,8 @@ type Config struct {
 	WatchNamespace string
 	// LeaderElect enables leader election, so that only one of several controllers is active.
 	LeaderElect bool
-	// ExtraArgs are added to the command line.
-	ExtraArgs []string
+	// ExtraArgs are added to the command line, and Env to the environment.
+	ExtraArgs, Env []string
 	// PluginDir must be set if the controller has plugins. It is an empty directory that is removed when
 	// the controller exits.
 	PluginDir string
@@ -75,7 +75,8 @@ func Start(ctx context.Context, sup *process.Supervisor, c Config) (*Controller,
 		Name: ComponentName, Path: c.Binary, Args: c.args(), LogPath: filepath.Join(c.LogDir, c.logName()),
 		OnLogLine: c.OnLogLine, Detached: c.Detached,
 		// The heap is small, so by default the garbage collector takes a seventh of the CPU time.
-		Env: []string{"POD_NAMESPACE=" + cmp.Or(c.WatchNamespace, Namespace), "KUBECONFIG=" + c.Kubeconfig, "GOGC=300"},
+		Env: append([]string{"POD_NAMESPACE=" + cmp.Or(c.WatchNamespace, Namespace), "KUBECONFIG=" + c.Kubeconfig,
+			"GOGC=300"}, c.Env...),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("starting the Argo Rollouts controller %s: %w", c.Version, err)

@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -25,6 +24,13 @@ import (
 const (
 	RouterName = "reckon/router"
 	StepName   = "reckon/step"
+)
+
+// EndpointHost stands for the run's endpoint in a URL. The controller's EndpointVariable holds the real address,
+// so that a Rollout's steps, and their hash, are the same in every run.
+const (
+	EndpointHost     = "scripted.invalid"
+	EndpointVariable = "RECKON_SCRIPTED_ENDPOINT"
 )
 
 const (
@@ -82,9 +88,10 @@ type call struct {
 
 func (c config) report(method string, arguments call) types.RpcError {
 	target, err := url.Parse(c.URL)
-	if err != nil || !net.ParseIP(target.Hostname()).IsLoopback() {
+	if err != nil || target.Host != EndpointHost {
 		return types.RpcError{ErrorString: "the plugin's url is not the run's endpoint"}
 	}
+	target.Host = os.Getenv(EndpointVariable)
 	body, _ := json.Marshal(arguments) // it holds only API types
 	response, err := http.Post(target.JoinPath(method).String(), "application/json", bytes.NewReader(body))
 	if err != nil {
