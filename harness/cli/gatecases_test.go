@@ -24,12 +24,12 @@ func TestWhichCasesAGatePlans(t *testing.T) {
 	t.Parallel()
 	const plan, run = "plan gate argo-rollouts v1.8.3 v1.9.2 ", "gate argo-rollouts v1.8.3 v1.9.2 "
 	for args, want := range map[string]string{
-		plan + "--budget 1m":                "drill rollouts-generated: 7 cells",
-		plan + "--case 3,1,3 --seed -4":     "drill rollouts-generated: 4 cells",
-		plan + "--drill rollouts-upgrade":   "drill rollouts-upgrade: 23 cells",
-		plan + "--budget 1m --skip-upgrade": "drill rollouts-generated: 6 cells",
-		plan + "--set replicas=4":           "drill rollouts-upgrade",
-		plan + "--baselines":                "drill rollouts-upgrade",
+		plan + "--budget 80s":                "drill rollouts-generated: 7 cells",
+		plan + "--case 3,1,3 --seed -4":      "drill rollouts-generated: 4 cells",
+		plan + "--drill rollouts-upgrade":    "drill rollouts-upgrade: 23 cells",
+		plan + "--budget 80s --skip-upgrade": "drill rollouts-generated: 6 cells",
+		plan + "--set replicas=4":            "drill rollouts-upgrade",
+		plan + "--baselines":                 "drill rollouts-upgrade",
 
 		plan + "--case 0":                   "--case: invalid number 0",
 		plan + "--manifests testdata/none":  "--manifests testdata/none: ",
@@ -39,7 +39,7 @@ func TestWhichCasesAGatePlans(t *testing.T) {
 		plan + "--seed 2 --provider kind":   "--seed requires --chaos or generated cases",
 		plan + "--budget -1s":               "--budget: invalid value",
 		run + "--shard 1/2 --drill default": "--shard selects generated cases",
-		run + "--shard 1/9 --budget 1m":     "at most one for each of the 3 cases",
+		run + "--shard 1/9 --budget 80s":    "at most one for each of the 3 cases",
 		run + "--shard 3/2":                 "--shard: invalid shard",
 		"gate --resume --seed 2":            "--resume cannot be combined with --seed",
 
@@ -70,8 +70,8 @@ func decisionOf(c *command, code int) (d gate.Decision) {
 	return d
 }
 
-// shortCases are two quick cases of seed 1. The first one has a pause step.
-var shortCases = []string{"13", "26"}
+// shortCases are two quick cases of seed 1.
+var shortCases = []string{"10", "18"}
 
 func TestTheGateFailsAMutatedController(t *testing.T) {
 	t.Parallel()

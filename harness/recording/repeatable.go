@@ -63,8 +63,10 @@ type Move struct {
 	Wait time.Duration `json:"waitNS,omitempty"`
 	// IsFollowing is set if the step starts from the state that another run had before it.
 	IsFollowing bool `json:"following,omitempty"`
-	// PrecedesController is set if the move is made before the controller starts. A version that would not have left
-	// that state as it is then still gets the same input.
+	// CatchesUp is set if this version would not have left that state as it is.
+	CatchesUp bool `json:"catchesUp,omitempty"`
+	// PrecedesController is set if the move is made before the controller starts. A version that catches up then
+	// still gets the same input.
 	PrecedesController bool `json:"precedesController,omitempty"`
 	// StartsFailing is set if the controller's reconciles kept failing in that state.
 	StartsFailing bool `json:"failing,omitempty"`

@@ -17,9 +17,10 @@
 #   after         Conditions that must hold after the step.
 #   moves         The kinds of moves.
 #
-# The difference. A pattern is [kind, field, more|fewer|set|unset], or [kind, field, old value, new value]. All but the
-# direction are regular expressions for the whole text. The field "" is an object's existence. A version is named by
-# its role: canary, stable or earlier.
+# The difference. A pattern is [kind, field, direction], or [kind, field, old value, new value]. The direction is more,
+# fewer, set or unset; "kept" if only the new version leaves the field as it was, and "updated" if only it changes the
+# field. All else are regular expressions for the whole text. The field "" is an object's existence. A version is named
+# by its role: canary, stable or earlier.
 #   changes       The step must show one of these.
 #   with          What the same decision changes in the same step. Its effects are added (states/aspects.go).
 
@@ -308,9 +309,8 @@
   when: [maximum above 100]
   changes:
   - [controller, event (TrafficWeightUpdated|PatchingCanaryIngress), set]
-  - [Rollout, 'status\.canary\.weights\.stable\.weight', set]
-  - [Rollout, 'status\.canary\.weights\.stable\.podTemplateHash', earlier, canary|stable]
-  - [Rollout, 'status\.canary\.weights\.canary\.weight', 0|10|unset, '[1-9][0-9]+']
+  - [Rollout, &weights 'status\.canary\.weights\..*', updated]
+  - [ReplicaSet, spec.replicas, updated]
   - [stable ReplicaSet, spec.replicas, "0", '[1-9].*']
   - [API requests, Patch ingresses, more]
   with:
@@ -584,22 +584,108 @@
   changes:
   - [AnalysisRun|AnalysisTemplate, '.*\.consecutiveSuccess(Limit)?', set]
 
+- id: max-traffic-weight-stuck
+  summary: With a maxTrafficWeight above 100, most changes of the weights no longer happen, even after an abort.
+  releases: [v1.8.1]
+  pull: 3878
+  unannounced: true
+  effect: less safe
+  breaks: [controller-loop, aborted-traffic, to-nobody, overload]
+  needs: [canary.trafficRouting.maxTrafficWeight]
+  when: [maximum above 100]
+  changes:
+  - [Rollout, *weights, kept]
+  - [ReplicaSet, spec.replicas, kept]
+  - [controller, event TrafficWeightUpdated, unset]
+  - [controller, outcome of the move, unset, the controller keeps reconciling]
+  - [API requests, Patch ingresses, fewer]
+  with:
+  - [Rollout, *weights, .*, .*]
+  - [ReplicaSet|controller, spec.replicas|.*scale-down.*, .*, .*]
+
 - id: routes-wait-for-stable-pods
   summary: >-
-    The weights now change only while the stable version has enough available pods. A new Rollout gets its routes
-    once its first pods are ready, and with a maxTrafficWeight above 100 the weights never move.
+    The routes now change only while the stable version has enough available pods. A new Rollout gets them once its
+    first pods are ready.
   releases: [v1.8.1]
   pull: 3878
   effect: changed
   breaks: [overload]
   needs: [canary.trafficRouting.]
-  when: [pods unavailable or maximum above 100]
+  when: [stable pods missing]
   changes:
+  - [Rollout, *weights, kept]
   - [controller, event (TrafficWeightUpdated|CanaryMappingWeightUpdate), unset]
-  - [Rollout, 'status\.canary\.weights\.stable\.weight', unset]
+  - [controller, outcome of the move, the controller's reconciles keep failing, unset]
   with:
-  - [Rollout, 'status\.canary\.weights\..*', .*, .*]
+  - [Rollout, *weights, .*, .*]
   - [ReplicaSet, spec.replicas, .*, .*]
+
+- id: restart-ends-reconcile
+  summary: An update no longer goes on in the reconcile that has restarted one of its pods.
+  releases: [v1.8.3]
+  pull: 4221
+  effect: safer
+  needs: [canary.]
+  when: [restarting]
+  changes:
+  - [Rollout, status.currentStepIndex, fewer]
+  - [ReplicaSet, spec.replicas, kept]
+
+- id: status-after-scaling
+  summary: The status now follows the scaling of a ReplicaSet. Before, it could stay outdated until the next change.
+  releases: [v1.8.0]
+  effect: changed
+  after: [outdated status]
+  changes:
+  - [Rollout, 'status\.\w*[rR]eplicas', updated]
+  with:
+  - [Rollout, 'status\.(\w*[rR]eplicas|phase|message|conditions.*)', .*, .*]
+  - [ReplicaSet, '.*/ephemeral-metadata|.*scale-down-deadline', updated]
+
+- id: measurements-trimmed
+  summary: measurementRetention now also trims the measurements of some metrics with arguments.
+  releases: [v1.8.0]
+  effect: changed
+  needs: [metrics.]
+  when: [analyzing]
+  moves: [wait]
+  changes:
+  - [AnalysisRun, '.*\.measurements\[0\]\.startedAt', \d+ h ago, TIME]
+  with:
+  - [AnalysisRun, '.*\.measurements\[\d+\]\..*', .*, .*]
+
+- id: no-patch-after-conflict
+  summary: The controller no longer patches a ReplicaSet whose update has had a conflict.
+  releases: [v1.8.0]
+  effect: changed
+  changes:
+  - [API requests, Patch replicasets|Update replicasets with status 409, fewer]
+
+- id: analysis-in-fast-rollback
+  summary: A rollback during the scale-down delay can now start a pre-promotion analysis, and ends it at once.
+  releases: [v1.8.0]
+  effect: changed
+  needs: [blueGreen.prePromotionAnalysis]
+  when: [scale-down pending]
+  moves: [roll back]
+  changes:
+  - [Rollout, status.blueGreen.prePromotionAnalysisRunStatus.message, unset, Run Terminated]
+  with:
+  - [Rollout, 'status\.blueGreen\.prePromotionAnalysisRunStatus\..*', set]
+  - [AnalysisRun, "", set]
+  - [scripted endpoint, /.*, .*, .*]
+
+- id: plugin-experiment-weights
+  summary: An experiment step may now have weights with a router plugin. With other routers, only the error's text differs.
+  releases: [v1.8.0]
+  effect: changed
+  needs: [canary.steps.experiment]
+  when: [invalid]
+  changes:
+  - [Rollout, status.*message, '.*weight is only available for TrafficRouting with SMI, ALB, and Istio.*', .*]
+  with:
+  - [Rollout, 'status\.conditions\[InvalidSpec\]\.status', unset]
 
 - id: subsets-wait-for-pods
   summary: A DestinationRule now selects a version only once its pods are available.
@@ -610,6 +696,7 @@
   when: [pods unavailable, subsets]
   changes:
   - [DestinationRule, .*rollouts-pod-template-hash, canary, .*]
+  - [DestinationRule, .*rollouts-pod-template-hash|.*/managed-by-rollouts, kept]
   - [controller, event UpdatedDestinationRule, unset]
 
 - id: invalid-spec-backoff
@@ -619,7 +706,9 @@
   effect: changed
   when: [invalid]
   changes:
-  - [controller, outcome of the move, unset, the controller('s reconciles keep failing| rejects the new Rollout.*)]
+  - [controller, outcome of the move, unset|.* keeps reconciling, .* keep failing|.* rejects the new Rollout.*]
+  - [Rollout, 'status\.conditions\[InvalidSpec\]\.message', .*not found.*, unset]
+  with:
   - [Rollout, 'status\.conditions\[InvalidSpec\]\.status', unset]
 
 - id: earlier-replicaset
@@ -649,6 +738,8 @@
   needs: *ephemeral
   changes:
   - [ReplicaSet, 'spec\.template\.metadata\.(labels|annotations)\.[^./]*', unset]
+  with:
+  - [ReplicaSet, status.fullyLabeledReplicas, more]
 
 - id: managed-routes-removed
   summary: Header and mirror routes are now removed while the canary has no available pod.
@@ -687,17 +778,6 @@
   - [Rollout, status.*message, '.*invalid: (workload of type .*|deployments.apps .* not found|template must be empty.*)', .*]
   with:
   - [Rollout, 'status\.conditions\[InvalidSpec\]\.status', unset]
-
-- id: no-passing-scale-down-delay
-  summary: >-
-    After a retry or a rollback, the ReplicaSet that is deployed again no longer gets a scale-down deadline for a
-    moment.
-  releases: [v1.8.0]
-  effect: changed
-  when: [aborted]
-  moves: [retry, roll back]
-  changes:
-  - [controller, scale-down delay of .*, unset]
 
 - id: no-loop-when-paused
   summary: Pausing a promoted Rollout after its progress deadline no longer makes the controller keep reconciling.
@@ -775,7 +855,7 @@
   needs: [canary.trafficRouting.]
   when: [updating or aborted]
   changes:
-  - [guards, controller-loop, unset, .* rewrites its Service]
+  - [guards, controller-loop, unset, .* rewrites its (Service|Ingress)]
 
 - id: loop-after-inconclusive-analysis
   summary: After an inconclusive blue-green analysis, the status can keep changing.

@@ -24,6 +24,9 @@ const (
 	isSet   direction = "set"
 	isUnset direction = "unset"
 	other   direction = "other"
+	// Only patterns have these. Only the new version leaves a field as it was before the step, or only it writes it.
+	kept    direction = "kept"
+	updated direction = "updated"
 )
 
 func directionOf(c states.Change) direction {

@@ -15,6 +15,20 @@
   - [controller, created Pod .*, unset]
   - [Pod, "", unset]
 
+- id: earlier-revision-not-found
+  summary: >-
+    A StatefulSet that goes back to a revision from before the upgrade gets a new revision, so pods that still have
+    that version are replaced.
+  releases: [v1.34.0]
+  effect: changed
+  needs: [StatefulSet]
+  moves: [roll back, revert]
+  changes:
+  - [ControllerRevision, revision, kept]
+  - [StatefulSet, status.collisionCount, more]
+  with:
+  - [StatefulSet, status.updateRevision, .+, .+]
+
 - id: terminating-replicas
   summary: The status of a Deployment and of a ReplicaSet now counts the terminating pods.
   releases: [v1.35.0]

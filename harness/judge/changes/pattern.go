@@ -20,6 +20,8 @@ type pattern struct {
 	old, new  *regexp.Regexp
 }
 
+var patternDirections = []direction{more, fewer, isSet, isUnset, kept, updated}
+
 func (p *pattern) UnmarshalJSON(text []byte) error {
 	var parts []string
 	if err := json.Unmarshal(text, &parts); err != nil {
@@ -27,10 +29,10 @@ func (p *pattern) UnmarshalJSON(text []byte) error {
 	}
 	targets := []**regexp.Regexp{&p.kind, &p.field, &p.old, &p.new}
 	switch {
-	case len(parts) == 3 && slices.Contains([]direction{more, fewer, isSet, isUnset}, direction(parts[2])):
+	case len(parts) == 3 && slices.Contains(patternDirections, direction(parts[2])):
 		p.direction, targets = direction(parts[2]), targets[:2]
 	case len(parts) != 4:
-		return fmt.Errorf("pattern %s: expected a kind, a field, and more, fewer, set, unset or two values", text)
+		return fmt.Errorf("pattern %s: expected a kind, a field, and two values or one of %s", text, patternDirections)
 	}
 	for i, target := range targets {
 		compiled, err := regexp.Compile("^(?s:" + parts[i] + ")$")
@@ -54,6 +56,10 @@ func (p pattern) matches(c states.Change, d states.Difference) bool {
 	case "":
 		return p.old.MatchString(cmp.Or(string(d.RoleOf(c.Old)), c.Old)) &&
 			p.new.MatchString(cmp.Or(string(d.RoleOf(c.New)), c.New))
+	case kept:
+		return c.New == d.StartOf(c)
+	case updated:
+		return c.Old == d.StartOf(c)
 	case isSet:
 		return c.Old == states.Unset || c.Old == states.Absent
 	case isUnset:

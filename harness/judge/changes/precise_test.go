@@ -36,6 +36,9 @@ func sampleOf(expression *regexp.Regexp) string {
 
 var versionByRole = strings.NewReplacer("canary", "v2", "stable", "v1", "earlier", "v0")
 
+// startValue is the value of a sample's field before its step.
+const startValue = "start"
+
 // sampleChange returns a change that a pattern matches, in a step with the versions of versionByRole.
 func sampleChange(p pattern) states.Change {
 	out := states.Change{Object: sampleOf(p.kind), Field: sampleOf(p.field)}
@@ -43,7 +46,7 @@ func sampleChange(p pattern) states.Change {
 		out.Object = "ReplicaSet " + versionByRole.Replace(role)
 	}
 	values := map[direction][2]string{more: {"1", "2"}, fewer: {"2", "1"}, isSet: {states.Unset, "x"},
-		isUnset: {"x", states.Unset}}[p.direction]
+		isUnset: {"x", states.Unset}, kept: {"x", startValue}, updated: {startValue, "x"}}[p.direction]
 	if p.direction == "" {
 		values = [2]string{sampleOf(p.old), sampleOf(p.new)}
 	}
@@ -72,6 +75,7 @@ func sampleFor(component string, r row, change states.Change) sample {
 		fields: firstAlternatives(r.Needs),
 		step: states.Difference{Move: 1, Kind: append(slices.Clone(r.Moves), "resync")[0], Stable: "v1", Current: "v2",
 			Changes: []states.Change{change}, Runs: 1, RunsNeeded: states.ConfirmingRuns}}
+	s.step.Start = states.State{change.Object: {change.Field: startValue}}
 	for _, name := range firstAlternatives(r.When) {
 		s.step.Conditions = append(s.step.Conditions, states.Condition(name))
 	}

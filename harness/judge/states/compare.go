@@ -1,6 +1,7 @@
 package states
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -20,6 +21,8 @@ type Difference struct {
 	// Conditions hold before the step. LaterConditions hold after it, on the old version.
 	Conditions      []Condition `json:"conditions,omitempty"`
 	LaterConditions []Condition `json:"-"`
+	// Start is the state before the step.
+	Start State `json:"-"`
 	// Changes lists the fields for which the runs of the two versions have no value in common.
 	Changes []Change `json:"changes"`
 	Harm    []Harm   `json:"harm,omitempty"`
@@ -31,6 +34,14 @@ type Difference struct {
 	RunsNeeded int `json:"-"`
 	// Stable and Current name the versions that a Rollout has in those roles after the step, on the old version.
 	Stable, Current string `json:"-"`
+}
+
+// StartOf returns the value that the field of a change has had before the step.
+func (d Difference) StartOf(c Change) string {
+	if c.Field == "" {
+		return d.Start.valueOf(c)
+	}
+	return cmp.Or(d.Start[c.Object][c.Field], Unset)
 }
 
 // A Role is the part that a version has in an update.
@@ -140,7 +151,7 @@ func (c *Comparison) compareStep(old, new []Step) {
 	typicalOld, typicalNew := typicalOf(old), typicalOf(new)
 	d := Difference{Move: typicalOld.Number, MoveName: nameOf(typicalOld), Phrase: typicalOld.Phrase,
 		Kind: typicalOld.Kind, Conditions: typicalOld.Conditions, LaterConditions: typicalOld.LaterConditions,
-		Runs: min(len(old), len(new)), RunsNeeded: ConfirmingRuns}
+		Start: typicalOld.Before, Runs: min(len(old), len(new)), RunsNeeded: ConfirmingRuns}
 	for name, fields := range typicalOld.After {
 		if (Change{Object: name}).Kind() == kindRollout {
 			d.Stable, d.Current = fields["status.stableRS"], fields["status.currentPodHash"]
@@ -185,7 +196,7 @@ func changesOf(old, new Step) []Change {
 	changes := slices.DeleteFunc(new.After.ChangesFrom(old.After), func(c Change) bool {
 		return slices.Contains(old.Unsettled, c.Object) || slices.Contains(new.Unsettled, c.Object)
 	})
-	if new.PrecedesController { // its events are also about what it has had to catch up on
+	if new.CatchesUp || new.PrecedesController { // its events are not only about the move
 		changes = slices.DeleteFunc(changes, func(c Change) bool { return c.Aspect() == AspectEvent })
 	}
 	if len(changes) == 0 {

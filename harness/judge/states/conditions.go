@@ -3,8 +3,6 @@ package states
 import (
 	"slices"
 	"strings"
-
-	"reckon.dev/reckon/harness/recording"
 )
 
 // A Condition is something that holds for a workload at one moment. The trigger of a difference is described by
@@ -44,9 +42,7 @@ var situations = []conditionDefinition{
 	}},
 	{"pods unavailable", "has an unavailable pod", func(w workload) bool { return !w.hasAllPods() }},
 	{"scale-down pending", "delays a scale-down", func(w workload) bool {
-		return slices.ContainsFunc(w.revisions, func(rs *view) bool {
-			return rs.Metadata.Annotations[recording.ScaleDownDeadlineAnnotation] != ""
-		})
+		return slices.ContainsFunc(w.revisions, func(rs *view) bool { return rs.scaleDownDeadline() != "" })
 	}},
 	{"timed out", "has missed its progress deadline", func(w workload) bool {
 		return w.condition("Progressing").Reason == "ProgressDeadlineExceeded"
@@ -56,8 +52,19 @@ var situations = []conditionDefinition{
 		return w.canary().MinPodsPerReplicaSet > w.replicas()
 	}},
 	{"promoting fully", "is being promoted fully", func(w workload) bool { return w.Status.PromoteFull }},
+	{"restarting", "restarts its pods", func(w workload) bool { return w.Spec.RestartAt != w.Status.RestartedAt }},
+	{"outdated status", "", func(w workload) bool {
+		pods := 0
+		for _, revision := range w.revisions {
+			pods += revision.Status.Replicas
+		}
+		return w.Kind == kindRollout && pods != w.Status.Replicas
+	}},
 	{"complete", "", func(w workload) bool {
 		return w.isDeployed() && w.replicaSet(w.Status.StableRS).Status.AvailableReplicas >= w.replicas()
+	}},
+	{"stable pods missing", "", func(w workload) bool {
+		return w.Kind == kindRollout && w.replicaSet(w.Status.StableRS).Status.AvailableReplicas < w.replicas()
 	}},
 	{"going back to stable", "", func(w workload) bool {
 		return w.Kind == kindRollout && w.isDeployed() && !w.isUpdating() &&

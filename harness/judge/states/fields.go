@@ -62,10 +62,17 @@ func (f flattener) add(path, pattern string, value any) {
 		if text != "" {
 			f.object.fields[path] = text
 		}
+	case bool:
+		if value || !slices.Contains(omittedIfFalse, pattern) {
+			f.object.fields[path] = strconv.FormatBool(value)
+		}
 	default:
 		f.object.fields[path] = f.format(path, pattern, fmt.Sprint(value))
 	}
 }
+
+// omittedIfFalse lists the fields that a user's patch sets to false, and that any later update then drops.
+var omittedIfFalse = []string{"spec.paused", "status.abort"}
 
 // isLabel reports whether a field is in a map that has only texts.
 func isLabel(pattern string) bool {

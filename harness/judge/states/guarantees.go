@@ -211,12 +211,11 @@ func upgradeIsQuiet(t transition) Breach {
 	return Breach{}
 }
 
+// partitionHolds does not apply to a rollback, after which the pods below the partition have the desired version.
 func partitionHolds(t transition) Breach {
-	before, after := t.before, t.after
-	held := after.Spec.UpdateStrategy.RollingUpdate.Partition
-	isSameUpdate := before.isUpdating() && before.Status.UpdateRevision == after.Status.UpdateRevision
-	if isSameUpdate && held > 0 &&
-		after.Status.UpdatedReplicas > max(after.replicas()-held, before.Status.UpdatedReplicas) {
+	desired, partition := t.after.Status.UpdateRevision, t.after.Spec.UpdateStrategy.RollingUpdate.Partition
+	if t.before.exists && desired != t.before.Status.CurrentRevision &&
+		t.after.podsBelow(partition, desired) > t.before.podsBelow(partition, desired) {
 		return broken("a pod below the partition gets the new version")
 	}
 	return Breach{}

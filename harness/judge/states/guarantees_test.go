@@ -143,3 +143,28 @@ func TestTheManualListsEveryGuarantee(t *testing.T) {
 		}
 	}
 }
+
+func TestAPartitionHoldsItsPods(t *testing.T) {
+	t.Parallel()
+	// Each letter is the revision of a pod. The partition is 1, and "a" the current revision.
+	statefulSet := func(desired, pods string) workload {
+		w := workload{view: &view{Status: status{CurrentRevision: "a", UpdateRevision: desired}}, exists: true}
+		w.Metadata.Name, w.Spec.UpdateStrategy.RollingUpdate.Partition = "db", 1
+		for i, revision := range strings.Split(pods, "") {
+			pod := &view{}
+			pod.Metadata.Name = fmt.Sprint("db-", i)
+			pod.Metadata.Labels = map[string]string{"controller-revision-hash": revision}
+			w.pods = append(w.pods, pod)
+		}
+		return w
+	}
+	for _, c := range []struct {
+		desired, before, after string
+		isBroken               bool
+	}{{"b", "aab", "abb", false}, {"b", "abb", "bbb", true}, {"a", "aba", "aaa", false}, {"b", "bb", "bbb", false}} {
+		step := transition{before: statefulSet(c.desired, c.before), after: statefulSet(c.desired, c.after)}
+		if got := partitionHolds(step); (got.Size > 0) != c.isBroken {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}

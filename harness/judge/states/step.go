@@ -84,7 +84,7 @@ func (p *stepReader) activityOf(s *recordedStep) Fields {
 		case o.Resource == recording.ResourcePods && o.Change == recording.Added:
 			created[CreatedPrefix+p.NameOf(o)]++
 		case o.Resource == recording.ResourceReplicaSets:
-			if delay, isNew := newDelay(latest[idOf(o.Object)], o); isNew {
+			if delay, isNew := newDelay(latest[idOf(o.Object)], o); isNew && s.after[idOf(o.Object)].hasDeadline() {
 				out[DelayPrefix+p.NameOf(o)] = describeDelay(delay)
 			}
 			latest[idOf(o.Object)] = o
@@ -98,11 +98,12 @@ func (p *stepReader) activityOf(s *recordedStep) Fields {
 
 // newDelay returns the time until the scale-down deadline of a ReplicaSet, if its previous version had none.
 func newDelay(previous, o *Object) (delay time.Duration, isNew bool) {
-	const key = recording.ScaleDownDeadlineAnnotation
-	deadline, err := time.Parse(time.RFC3339, o.decode().Metadata.Annotations[key])
-	hadNone := previous != nil && previous.decode().Metadata.Annotations[key] == ""
-	return deadline.Sub(o.receivedAt), err == nil && hadNone
+	deadline, err := time.Parse(time.RFC3339, o.decode().scaleDownDeadline())
+	return deadline.Sub(o.receivedAt), err == nil && previous != nil && !previous.hasDeadline()
 }
+
+// hasDeadline reports whether a ReplicaSet exists and waits for its scale-down.
+func (o *Object) hasDeadline() bool { return o != nil && o.decode().scaleDownDeadline() != "" }
 
 // usualDelays lie so far apart that the pace of a run does not move a delay from one to the next.
 var usualDelays = []time.Duration{0, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute,

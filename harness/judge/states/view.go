@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -38,6 +39,7 @@ type view struct {
 		Replicas                      *int
 		Paused, ProgressDeadlineAbort bool
 		ProgressDeadlineSeconds       *int
+		RestartAt                     string
 		RollbackWindow                *struct{}
 		WorkloadRef                   struct{ Name string }
 		Template                      struct {
@@ -47,6 +49,7 @@ type view struct {
 			Canary    *canary
 			BlueGreen *blueGreen
 		}
+		Ordinals       struct{ Start int }
 		UpdateStrategy struct {
 			Type          string
 			RollingUpdate struct{ Partition int }
@@ -90,11 +93,12 @@ type status struct {
 	Phase                                        string
 	Replicas, UpdatedReplicas, AvailableReplicas int
 	Conditions                                   []statusCondition
-	UpdateRevision                               string
+	CurrentRevision, UpdateRevision              string
 
 	// The remaining fields are those of a Rollout.
 	Abort, PromoteFull, ControllerPause       bool
 	StableRS, CurrentPodHash, CurrentStepHash string
+	RestartedAt                               string
 	CurrentStepIndex                          int
 	PauseConditions                           []struct{ Reason string }
 	BlueGreen                                 struct {
@@ -132,6 +136,10 @@ func (v *view) version() string {
 	return cmp.Or(v.Spec.Template.Metadata.Labels[recording.VersionLabel], v.Metadata.Labels[recording.VersionLabel])
 }
 
+func (v *view) scaleDownDeadline() string {
+	return v.Metadata.Annotations[recording.ScaleDownDeadlineAnnotation]
+}
+
 // isRunning reports whether an AnalysisRun or an Experiment has yet to end.
 func (v *view) isRunning() bool {
 	return slices.Contains([]string{"", "Pending", "Running"}, v.Status.Phase)
@@ -157,6 +165,8 @@ type workload struct {
 	exists bool
 	// revisions are its ReplicaSets or ControllerRevisions, and analyses its AnalysisRuns and Experiments.
 	revisions, analyses []*view
+	// pods are those of a StatefulSet.
+	pods []*view
 }
 
 func (r *Replay) workloadOf(objects Snapshot) workload {
@@ -175,6 +185,8 @@ func (r *Replay) workloadOf(objects Snapshot) workload {
 		case v.controller().Kind != self.Kind:
 		case v.Kind == kindReplicaSet || v.Kind == kindRevision:
 			w.revisions = append(w.revisions, v)
+		case v.Kind == kindPod:
+			w.pods = append(w.pods, v)
 		case v.Kind == kindAnalysisRun || v.Kind == kindExperiment:
 			w.analyses = append(w.analyses, v)
 		}
@@ -190,6 +202,15 @@ func (w workload) replicaSet(hash string) *view {
 		found.Spec.Replicas = new(0)
 	}
 	return found
+}
+
+// podsBelow counts the pods of a StatefulSet that are below a partition, and have a revision.
+func (w workload) podsBelow(partition int, revision string) int {
+	return lists.Count(w.pods, func(pod *view) bool {
+		ordinal, _ := strconv.Atoi(strings.TrimPrefix(pod.Metadata.Name, w.Metadata.Name+"-"))
+		position := ordinal - w.Spec.Ordinals.Start
+		return position >= 0 && position < partition && pod.templateHash() == revision
+	})
 }
 
 // canary returns the strategy of a canary, or an empty one.

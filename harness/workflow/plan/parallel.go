@@ -124,7 +124,7 @@ func repeatableQueues(cells []Cell, m machine.Resources) []Queue {
 	half := machine.Resources{CPUs: m.CPUs, MemoryBytes: m.MemoryBytes / 2}
 	return []Queue{
 		{GroupByCluster(shared), runsThatFit(shared, half)},
-		{dedicated, min(runsThatFit(dedicated, half), max(1, int(m.CPUs)/2))},
+		{dedicated, min(runsThatFit(dedicated, half), int(m.CPUs)+1)},
 	}
 }
 

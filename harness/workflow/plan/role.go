@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/util/lists"
 )
@@ -27,6 +29,8 @@ type Follows struct {
 	Cell string `json:"cell"`
 	// Steps lists the steps to repeat on the same version, by their numbers. If it is empty, the run makes all steps.
 	Steps []int `json:"steps,omitempty"`
+	// EarlySteps lists those among them whose move is made before the controller starts.
+	EarlySteps []int `json:"earlySteps,omitempty"`
 }
 
 // Select returns the states that a run starts from, among all of the followed run.
@@ -36,7 +40,10 @@ func (f Follows) Select(all []recording.Checkpoint) (out []recording.Checkpoint)
 	}
 	byNumber := lists.IndexBy(all, func(c recording.Checkpoint) int { return c.Move.Number })
 	for _, number := range f.Steps {
-		out = append(out, byNumber[number]...)
+		for _, c := range byNumber[number] {
+			c.Move.PrecedesController = slices.Contains(f.EarlySteps, number)
+			out = append(out, c)
+		}
 	}
 	return out
 }

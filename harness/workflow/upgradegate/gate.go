@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
@@ -208,6 +209,11 @@ func (f *Gate) execute(ctx context.Context, x *campaignrun.Executor, p GatePlan,
 		warnOfOtherKubernetes(x.Stderr, old, p.old)
 		sides[plan.SideOld] = old
 	}
+	removeClusters := func() []int { return nil }
+	if slices.ContainsFunc(p.new.Cells, isCase) { // their reruns would otherwise wait for new clusters
+		removeClusters = sync.OnceValue(x.KeepClusters(ctx))
+		defer removeClusters()
+	}
 	return x.RunGate(ctx, run, func(m *campaign.Manifest, all []scheduler.Result, codes []int) error {
 		f.campaignDir = x.CampaignDir()
 		cases := CasesOf(m.Cells())
@@ -217,6 +223,7 @@ func (f *Gate) execute(ctx context.Context, x *campaignrun.Executor, p GatePlan,
 			reruns, codes, err = f.rerunCases(ctx, x, cases)
 			all = append(all, reruns...)
 		}
+		codes = append(codes, removeClusters()...)
 		sides.add(others)
 		var swept []gate.CellResult
 		var result report.GateResult

@@ -139,8 +139,6 @@ func MoreRuns(cases []*Case, o changes.Options, budget int) (cells []plan.Cell, 
 // runs, and exit codes for an interruption or an incomplete cleanup.
 func (f *Gate) rerunCases(ctx context.Context, x *campaignrun.Executor,
 	cases []*Case) (all []scheduler.Result, codes []int, err error) {
-	removeClusters := x.KeepClusters(ctx)
-	defer func() { codes = append(codes, removeClusters()...) }()
 	o, err := f.changeOptions()
 	budget := cmp.Or(f.Cases, &campaign.CaseOptions{}).Count
 	for err == nil && len(codes) == 0 {

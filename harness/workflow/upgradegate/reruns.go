@@ -64,8 +64,11 @@ func (c *Case) repeat(side *Side, desired map[int]int) (out []plan.Cell) {
 			steps = append(steps, slices.Repeat([]int{step}, missing)...)
 		}
 	}
+	// A controller that starts also notices what it does not watch, so both versions must start at the same moment.
+	byNew := states.StepsByNumber(c.New.Runs)
+	isEarly := func(step int) bool { return len(byNew[step]) > 0 && byNew[step][0].PrecedesController }
 	for some := range slices.Chunk(steps, stepsPerRerun) {
-		cell := side.rerun(plan.Follows{Cell: side.source, Steps: some})
+		cell := side.rerun(plan.Follows{Cell: side.source, Steps: some, EarlySteps: lists.Filter(some, isEarly)})
 		cell.ExpectedDurationSec = min(cell.ExpectedDurationSec, float64(len(some))*repeatedStepSeconds)
 		out = append(out, cell)
 	}

@@ -14,7 +14,7 @@
 #
 # Every duration is a whole number of hours, because the move wait advances timers by hours.
 
-caseDuration: 20s
+caseDuration: 24s
 defaultBudget: 8m
 neverExercised:
 - metric providers other than web, Prometheus and Job

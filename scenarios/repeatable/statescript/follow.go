@@ -72,10 +72,11 @@ func (f *follower) goTo(ctx context.Context, c *recording.Checkpoint, hasState b
 		f.hasOtherHashes = len(f.hashes) > 0
 		return f.restore(ctx, *c, nil)
 	case !hasState || len(changes) > 0 || f.hasOtherHashes || f.isReapplied || c.Move.Kind == moves.RestartPods:
-		// Otherwise the controller runs during the move, which shows whether it notices the change. No controller
-		// notices a deletion afterwards.
-		isAway := !hasState || slices.ContainsFunc(changes, isActedOn)
-		c.Move.PrecedesController, f.hasOtherHashes = isAway && c.Move.Kind != moveDelete, false
+		// Unless it must catch up, the controller runs during the move, which shows whether it notices the change.
+		// No controller notices a deletion afterwards.
+		c.Move.CatchesUp = !hasState || slices.ContainsFunc(changes, isActedOn)
+		c.Move.PrecedesController = c.Move.CatchesUp && c.Move.Kind != moveDelete
+		f.hasOtherHashes = false
 		return f.restore(ctx, *c, f.hashes)
 	}
 	return f.remember(c.Move, f.translationOf(*c, f.hashes))
