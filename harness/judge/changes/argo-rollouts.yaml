@@ -141,6 +141,8 @@
   - [Rollout, status.stableRS, stable, canary]
   - [Rollout, 'status\.canary\.weights\..*', .*, .*]
   - [Service, 'spec\.selector\.rollouts-pod-template-hash|.*/managed-by-rollouts', .*, .*]
+  # The scale-down counts as progress, and its reconcile runs no step. Both can decide a progress deadline.
+  - [Rollout, 'status\.(abort|canary\.stepPluginStatuses.*\.executions)', .*, .*]
 
 - id: traefik-api-group
   summary: >-
@@ -280,7 +282,7 @@
     Istio.
   releases: [v1.10.0]
   effect: changed
-  when: [pods unavailable]
+  when: [pods unavailable or stable pods missing]
   moves: [scale]
   changes:
   - [Rollout, 'status\.conditions\[Available\]\.status', "True", "False"]
@@ -312,8 +314,10 @@
   - [Rollout, &weights 'status\.canary\.weights\..*', updated]
   - [ReplicaSet, spec.replicas, updated]
   - [stable ReplicaSet, spec.replicas, "0", '[1-9].*']
+  - [Rollout, 'status\.canary\.weights\.canary\.weight', '[1-9].*', "0"]
   - [API requests, Patch ingresses, more]
   with:
+  - [earlier ReplicaSet, "", unset]
   - [Rollout, 'status\.canary\.weights\..*', .*, .*]
   - [ReplicaSet|controller, spec.replicas|.*scale-down.*, .*, .*]
 
@@ -444,24 +448,25 @@
   needs: [canary.trafficRouting.istio]
   when: [pods unavailable, subsets or ping-pong]
   changes:
-  - [controller, outcome of the move, unset, the controller's reconciles keep failing]
+  - [controller, outcome of the move, unset|.* keeps reconciling, the controller's reconciles keep failing]
   with:
   - [Rollout, 'status\.conditions\[InvalidSpec\]\.status', set]
 
 - id: abort-in-steps
   summary: >-
     With dynamicStableScale, an abort now scales the stable version up in steps, and no longer at once. Traffic can
-    then stay on the aborted version (upstream issue 4898).
+    then stay on the aborted version (upstream issue 4898), or the controller keeps switching the canary Service.
   releases: [v1.9.0]
   pull: 4035
   effect: less safe
-  breaks: [aborted-traffic]
+  breaks: [aborted-traffic, controller-loop]
   needs: [canary.dynamicStableScale]
   after: [aborted or going back to stable]
   changes:
   - [stable ReplicaSet, spec.replicas, fewer]
   - [canary ReplicaSet, spec.replicas, more]
   - [Rollout, 'status\.canary\.weights\.canary\.weight', more]
+  - [controller, outcome of the move, unset, the controller keeps reconciling]
   with:
   - [Rollout, 'status\.canary\.weights\.stable\.weight', fewer]
   - [ReplicaSet|controller, .*scale-down.*, unset]
@@ -633,15 +638,50 @@
   - [ReplicaSet, spec.replicas, kept]
 
 - id: status-after-scaling
-  summary: The status now follows the scaling of a ReplicaSet. Before, it could stay outdated until the next change.
+  summary: >-
+    The status now follows the scaling of a ReplicaSet. Before, it could stay outdated, and the next update did not
+    always start.
   releases: [v1.8.0]
   effect: changed
   after: [outdated status]
   changes:
-  - [Rollout, 'status\.\w*[rR]eplicas', updated]
+  - [Rollout, 'status\.(\w*[rR]eplicas|currentPodHash)', updated]
   with:
   - [Rollout, 'status\.(\w*[rR]eplicas|phase|message|conditions.*)', .*, .*]
   - [ReplicaSet, '.*/ephemeral-metadata|.*scale-down-deadline', updated]
+
+- id: retry-after-failed-analysis
+  summary: >-
+    A retry during the scale-down delay can now start a new background analysis. Before, the failed one aborted the
+    update again.
+  releases: [v1.8.0]
+  effect: changed
+  needs: [canary.analysis]
+  when: [aborted, scale-down pending]
+  moves: [retry]
+  changes:
+  - [Rollout, status.canary.currentBackgroundAnalysisRunStatus.status, Failed, Running|Successful]
+  with:
+  - [Rollout, status.abort, "true", unset]
+
+- id: no-stable-pod-between-updates
+  summary: An update that replaces a paused one can now go on without briefly scaling the stable version up.
+  releases: [v1.8.0]
+  effect: changed
+  needs: [canary.steps.pause]
+  when: [paused, stable pods missing]
+  moves: [update]
+  changes:
+  - [controller, created Pod of .*, unset]
+
+- id: promoted-pause-condition
+  summary: Pausing a promoted Rollout during a scale-down delay no longer changes its condition Progressing.
+  releases: [v1.8.0]
+  effect: changed
+  when: [promoted, scale-down pending]
+  moves: [pause]
+  changes:
+  - [Rollout, 'status\.conditions\[Progressing\]\.(reason|status)', kept]
 
 - id: measurements-trimmed
   summary: measurementRetention now also trims the measurements of some metrics with arguments.
@@ -833,7 +873,6 @@
   releases: [v1.7.0]
   pull: 4972
   effect: in both versions
-  needs: [progressDeadlineSeconds, canary.scaleDownDelaySeconds]
   when: [scale-down pending]
   moves: [wait]
   changes: &loop
