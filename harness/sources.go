@@ -7,7 +7,8 @@ import "embed"
 // All non-test sources of reckon-traffic. A toolchain test compiles this list. Of package
 // recording, only the types are needed.
 //
-//go:embed recording/application.go recording/recording.go recording/injection.go recording/queries.go recording/xds.go
+//go:embed recording/application.go recording/recording.go recording/injection.go recording/queries.go
+//go:embed recording/repeatable.go recording/xds.go
 //go:embed infra/traffic/fleet.go infra/traffic/sink.go infra/traffic/reader.go infra/traffic/wire.go
 //go:embed infra/traffic/settings.go infra/traffic/delay/delay.go
 //go:embed infra/traffic/echo/config.go infra/traffic/echo/server.go infra/traffic/echo/service.go

@@ -156,10 +156,10 @@ func (y *jobFixture) testScorecard() {
 	}
 }
 
-// testGate runs a generated case as a Job. The case has a plugin, which must start without a shell.
+// testGate runs two generated cases as Jobs. The first has a plugin, which must start without a shell.
 func (y *jobFixture) testGate() {
 	image := y.loadImageFor("rollout-states")
-	c := y.testSandbox().start("gate", "argo-rollouts", patchedVersion, patchedVersion, "--case", "1",
+	c := y.testSandbox().start("gate", "argo-rollouts", patchedVersion, patchedVersion, "--case", "1,10",
 		"--on", "stage", "--namespace", y.namespace, "--image", image, "--shards", "2", "--cpu", "900m",
 		"--kubeconfig", y.kubeconfig, "--trust", y.trust, "--results", y.t.TempDir())
 	y.expectEnd(c, exit.CodePass, "2 shards")

@@ -23,7 +23,8 @@ func TestCommandsReadTheSettings(t *testing.T) {
 		{"check . --guard overload=nan", exit.CodeUsage, "expected a multiple of a pod's normal load"},
 		{"check . --settings-file none", exit.CodeFail, "old/broken.yaml"},
 		{"check . --settings-file other.txt", exit.CodeUsage, `other.txt:1: exclud: unknown field, did you mean "exclude"?`},
-		{"plan gate argo-rollouts v1.8.3 v1.9.2 --manifests . -o json", exit.CodePass, `"fleet": ".?exclude=old"`},
+		{"plan gate argo-rollouts v1.8.3 v1.9.2 --manifests . --drill rollback-window -o json", exit.CodePass,
+			`"fleet": ".?exclude=old"`},
 		{"schema settings", exit.CodePass, `"title": "Reckon settings"`},
 	} {
 		code, stdout, stderr := inProcess(t, strings.Fields(c.command)...)

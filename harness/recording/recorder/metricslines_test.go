@@ -11,8 +11,9 @@ func TestDropUnusedLines(t *testing.T) {
 		"buckets":          {MetricsEndpoint{}, histogram, "# TYPE a histogram\n\na_sum 1\na_count 2\n"},
 		"sampled buckets":  {MetricsEndpoint{BucketedHistograms: []string{"a"}}, histogram, histogram},
 		"gauge of buckets": {MetricsEndpoint{}, "# TYPE a_bucket gauge\na_bucket 1\n", "# TYPE a_bucket gauge\na_bucket 1\n"},
-		"other prefix":     {MetricsEndpoint{NamePrefixes: []string{"a"}}, "# TYPE b gauge\nb 1\na 2\n", "# TYPE b gauge\n\na 2\n"},
-		"truncated page":   {MetricsEndpoint{NamePrefixes: []string{"a"}}, "# TYPE b gauge\nb{x", "# TYPE b gauge\nb{x"},
+		"other prefix":     {MetricsEndpoint{NamePrefixes: []string{"a"}}, "# TYPE b gauge\nb 1\na 2\n", "\n\na 2\n"},
+		"truncated page":   {MetricsEndpoint{NamePrefixes: []string{"a"}}, "# TYPE b gauge\nb{x", "\nb{x"},
+		"help":             {MetricsEndpoint{}, "# HELP a text\na 2\n", "\na 2\n"},
 	} {
 		m := &scraper{MetricsEndpoint: c.endpoint}
 		if got := string(m.dropUnusedLines([]byte(c.page))); got != c.want {

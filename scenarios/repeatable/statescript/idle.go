@@ -101,6 +101,13 @@ func (i *idleness) countRewrites(objects []recording.Object) {
 	}
 }
 
+// forgetFailuresIfChanged counts the failures anew if another object than the Rollout has changed.
+func (i *idleness) forgetFailuresIfChanged(version objectsVersion, logged reconciles) {
+	if version.sumOfOthers != i.version.sumOfOthers {
+		i.earlierFailures = logged.failures
+	}
+}
+
 // observe takes the result of a probe and the current objects. It reports whether anything happened.
 func (i *idleness) observe(now driver.Activity, version objectsVersion) (isActive bool) {
 	reconciles := now.Reconciles - i.last.Reconciles
@@ -160,9 +167,7 @@ func (s *session) awaitIdle(ctx context.Context) error {
 		case logged.startedAt > 0 && now.Queued+now.Finished == 0:
 			return missingSignal("the metrics of its work queues")
 		}
-		if version.sumOfOthers != s.idleness.version.sumOfOthers {
-			s.idleness.earlierFailures = logged.failures
-		}
+		s.idleness.forgetFailuresIfChanged(version, logged)
 		if s.idleness.observe(now, version) {
 			activeAt, pause = s.Clock.Now(), quietTime
 		}
@@ -175,20 +180,19 @@ func (s *session) awaitIdle(ctx context.Context) error {
 		case now.Queued > 0:
 			pause = min(2*pause, maxPause)
 		case logged.hasJustRecovered() && logged.startedAt != s.idleness.recoveredAt:
-			if err := s.endBackoff(ctx, version, logged); err != nil {
-				return err
-			}
+			err = s.endBackoff(ctx, version, logged)
 		case !s.expectsReconcile(logged, version):
 			if s.staysQuiet(ctx, version, logged, quietTime) {
 				s.idleness.keepsFailing = logged.keepFailing()
 				return nil
 			}
 		case logged.keepFailing() && !s.idleness.hasRestarted:
-			if err := s.restartIfWaiting(ctx, version, logged); err != nil {
-				return err
-			}
+			err = s.restartIfWaiting(ctx, version, logged)
 		case s.staysQuiet(ctx, version, logged, backoffTime):
 			return logged.explainSilence(now)
+		}
+		if err != nil {
+			return err
 		}
 	}
 }
