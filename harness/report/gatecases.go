@@ -17,7 +17,7 @@ func (g GateResult) describeCases() []string {
 	out := []string{fmt.Sprintf("Exercised: %d of %d features and %s, in %s of seed %d.", len(e.Features),
 		len(e.Features)+len(e.MissingFeatures), count(e.Moves, "move"), count(e.Cases, "test case"), e.Seed)}
 	if e.MissingMoves > 0 {
-		out[0] += fmt.Sprintf(" A version stopped before %s.", count(e.MissingMoves, "more move"))
+		out[0] += fmt.Sprintf(" Not compared: %s.", count(e.MissingMoves, "more move"))
 	}
 	if len(e.MissingFeatures) > 0 {
 		out[0] += " -v lists the other features."
@@ -38,6 +38,6 @@ func (g GateResult) describeCases() []string {
 // printMissingFeatures lists the features that no case has exercised to its end.
 func (t *textWriter) printMissingFeatures(g GateResult) {
 	if e := g.Exercised; e != nil && len(e.MissingFeatures) > 0 {
-		t.separateParagraph("Not exercised: ", strings.Join(e.MissingFeatures, "; "))
+		t.separateParagraph("In no generated case: ", strings.Join(e.MissingFeatures, "; "))
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/judge/changes"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/judge/states"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/text"
 )
@@ -91,10 +92,21 @@ func (c changeView) facts() []pair {
 		{Name: "Matters", Value: c.Caution}, {Name: "Trigger", Value: c.Trigger}, {Name: "Needs", Value: c.needs()},
 		{Name: "Affects", Value: briefList(c.Workloads)}, {Name: "May affect", Value: briefList(c.MayAffect)}}
 	if c.Known == nil {
-		out = append(out, pair{Name: "Moves", Value: c.script()})
+		out = append(out, pair{Name: "Differs", Value: c.fields()}, pair{Name: "Moves", Value: c.script()})
+	}
+	if c.IsUnused {
+		out = append(out, pair{Name: "Affects", Value: "none of your Rollouts"})
 	}
 	out = append(out, pair{Name: "Seen in", Value: c.runs()}, pair{Name: "Origin", Value: c.origin()})
 	return lists.Filter(out, func(p pair) bool { return p.Value != "" })
+}
+
+// fields names the first differences of a change whose summary gives only its harm.
+func (c changeView) fields() string {
+	if c.Guarantee == "" || len(c.Example.Changes) == 0 || c.Example.Changes[0].Object == states.GuardsObject {
+		return ""
+	}
+	return changes.DescribeFields(c.Example)
 }
 
 func (c changeView) guarantee() string {
@@ -268,17 +280,29 @@ func (g GateResult) changeTable() judge.Table {
 	return out
 }
 
-// repeatTable gives the script and the command of each change that needs attention.
-func (g GateResult) repeatTable() judge.Table {
-	out := judge.Table{Title: "How to reproduce them", Head: []string{"ID", "Moves", "Command"}}
-	isNew := func(e changes.Entry) bool { return e.Known == nil }
-	for _, c := range viewsOf(lists.Filter(g.Changes, isShownInFull), lists.Filter(g.Problems, isNew)) {
-		out.Rows = append(out.Rows, []string{c.ID, c.script(), strings.Join(c.command(), " ")})
+// factTable describes a change that needs attention, for Markdown and HTML.
+func (c changeView) factTable() judge.Table {
+	verdict := "Does not fail the gate"
+	if c.Fails() {
+		verdict = "Fails the gate"
+	} else if c.IsUndecided() {
+		verdict = "Leaves the gate undecided"
+	}
+	out := judge.Table{Title: verdict + ": " + c.ID, Head: []string{"Effect", c.label()},
+		Rows: [][]string{{"Change", c.Summary}}}
+	for _, p := range c.facts() {
+		out.Rows = append(out.Rows, []string{p.Name, p.Value})
+	}
+	if c.Command != nil {
+		out.Rows = append(out.Rows, []string{"Reproduce", strings.Join(c.command(), " ")})
 	}
 	return out
 }
 
 func (g GateResult) changeTables() []judge.Table {
-	all := []judge.Table{g.workloadTable(), g.changeTable(), g.repeatTable()}
+	isNew := func(e changes.Entry) bool { return e.Known == nil }
+	open := viewsOf(lists.Filter(g.Changes, isShownInFull), lists.Filter(g.Problems, isNew))
+	all := slices.Concat([]judge.Table{g.workloadTable()}, lists.Map(open, changeView.factTable),
+		[]judge.Table{g.changeTable()})
 	return lists.Filter(all, func(t judge.Table) bool { return len(t.Rows) > 0 })
 }

@@ -204,7 +204,7 @@
   needs: [progressDeadlineAbort]
   when: [aborted]
   changes:
-  - [Rollout, status.*message, .*aborted update to revision \d+, .*has timed out progressing\.]
+  - [Rollout, status.*message, .*aborted update to revision \d+, '.*aborted update to revision \d+: .*timed out.*']
 
 - id: condition-error-message
   summary: If a metric's condition cannot be evaluated, the message now quotes the condition.
@@ -406,7 +406,7 @@
 - id: anti-affinity-rewritten
   summary: >-
     The pod template hash differs, so the upgrade rewrites the required anti-affinity of a promoted ReplicaSet to
-    exclude its own pods.
+    exclude its own pods. Each pod that it creates afterwards needs a node without one.
   releases: [v1.9.0]
   pull: 4497
   unannounced: true

@@ -185,9 +185,9 @@ func TestAnEntrySaysWhyItMatters(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"ReplicaSet v2|spec.replicas|2|1; breaks overload 2; when paused": "" +
-			`It does harm. the move "abort", while the workload is paused`,
+			`It does harm. the move "abort", from a state in which the workload is paused`,
 		"Rollout app|status.HPAReplicas|2|1; ReplicaSet v2|spec.replicas|2|1; move upgrade": "" +
-			"Another number of pods runs: ReplicaSet v2 has spec.replicas 1 instead of 2; " +
+			"The versions are scaled differently: ReplicaSet v2 has spec.replicas 1 instead of 2; " +
 			"Rollout app has status.HPAReplicas 1 instead of 2. the upgrade itself",
 		"Rollout app|status.message|a b c d e|a b c d f": "A message is worded differently: " +
 			`Rollout app has status.message "... c d f" instead of "... c d e". the move "abort"`,

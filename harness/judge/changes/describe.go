@@ -61,7 +61,7 @@ func describeTrigger(d states.Difference) string {
 		out = "the upgrade itself"
 	}
 	if conditions := states.DescribeConditions(d.Conditions); conditions != "" {
-		out += ", while the workload " + conditions
+		out += ", from a state in which the workload " + conditions
 	}
 	return out
 }
@@ -73,9 +73,9 @@ func DescribeChange(c states.Change) string {
 	isNew := c.Old == states.Unset || c.Old == states.Absent
 	switch {
 	case c.Field == "" && isNew:
-		return c.Object + " exists, and did not before"
+		return c.Object + " exists on the new version only"
 	case c.Field == "":
-		return c.Object + " is missing"
+		return c.Object + " exists on the old version only"
 	case c.Object == states.RequestsObject:
 		return fmt.Sprintf("the number of requests %q is %s instead of %s", c.Field, new, old)
 	case c.Object == states.GuardsObject:

@@ -31,8 +31,7 @@ type Exercised struct {
 	MissingMoves int `json:"divergedMoves"`
 	// Races counts the cases in which a version did not agree with itself.
 	Races int `json:"races"`
-	// Features are those of the cases that were compared to the end. MissingFeatures are the others that the
-	// generator has.
+	// Features are those of the cases that were compared. MissingFeatures are the others that the generator has.
 	Features        []string `json:"features"`
 	MissingFeatures []string `json:"missingFeatures"`
 	// Never lists what no seed or budget exercises.
@@ -49,7 +48,7 @@ func ExercisedBy(seed int64, cases []CaseResult, allFeatures, never []string) *E
 		if c.Race != nil {
 			out.Races++
 		}
-		if c.gap() == "" {
+		if c.IsComplete && !c.HasNoPods && c.FirstEnding == "" && !c.hasTooFewMoves() {
 			features = append(features, c.Features...)
 		}
 	}
@@ -80,6 +79,8 @@ func (d *Decision) AddCases(cases []CaseResult, entries []changes.Entry) {
 
 // comparedPerMissing is the number of moves that a gate must compare for each that it cannot, to come to a decision.
 const comparedPerMissing = 3
+
+func (c CaseResult) hasTooFewMoves() bool { return c.MissingMoves*comparedPerMissing > c.Moves }
 
 // isRepaired reports whether only the new version can deploy the workload at all. It then cannot be worse.
 func (c CaseResult) isRepaired() bool { return c.FirstEnding != "" && !c.IsEndingShared }

@@ -26,7 +26,7 @@ type WorkloadResult struct {
 }
 
 // AddWorkloads adds the result of each of the user's workloads. Call it after AddCases. A workload that cannot
-// run leaves the gate undecided, and so does each of the unread sources.
+// run, or of whose moves too few were compared, leaves the gate undecided. So does each of the unread sources.
 func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, cases []CaseResult) {
 	missing := slices.Clone(unread)
 	for _, w := range workloads {
@@ -43,8 +43,12 @@ func (d *Decision) AddWorkloads(workloads []changes.Workload, unread []string, c
 			}
 		}
 		d.Workloads = append(d.Workloads, out)
-		if w.NotRun != "" || c.IsEndingShared || c.HasNoPods && !c.isRepaired() {
+		switch {
+		case c.isRepaired():
+		case w.NotRun != "" || c.IsEndingShared || c.HasNoPods:
 			missing = append(missing, w.Name+" cannot run: "+out.Gap)
+		case c.IsComplete && c.hasTooFewMoves():
+			missing = append(missing, w.Name+": "+out.Gap)
 		}
 	}
 	if len(missing) > 0 {

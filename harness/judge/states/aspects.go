@@ -53,7 +53,7 @@ var aspects = []aspectDefinition{
 	{AspectFailure, "Reconciles end differently", everything},
 	{AspectProgress, "The update reaches another point", everything},
 	{AspectAnalysis, "An analysis or Experiment goes differently", reports},
-	{AspectSize, "Another number of pods runs", append([]Aspect{AspectPods}, reports...)},
+	{AspectSize, "The versions are scaled differently", append([]Aspect{AspectPods}, reports...)},
 	{AspectWeight, "The versions get other shares of the traffic", append([]Aspect{AspectRoute}, reports...)},
 	{AspectRoute, "Traffic is routed differently", reports},
 	{AspectMetadata, "Labels or annotations differ", []Aspect{AspectEvent}},

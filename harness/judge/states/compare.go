@@ -111,7 +111,8 @@ func Compare(old, new []Run) (out Comparison) {
 		out.Differences = append(out.Differences, *d)
 	}
 	isWhole := func(r Run) bool { return !r.IsRerun && r.Failure == "" && len(r.Steps) > 0 }
-	out.IsComplete = isWhole(reference) && slices.ContainsFunc(new, isWhole)
+	isFollower := func(r Run) bool { return isWhole(r) && (r.IsLegacy || len(r.Steps) <= len(reference.Steps)) }
+	out.IsComplete = isWhole(reference) && slices.ContainsFunc(new, isFollower)
 	if len(olds[1]) > 0 {
 		out.FirstConditions = olds[1][0].LaterConditions
 	}

@@ -20,7 +20,7 @@ const (
 
 type conditionDefinition struct {
 	name Condition
-	// phrase completes "while the workload". It is empty for a condition that would not help to describe a trigger.
+	// phrase completes "the workload". It is empty for a condition that would not help to describe a trigger.
 	phrase string
 	holds  func(workload) bool
 }
@@ -48,7 +48,7 @@ var situations = []conditionDefinition{
 		return w.condition("Progressing").Reason == "ProgressDeadlineExceeded"
 	}},
 	{"invalid", "is invalid", workload.isInvalid},
-	{"minimum above replicas", "has fewer replicas than minPodsPerReplicaSet", func(w workload) bool {
+	{"minimum above replicas", "", func(w workload) bool {
 		return w.canary().MinPodsPerReplicaSet > w.replicas()
 	}},
 	{"promoting fully", "is being promoted fully", func(w workload) bool { return w.Status.PromoteFull }},

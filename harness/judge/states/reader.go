@@ -30,6 +30,8 @@ type stepReader struct {
 	// open is the step in progress, if any.
 	open  *recordedStep
 	calls Fields
+	// outside holds the requests that no step has. A legacy run has counted them all at its end.
+	outside recordedStep
 	// failure is as in Run. isLost is set once the recording cannot be trusted.
 	failure          string
 	isLost, isLegacy bool
@@ -82,8 +84,8 @@ func (p *stepReader) addRecord(record recording.Record) {
 	case record.Log != nil && record.Log.Component == recording.EndpointComponent:
 		call, arguments, _ := strings.Cut(record.Log.Line, " ")
 		p.calls[call] = arguments
-	case record.Sample != nil && record.Sample.Series == recording.ControllerRequestsMetric && p.open != nil:
-		p.open.addRequests(record.Sample)
+	case record.Sample != nil && record.Sample.Series == recording.ControllerRequestsMetric:
+		cmp.Or(p.open, &p.outside).addRequests(record.Sample)
 	case record.Gap != nil && len(p.steps) == 0 && record.Gap.Resource != recording.ResourcePods:
 		// The watch of a CRD that another run has just installed can expire at once. It lists the objects again.
 	case record.Gap != nil && !record.Gap.Lossless:

@@ -21,10 +21,11 @@ const (
 // have done different things, or a run has not counted its requests.
 func compareRequests(old, new []Run, differences []Difference) *Difference {
 	runsNeeded := requestRuns
-	if old[0].IsLegacy {
-		runsNeeded = legacyConfirmingRuns
-	}
 	isWhole := func(r Run) bool { return !r.IsRerun && r.Failure == "" }
+	if reference := old[0]; reference.IsLegacy {
+		runsNeeded = legacyConfirmingRuns
+		isWhole = func(r Run) bool { return r.legacyRequests != nil && len(r.Steps) == len(reference.Steps) }
+	}
 	old, new = lists.Filter(old, isWhole), lists.Filter(new, isWhole)
 	if len(old) == 0 || len(new) == 0 {
 		return nil
@@ -58,6 +59,9 @@ func compareRequests(old, new []Run, differences []Difference) *Difference {
 }
 
 func (r Run) requestsIn(steps map[int][]Step) map[string]int {
+	if r.IsLegacy {
+		return r.legacyRequests
+	}
 	out := map[string]int{}
 	for _, s := range lists.Filter(r.Steps, func(s Step) bool { return steps[s.Number] != nil }) {
 		for request, n := range s.Requests {

@@ -17,6 +17,8 @@ type Run struct {
 	// IsLegacy is set for a recording of a release whose runs could not be followed. Its steps are numbered as the
 	// moves of the script, and it ends once the controller does not become idle.
 	IsLegacy bool
+	// legacyRequests counts the API requests of such a run, whose steps have none.
+	legacyRequests map[string]int
 }
 
 // HasPods reports whether a pod exists after any step.

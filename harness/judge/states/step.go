@@ -20,7 +20,7 @@ func ReadRun(recorded io.Reader, v judge.Verdict, set *series.Set) (Run, error) 
 	if err != nil {
 		return Run{}, err
 	}
-	out := Run{Failure: p.failure, IsLegacy: p.isLegacy}
+	out := Run{Failure: p.failure, IsLegacy: p.isLegacy, legacyRequests: p.outside.requests}
 	for _, s := range p.steps {
 		if s.move.Kind != "proceed" { // in a legacy run, it had nothing to do
 			out.Steps = append(out.Steps, p.evaluate(s, v, set))

@@ -169,6 +169,12 @@ func caseResults(cases []*Case) []gate.CaseResult {
 			Features: c.Params.Features, Comparison: c.Compare(), Failure: c.failure}
 		runs := slices.Concat(c.Old.Runs, c.New.Runs)
 		out.HasNoPods = out.IsComplete && !slices.ContainsFunc(runs, states.Run.HasPods)
+		switch {
+		case len(c.Old.Runs) == 0:
+			out.Failure = cmp.Or(out.Failure, "the old version has no complete run")
+		case len(c.New.Runs) == 0:
+			out.Failure = cmp.Or(out.Failure, "the new version has no run")
+		}
 		if out.FirstEnding != "" {
 			out.MissingMoves += len(c.Params.Script.Certain()) - 1
 		}

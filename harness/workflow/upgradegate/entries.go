@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"sigs.k8s.io/yaml"
 
@@ -94,6 +95,9 @@ func (f *Gate) prepareRepeat(e changes.Entry, number int, drill statescript.Para
 	case f.isUserCase(number) && (f.campaignDir == "" || e.Known != nil):
 		// Whether a known change fails can depend on the user's Rollouts.
 		reference, flag := f.userRollouts()
+		if len(f.Cases.Only) > 0 {
+			command = append(command, "--case", strings.Join(lists.Map(f.Cases.Only, strconv.Itoa), ","))
+		}
 		return append(command, "--seed", fmt.Sprint(f.Cases.Seed), flag, reference), nil
 	case f.campaignDir == "":
 		return append(command, "--seed", fmt.Sprint(f.Cases.Seed), "--case", strconv.Itoa(number)), nil

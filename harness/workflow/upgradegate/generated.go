@@ -124,7 +124,8 @@ func addRuns(cases []*Case, results []scheduler.Result) (others []scheduler.Resu
 }
 
 func unusableRecording(dir engine.RunDir, err error) error {
-	return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot use the recording in %s: %w", dir, err)}
+	return &exit.Error{Code: exit.CodeInvalid,
+		Err: fmt.Errorf("cannot use the recording in %s: %w; restore it, or run the gate again", dir, err)}
 }
 
 // MoreRuns returns the cells to run next, if any, and what for. budget is the number of cases that limits shrinking.

@@ -13,6 +13,7 @@ import (
 
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -103,6 +104,7 @@ func (f *Gate) addRecordedRuns(ctx context.Context, dir string, cases []*Case, c
 		return cmp.Compare(filepath.Base(string(a)), filepath.Base(string(b)))
 	})
 	var results []scheduler.Result
+	ignored := 0
 	for _, d := range dirs {
 		p, err := d.ReadPlan()
 		if errors.Is(err, fs.ErrNotExist) {
@@ -114,18 +116,27 @@ func (f *Gate) addRecordedRuns(ctx context.Context, dir string, cases []*Case, c
 		p.Cell.Role = cmp.Or(p.Cell.Role, planned.Role)
 		if slices.ContainsFunc(cases, func(c *Case) bool { return c.isRunBy(p.Cell) }) {
 			results = append(results, scheduler.Result{Cell: p.Cell, Outcome: &engine.RunResult{Dir: d}})
+		} else if isCase(p.Cell) {
+			ignored++
 		}
 	}
 	if err := judgeAll(results); err != nil {
 		return err
 	}
-	if len(results) == 0 && f.Cases != nil {
-		return exit.UsageError(fmt.Errorf("--recorded: %s has no recording of these generated cases; pass the "+
-			"--seed, --budget, --case and --kubernetes of that gate, or remove the flag to run them", dir))
+	if ignored > 0 {
+		f.notes = append(f.notes, fmt.Sprintf("this result leaves out %s of other cases in %s. To use them, pass %s.",
+			plural.Count(ignored, "run"), dir, selectingFlags))
 	}
-	_, err := addRuns(cases, results)
+	if len(results) == 0 && f.Cases != nil {
+		return exit.UsageError(fmt.Errorf("--recorded: %s has no recording of these generated cases; pass %s, "+
+			"or remove the flag to run them", dir, selectingFlags))
+	}
+	copies := lists.GroupBy(results, func(r scheduler.Result) string { return r.Outcome.Run.Header.RunID })
+	_, err := addRuns(cases, lists.Map(copies, func(same []scheduler.Result) scheduler.Result { return same[0] }))
 	return err
 }
+
+const selectingFlags = "the --manifests, --seed, --budget, --case and --kubernetes of that gate"
 
 // judgeAll reads the recording of each result.
 func judgeAll(results []scheduler.Result) error {
@@ -133,7 +144,11 @@ func judgeAll(results []scheduler.Result) error {
 	parallel.For(len(results), func(i int) {
 		run := results[i].Outcome
 		var err error
-		if run.Run, err = engine.Judge(run.Dir, engine.PredictFromHeader); err != nil {
+		run.Run, err = engine.Judge(run.Dir, engine.PredictFromHeader)
+		if recorded, planned := run.Run.Header.Cell, results[i].Cell.Name; err == nil && recorded != planned {
+			err = fmt.Errorf("it is a run of %s, but the plan beside it names %s", recorded, planned)
+		}
+		if err != nil {
 			errs[i] = unusableRecording(run.Dir, err)
 		}
 	})

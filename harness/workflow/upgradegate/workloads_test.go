@@ -152,11 +152,15 @@ func TestWhatDidNotRunLeavesTheGateUndecided(t *testing.T) {
 	for _, c := range []struct {
 		name, strategy string
 		hasPods        bool
-		want           judge.Outcome
+		// shortened is the side whose run of the last case has lost half of its steps.
+		shortened plan.Side
+		want      judge.Outcome
 	}{
-		{"everything runs", paused, true, judge.Pass},
-		{"an unreadable manifest", "strategy: {canary: [", true, judge.OutcomeInconclusive},
-		{"a Rollout without pods", paused, false, judge.OutcomeInconclusive},
+		{"everything runs", paused, true, "", judge.Pass},
+		{"an unreadable manifest", "strategy: {canary: [", true, "", judge.OutcomeInconclusive},
+		{"a Rollout without pods", paused, false, "", judge.OutcomeInconclusive},
+		{"half of a reference", paused, true, plan.SideOld, judge.OutcomeInconclusive},
+		{"half of a Rollout's moves", paused, true, plan.SideNew, judge.OutcomeInconclusive},
 	} {
 		f, p := planManifests(t, rolloutText("a", paused)+rolloutText("b", c.strategy))
 		cases := CasesOf(p.Cells)
@@ -166,6 +170,10 @@ func TestWhatDidNotRunLeavesTheGateUndecided(t *testing.T) {
 				maps.DeleteFunc(step.After, func(name string, _ states.Fields) bool { return !c.hasPods })
 			}
 			each.Old.Runs, each.New.Runs = []states.Run{run}, []states.Run{run}
+		}
+		if c.shortened != "" {
+			run := &cases[len(cases)-1].sideOf(plan.Cell{Role: plan.Role{Side: c.shortened}}).Runs[0]
+			run.Steps = run.Steps[:len(run.Steps)/2]
 		}
 		if result, err := f.Decide(GateRuns{}, cases, nil); err != nil || result.Outcome != c.want {
 			t.Errorf("%s: got %s, %v; want %s", c.name, result.Outcome, err, c.want)
@@ -194,6 +202,22 @@ func TestAVersionThatCannotStartIsNotChargedToTheOther(t *testing.T) {
 		}
 		if result, _ := controller.runGate(t, f, cases, p.Cells); result.Outcome != c.want {
 			t.Errorf("%v: got %s with %+v", c.failing, result.Outcome, result.Changes)
+		}
+	}
+}
+
+func TestASubstitutionRepairsNothing(t *testing.T) {
+	t.Parallel()
+	for written, want := range map[string]string{
+		"pause: {duration: 90}":            `"duration":"1h"`,
+		"pause: {duration: 0s}":            `"duration":"0s"`,
+		"pause: {duration: banana}":        `"duration":"banana"`,
+		"setCanaryScale: {replicas: 10}":   `"setCanaryScale":{"replicas":3}`,
+		"setCanaryScale: {replicas: '10'}": `"setCanaryScale":{"replicas":"10"}`,
+	} {
+		_, p := planManifests(t, rolloutText("a", "strategy: {canary: {steps: [{"+written+"}]}}"))
+		if got := string(p.Cells[len(p.Cells)-1].Params); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", written, got, want)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -90,17 +91,17 @@ var (
 func adaptNumbers(s *userobjects.Set, o *unstructured.Unstructured) {
 	const deadline = 8 * hour
 	for _, field := range selectFields(o, podCounts) {
-		if n, _ := numberAt(o, field); n > MaxReplicas {
+		if exceeds(o, field, MaxReplicas) {
 			s.Replace(o, field, MaxReplicas, reasonFewPods)
 		}
 	}
 	for _, field := range selectFields(o, seconds) {
-		if n, _ := numberAt(o, field); n > 0 {
+		if exceeds(o, field, 0) {
 			s.Replace(o, field, hour, reasonHours)
 		}
 	}
 	for _, field := range selectFields(o, durations) {
-		if strings.Trim(fmt.Sprint(userobjects.Get(o, field)), "0smh") != "" {
+		if takesTime(fmt.Sprint(userobjects.Get(o, field))) {
 			s.Replace(o, field, "1h", reasonHours)
 		}
 	}
@@ -109,10 +110,26 @@ func adaptNumbers(s *userobjects.Set, o *unstructured.Unstructured) {
 	}
 }
 
+// takesTime reports whether a duration is positive, or comes from an argument. An invalid one must stay invalid.
+func takesTime(duration string) bool {
+	d, err := time.ParseDuration(duration)
+	if err != nil {
+		d, _ = time.ParseDuration(duration + "s")
+	}
+	return d > 0 || strings.Contains(duration, "{{")
+}
+
 // numberAt returns the value of a field that holds a number, also as text.
 func numberAt(o *unstructured.Unstructured, field string) (n float64, isNumber bool) {
 	n, err := strconv.ParseFloat(fmt.Sprint(userobjects.Get(o, field)), 64)
 	return n, err == nil
+}
+
+// exceeds reports whether a field of type integer is above a limit. The API server rejects a text in such a field.
+func exceeds(o *unstructured.Unstructured, field string, limit float64) bool {
+	_, isText := userobjects.Get(o, field).(string)
+	n, _ := numberAt(o, field)
+	return !isText && n > limit
 }
 
 // selectFields returns the paths of the fields of o that match the patterns.
