@@ -145,7 +145,7 @@ func (f *Gate) makePlan() (GatePlan, error) {
 		return out, err
 	}
 	if !f.SkipsUpgrade && (f.Cases == nil || len(f.Cases.Only) == 0) {
-		out.upgrades, err = f.planUpgrade(d)
+		out.upgrades, err = f.planUpgrade(d, f.blameParams())
 	}
 	return out, err
 }

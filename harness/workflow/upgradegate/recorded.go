@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"slices"
 
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/plural"
@@ -49,6 +50,9 @@ func (f *Gate) DecideRecorded(ctx context.Context, dir string, p GatePlan, print
 		}
 		var err error
 		sides[side.name], err = resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, others)
+		if err != nil && side.name == plan.SideUpgrade && f.Cases == nil {
+			sides[side.name], err = f.loadPlainUpgrade(ctx, dir, err)
+		}
 		if err != nil {
 			return err
 		}
@@ -58,6 +62,24 @@ func (f *Gate) DecideRecorded(ctx context.Context, dir string, p GatePlan, print
 		return err
 	}
 	return printResult(result, sides)
+}
+
+// loadPlainUpgrade returns the runs of the upgrade without blameParams, as a drill or an earlier release records
+// them. If dir has none, it returns notFound.
+func (f *Gate) loadPlainUpgrade(ctx context.Context, dir string, notFound error) ([]report.RunData, error) {
+	d, err := f.loadDrill()
+	if err != nil {
+		return nil, notFound
+	}
+	p, err := f.planUpgrade(d, nil)
+	if err != nil {
+		return nil, notFound
+	}
+	runs, err := resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, f.OldVersion, p)
+	if err != nil {
+		return nil, notFound
+	}
+	return runs, nil
 }
 
 // findEarlierGate returns the latest campaign in dir that is this gate, if an earlier release has stored it.

@@ -27,7 +27,8 @@ var upgradeScenarios = map[string]string{
 
 // planUpgrade plans the upgrade from the old version to the new one, if the component has a
 // scenario for that. These cells use both versions, so they are not compared with other cells.
-func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
+// rolloutsParams apply only to Argo Rollouts.
+func (f *Gate) planUpgrade(beside *drills.Drill, rolloutsParams []string) (*plan.Plan, error) {
 	name, way := upgradeScenarios[f.Component], intermediateReleases(f.OldVersion, f.NewVersion)
 	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --manifests.
 	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !scenario.IsNewerRelease(f.NewVersion, f.OldVersion))
@@ -49,7 +50,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 		o.ParamAssignments = append(o.ParamAssignments, "through=["+strings.Join(way, ", ")+"]")
 	} else {
 		d.Spec.Cluster.KubernetesVersion = beside.Spec.Cluster.KubernetesVersion
-		o.ParamAssignments = append(o.ParamAssignments, f.blameParams()...)
+		o.ParamAssignments = append(o.ParamAssignments, rolloutsParams...)
 	}
 	if f.ManifestsPath != "" {
 		o.ParamAssignments = append(o.ParamAssignments, "fleet="+f.manifestsReference())
