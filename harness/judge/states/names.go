@@ -108,8 +108,10 @@ func (r *Replay) learnNames(o *Object) {
 	if template != "" {
 		base += "/" + template
 	}
-	if o.decode().controller().Kind == kindDeployment && r.hasRollouts && r.scope == Repeatable {
-		base += "/deployment" // a Rollout and its Deployment can share a template
+	// A Rollout and its Deployment can share a template. The owner would not tell them apart, because the Deployment
+	// adopts the ReplicaSets that the Rollout releases.
+	if o.decode().Metadata.Labels[recording.RolloutHashLabel] == "" && r.hasRollouts && r.scope == Repeatable {
+		base += "/deployment"
 	}
 	name := base
 	taken := slices.Collect(maps.Values(r.names))
