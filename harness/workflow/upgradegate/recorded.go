@@ -50,7 +50,9 @@ func (f *Gate) DecideRecorded(ctx context.Context, dir string, p GatePlan, print
 		}
 		var err error
 		sides[side.name], err = resolve.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, others)
-		if err != nil && side.name == plan.SideUpgrade && f.Cases == nil {
+		coded, isCoded := errors.AsType[*exit.Error](err)
+		isMissing := isCoded && coded.Code == exit.CodeUsage // another recording must not replace a damaged one
+		if isMissing && side.name == plan.SideUpgrade && f.Cases == nil {
 			sides[side.name], err = f.loadPlainUpgrade(ctx, dir, err)
 		}
 		if err != nil {
